@@ -128,6 +128,10 @@ final class Facts {
         return expectation;
     }
 
+    boolean has(Mop.Rule rule) {
+        return expectation.filter(expected -> expected.rules().contains(rule)).isPresent();
+    }
+
     /** The operations of one kind, in the order of time. */
     List<Op> ops(Act f) {
         return ops.stream().filter(op -> op.f() == f).toList();

@@ -42,6 +42,7 @@ public final class Statistics {
             case SEND -> takeSend(op);
             case POLL -> reads += op.mops().size();
             case KILL -> takeKill(op);
+            case FAULT -> broken = op.type() != OpType.FAIL;
             case START -> startedNanos = op.tNanos();
             case HEAL -> takeHeal(op);
             case LEADER -> op.mops().forEach(mop -> takeLeader((Mop.Leader) mop));

@@ -37,7 +37,7 @@ final class Vacuity {
             add(statistics.okSendsDuringFaults() + " sends succeeded during faults; at least " + OK_SENDS_MIN
                     + " required");
         }
-        if (statistics.unknownDuringFaults() == 0) {
+        if (statistics.unknownDuringFaults() == 0 && !facts.has(Mop.Rule.UNKNOWN_OUTCOMES_OPTIONAL)) {
             add("no record had an unknown outcome during a fault: the faults hit no in-flight request");
         }
     }
@@ -56,7 +56,7 @@ final class Vacuity {
     }
 
     private void checkFinalReading(FinalReading reading) {
-        List<Act> faults = List.of(Act.KILL, Act.START, Act.HEAL);
+        List<Act> faults = List.of(Act.FAULT, Act.FAULT_END, Act.KILL, Act.START, Act.HEAL);
         facts.ops().stream()
                 .filter(op -> faults.contains(op.f()) && op.idx() > reading.beganAt())
                 .map(Op::idx)

@@ -1,5 +1,8 @@
 package io.flotilla.chaos.history;
 
+import java.util.List;
+import java.util.Set;
+
 /** A part of an operation. A key is a partition, "topic-number"; values are unique per key. */
 public sealed interface Mop {
     /** What a client knows of a record that it sent. */
@@ -64,12 +67,60 @@ public sealed interface Mop {
     }
 
     /**
-     * What a run must amount to at least, or it proves nothing.
+     * An injected fault. Its start and its end carry equal values.
+     *
+     * @param survivable whether every partition must accept writes and serve reads again while the fault lasts
+     */
+    record Fault(String name, List<Integer> nodes, String detail, boolean survivable) implements Mop {
+        public Fault {
+            nodes = List.copyOf(nodes);
+        }
+    }
+
+    /** The workload that a process belongs to. */
+    record Client(Workload workload) implements Mop {}
+
+    /** An error that a client reported to the application. */
+    record Failure(String message) implements Mop {}
+
+    /** How a scenario departs from the default checks. */
+    enum Rule {
+        /** The faults need not leave any record with an unknown outcome. */
+        UNKNOWN_OUTCOMES_OPTIONAL,
+        /** Every client error is an anomaly, except in {@link Workload#HASTY}. */
+        NO_CLIENT_ERRORS,
+        /** Acknowledged records must be lost. The loss and its consequences are reported but do not fail the run. */
+        LOSS_EXPECTED
+    }
+
+    /**
+     * What a scenario requires of a run.
      *
      * @param replicas of each partition, exactly
-     * @param kills of nodes
-     * @param partitionLeaderChanges of all partitions together; 0 where the faults do not aim at them
-     * @param controllerChanges of the quorum's leader; 0 where the faults do not aim at it
+     * @param kills minimum number of completed KILL operations
+     * @param partitionLeaderChanges minimum, summed over all partitions
+     * @param controllerChanges minimum
+     * @param faults minimum number of faults
      */
-    record Expectation(int replicas, int kills, int partitionLeaderChanges, int controllerChanges) implements Mop {}
+    record Expectation(
+            int replicas,
+            int kills,
+            int partitionLeaderChanges,
+            int controllerChanges,
+            int faults,
+            int maxPartitionLeaderChanges,
+            int maxControllerChanges,
+            Set<Rule> rules)
+            implements Mop {
+        public static final int UNLIMITED = Integer.MAX_VALUE;
+
+        public Expectation {
+            rules = Set.copyOf(rules);
+        }
+
+        /** Minimum counts only, with the default checks. */
+        public Expectation(int replicas, int kills, int partitionLeaderChanges, int controllerChanges) {
+            this(replicas, kills, partitionLeaderChanges, controllerChanges, 0, UNLIMITED, UNLIMITED, Set.of());
+        }
+    }
 }

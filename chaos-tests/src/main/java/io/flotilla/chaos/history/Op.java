@@ -7,7 +7,7 @@ import java.util.List;
  * when its operation never ends, the process is retired and its number never used again.
  *
  * @param idx dense from 0, in the order of time
- * @param process who did it; negative for whoever breaks, mends and watches the cluster
+ * @param process who did it; negative for the fault injector and the leader watcher
  * @param mops what it consists of; for an operation that begins, as far as that is known then
  * @param tNanos of the monotonic clock, which all processes of a host share
  */
@@ -28,6 +28,15 @@ public record Op(long idx, int process, OpType type, Act f, List<Mop> mops, long
         EXPECT,
         /** A reader that began after healing has read every partition from its beginning to the position named. */
         FINAL,
+        /** A process declares its workload before its first operation. */
+        CLIENT,
+        /** A client reported an error to the application. */
+        ERROR,
+        /** A fault is injected. It is in effect from OK; FAIL means that it could not be injected. */
+        FAULT,
+        /** A fault is removed. It is in effect until INVOKE. */
+        FAULT_END,
+        /** Outside a FAULT, a kill is a fault of its own that lasts until START. */
         KILL,
         START,
         /** Every broker serves and every replica is in sync again. */

@@ -10,15 +10,19 @@ import io.flotilla.chaos.history.Op.Act;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * An operation as a line of JSON. Its parts are arrays: {@code ["send",key,value]} of unknown fate,
  * {@code ["send",key,value,offset]} acknowledged, {@code ["send",key,value,"not_applied"]},
  * {@code ["read",key,offset,value]}, {@code ["position",key,offset]}, {@code ["leader",key,node,epoch]},
  * {@code ["node",n]}, {@code ["digest",key,node,start,end,sha256]} with an error behind it when there was one,
- * {@code ["expectation",replicas,kills,partitionLeaderChanges,controllerChanges]}.
+ * {@code ["expectation",replicas,kills,partitionLeaderChanges,controllerChanges]}, optionally followed by
+ * {@code faults,maxPartitionLeaderChanges,maxControllerChanges,[rules]},
+ * {@code ["fault",name,[nodes],detail,survivable]}, {@code ["client",workload]}, {@code ["failure",message]}.
  */
 final class OpLines {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -58,25 +62,35 @@ final class OpLines {
         } else if (mop instanceof Mop.Position position) {
             array(json, "position", position.key(), position.offset());
         } else if (mop instanceof Mop.Leader leader) {
-            array(json, "leader", leader.key(), (long) leader.node(), leader.epoch());
+            array(json, "leader", leader.key(), leader.node(), leader.epoch());
         } else if (mop instanceof Mop.Node node) {
-            array(json, "node", (long) node.node());
+            array(json, "node", node.node());
         } else if (mop instanceof Mop.Digest digest) {
             write(json, digest);
         } else if (mop instanceof Mop.Expectation least) {
             array(
                     json,
                     "expectation",
-                    (long) least.replicas(),
-                    (long) least.kills(),
-                    (long) least.partitionLeaderChanges(),
-                    (long) least.controllerChanges());
+                    least.replicas(),
+                    least.kills(),
+                    least.partitionLeaderChanges(),
+                    least.controllerChanges(),
+                    least.faults(),
+                    least.maxPartitionLeaderChanges(),
+                    least.maxControllerChanges(),
+                    least.rules().stream().sorted().map(OpLines::lower).toList());
+        } else if (mop instanceof Mop.Fault fault) {
+            array(json, "fault", fault.name(), fault.nodes(), fault.detail(), fault.survivable());
+        } else if (mop instanceof Mop.Client client) {
+            array(json, "client", client.workload());
+        } else if (mop instanceof Mop.Failure failure) {
+            array(json, "failure", failure.message());
         }
     }
 
     private static void write(JsonGenerator json, Mop.Digest digest) throws IOException {
         List<Object> elements = new ArrayList<>(
-                List.of("digest", digest.key(), (long) digest.node(), digest.start(), digest.end(), digest.sha256()));
+                List.of("digest", digest.key(), digest.node(), digest.start(), digest.end(), digest.sha256()));
         if (!digest.isRead()) {
             elements.add(digest.error());
         }
@@ -86,8 +100,12 @@ final class OpLines {
     private static void array(JsonGenerator json, Object... elements) throws IOException {
         json.writeStartArray();
         for (Object element : elements) {
-            if (element instanceof Long number) {
-                json.writeNumber(number);
+            if (element instanceof Number number) {
+                json.writeNumber(number.longValue());
+            } else if (element instanceof Boolean flag) {
+                json.writeBoolean(flag);
+            } else if (element instanceof List<?> list) {
+                array(json, list.toArray());
             } else {
                 json.writeString(element.toString());
             }
@@ -131,11 +149,43 @@ final class OpLines {
                         number(mop, 4),
                         mop.required(5).asText(),
                         mop.size() == 6 ? "" : mop.required(6).asText());
-            case "expectation" ->
-                new Mop.Expectation(
-                        (int) number(mop, 1), (int) number(mop, 2), (int) number(mop, 3), (int) number(mop, 4));
+            case "expectation" -> expectation(mop);
+            case "fault" -> fault(mop);
+            case "client" -> new Mop.Client(Workload.valueOf(upper(mop.required(1))));
+            case "failure" -> new Mop.Failure(mop.required(1).asText());
             default -> throw new IllegalArgumentException("unknown part of an operation: " + mop);
         };
+    }
+
+    private static Mop expectation(JsonNode mop) {
+        int replicas = (int) number(mop, 1);
+        int kills = (int) number(mop, 2);
+        int leaderChanges = (int) number(mop, 3);
+        int controllerChanges = (int) number(mop, 4);
+        if (mop.size() == 5) {
+            return new Mop.Expectation(replicas, kills, leaderChanges, controllerChanges);
+        }
+        Set<Mop.Rule> rules = EnumSet.noneOf(Mop.Rule.class);
+        mop.required(8).forEach(rule -> rules.add(Mop.Rule.valueOf(upper(rule))));
+        return new Mop.Expectation(
+                replicas,
+                kills,
+                leaderChanges,
+                controllerChanges,
+                (int) number(mop, 5),
+                (int) number(mop, 6),
+                (int) number(mop, 7),
+                rules);
+    }
+
+    private static Mop fault(JsonNode mop) {
+        List<Integer> nodes = new ArrayList<>();
+        mop.required(2).forEach(node -> nodes.add(node.asInt()));
+        return new Mop.Fault(
+                mop.required(1).asText(),
+                nodes,
+                mop.required(3).asText(),
+                mop.required(4).asBoolean());
     }
 
     private static Mop send(JsonNode mop) {

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,7 +34,11 @@ class HistoryFileTest {
                 op(5, OpType.INVOKE, Act.KILL, 6, new Mop.Node(2)),
                 op(6, OpType.OK, Act.DIGEST, 7, Mop.Digest.of("t-0", 2, 0, 4, "ab")),
                 op(7, OpType.OK, Act.DIGEST, 8, Mop.Digest.failed("t-0", 3, "disk \"1\" is gone")),
-                op(8, OpType.INFO, Act.EXPECT, 9, new Mop.Expectation(3, 5, 4, 0)));
+                op(8, OpType.INFO, Act.EXPECT, 9, new Mop.Expectation(3, 5, 4, 0)),
+                op(9, OpType.INFO, Act.EXPECT, 10, new Mop.Expectation(3, 0, 1, 2, 4, 5, 6, Set.of(Mop.Rule.values()))),
+                op(10, OpType.OK, Act.FAULT, 11, new Mop.Fault("pause", List.of(1, 3), "leader of t-0", true)),
+                op(11, OpType.INFO, Act.CLIENT, 12, new Mop.Client(Workload.GROUP)),
+                op(12, OpType.INFO, Act.ERROR, 13, new Mop.Failure("two\nlines")));
         Path file = folder.resolve("history.jsonl");
         HistoryFile.write(file, ops);
         assertThat(HistoryFile.read(file)).isEqualTo(ops);

@@ -1,0 +1,27 @@
+package io.flotilla.chaos.history;
+
+import java.util.Locale;
+
+/** A kind of client that the driver runs. */
+public enum Workload {
+    /** Idempotent producers with default settings. */
+    PRODUCER,
+    /** Producers that time out during a failover, which leaves records with an unknown outcome. */
+    HASTY,
+    /** Consumers with assigned partitions that follow the log end. */
+    CONSUMER,
+    /** A consumer that repeatedly reads from offset 0. */
+    REREAD,
+    /** The members of one consumer group, using the Java client. */
+    GROUP,
+    /** StreamService.Publish through a generated stub. */
+    PUBLISH,
+    /** The members of a second group, using StreamService.Consume through a generated stub. */
+    CONSUME;
+
+    /** The name in reports and on the command line. */
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}
