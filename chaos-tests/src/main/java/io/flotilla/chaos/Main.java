@@ -1,7 +1,7 @@
 package io.flotilla.chaos;
 
 import io.flotilla.chaos.carry.CarryFileCommand;
-import io.flotilla.chaos.checker.CheckCommand;
+import io.flotilla.chaos.report.CheckCommand;
 import io.flotilla.chaos.scenario.ListCommand;
 import io.flotilla.chaos.scenario.RunCommand;
 import io.flotilla.chaos.workload.WorkloadCommand;

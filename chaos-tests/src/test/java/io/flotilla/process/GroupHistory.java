@@ -1,23 +1,19 @@
 package io.flotilla.process;
 
+import io.flotilla.chaos.checker.GroupPartitionRules;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Judges what the members of one group did to one topic. Record {@code n} has key {@code n % keys}, and a producer sent
- * the numbers in their order. Must hold:
+ * the numbers in their order. Beyond {@link GroupPartitionRules}:
  *
  * <ul>
- *   <li>one holder: a partition is given to a member only after the one before gave it up or was killed, and is read by
- *       its holder alone;
- *   <li>nothing is skipped: a holder reads on without gaps, and begins at or before the first unread record;
  *   <li>nothing is read again, unless whoever read it was killed and it was not committed;
- *   <li>commits tell what was read, and never go back;
  *   <li>the records of a key are first read in the order in which they were sent;
  *   <li>no member that lives is removed.
  * </ul>
@@ -25,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Times of different members are compared only where one event is the cause of another. For one thread.
  */
 final class GroupHistory {
-    private static final int NOBODY_READS = -1;
-
     private final int keys;
     private final Map<String, Long> killedAtNanos;
     private final Map<Integer, Partition> partitions = new TreeMap<>();
@@ -37,11 +31,8 @@ final class GroupHistory {
 
     /** What is known of a partition. */
     private static final class Partition {
-        private @Nullable String holder;
-        /** What the holder reads next; {@link #NOBODY_READS} before it has begun. */
-        private long next = NOBODY_READS;
-
-        private long committed;
+        private final List<String> broken = new ArrayList<>();
+        private final GroupPartitionRules rules = new GroupPartitionRules((kind, violation) -> broken.add(violation));
         /** By offset: who read the record last. */
         private final List<String> readers = new ArrayList<>();
 
@@ -81,42 +72,34 @@ final class GroupHistory {
 
     private void happened(GroupEvent event) {
         if (event.kind() == GroupEvent.Kind.CLOSED) {
-            partitions.forEach((number, partition) ->
-                    check(!event.life().equals(partition.holder), event, "left while it held partition " + number));
+            partitions.forEach((number, partition) -> check(
+                    partition.rules.owner().filter(event.life()::equals).isEmpty(),
+                    event,
+                    "left while it held partition " + number));
             return;
         }
         Partition partition = partitions.computeIfAbsent(event.partition(), unseen -> new Partition());
-        if (event.kind() == GroupEvent.Kind.ASSIGNED) {
-            String before = partition.holder;
-            check(before == null || isDead(before, event), event, "was given what " + before + " held");
-            partition.holder = event.life();
-            partition.next = NOBODY_READS;
-            return;
-        }
-        check(event.life().equals(partition.holder), event, "did not hold it: " + partition.holder + " did");
+        GroupPartitionRules rules = partition.rules;
         switch (event.kind()) {
-            case READ -> read(event, partition);
-            case COMMITTED -> {
-                check(event.offset() <= partition.readers.size(), event, "nobody had read that far");
-                check(event.offset() >= partition.committed, event, partition.committed + " was committed before");
-                partition.committed = Math.max(partition.committed, event.offset());
+            case ASSIGNED -> {
+                rules.owner().filter(owner -> isDead(owner, event)).ifPresent(rules::revoke);
+                rules.assign(event.life());
             }
+            case READ -> read(event, partition);
+            case COMMITTED -> rules.commit(event.life(), event.offset());
             case LOST, REVOKED -> {
                 check(event.kind() == GroupEvent.Kind.REVOKED, event, "was removed alive");
-                partition.holder = null;
+                rules.revoke(event.life());
             }
             default -> throw new IllegalArgumentException(event.line());
         }
+        partition.broken.forEach(violation -> check(false, event, violation));
+        partition.broken.clear();
     }
 
     private void read(GroupEvent event, Partition partition) {
         long begins = event.offset();
-        check(
-                partition.next == NOBODY_READS || partition.next == begins,
-                event,
-                "was to go on at offset " + partition.next);
-        check(begins <= partition.readers.size(), event, "skips what is from offset " + partition.readers.size());
-        check(begins >= partition.committed, event, partition.committed + " was committed");
+        partition.rules.read(event.life(), begins, event.numbers().length);
         for (int i = 0; i < event.numbers().length; i++) {
             int offset = Math.toIntExact(begins) + i;
             int number = event.numbers()[i];
@@ -126,7 +109,6 @@ final class GroupHistory {
                 readFirst(event, partition, number);
             }
         }
-        partition.next = begins + event.numbers().length;
     }
 
     private void readAgain(GroupEvent event, Partition partition, int offset, int number) {

@@ -54,44 +54,44 @@ class GroupHistoryTest {
     @Test
     void twoHold() {
         happens("a", ASSIGNED).happens("b", ASSIGNED);
-        assertThat(violations()).singleElement().asString().contains("was given what a held");
+        assertThat(violations()).singleElement().asString().contains("still owned by a");
     }
 
     @Test
     void oneHoldsWhatAMemberHadThatDiedLater() {
         happens("a", ASSIGNED).happens("b", ASSIGNED).dies("a");
-        assertThat(violations()).singleElement().asString().contains("was given what a held");
+        assertThat(violations()).singleElement().asString().contains("still owned by a");
     }
 
     @Test
     void oneReadsOnAfterGivingUp() {
         happens("a", ASSIGNED).reads("a", 0, 0).happens("a", REVOKED).reads("a", 1, 1);
-        assertThat(violations()).singleElement().asString().contains("did not hold it");
+        assertThat(violations()).singleElement().asString().contains("owned by no member");
     }
 
     @Test
     void twoReadInTurn() {
         happens("a", ASSIGNED).reads("a", 0, 0).happens("a", REVOKED).happens("b", ASSIGNED);
         reads("b", 1, 1).reads("a", 2, 2).reads("b", 3, 3);
-        assertThat(violations()).anyMatch(violation -> violation.contains("did not hold it: b did"));
+        assertThat(violations()).anyMatch(violation -> violation.contains("owned by b"));
     }
 
     @Test
     void aHolderSkips() {
         happens("a", ASSIGNED).reads("a", 0, 0).reads("a", 2, 2);
-        assertThat(violations()).anyMatch(violation -> violation.contains("skips what is from offset 1"));
+        assertThat(violations()).anyMatch(violation -> violation.contains("the first undelivered offset is 1"));
     }
 
     @Test
     void aHolderBeginsTooLate() {
         happens("a", ASSIGNED).reads("a", 0, 0).dies("a").happens("b", ASSIGNED).reads("b", 3, 3);
-        assertThat(violations()).anyMatch(violation -> violation.contains("skips what is from offset 1"));
+        assertThat(violations()).anyMatch(violation -> violation.contains("the first undelivered offset is 1"));
     }
 
     @Test
     void aHolderGoesBack() {
         happens("a", ASSIGNED).reads("a", 0, 0, 1).reads("a", 1, 1);
-        assertThat(violations()).anyMatch(violation -> violation.contains("was to go on at offset 2"));
+        assertThat(violations()).anyMatch(violation -> violation.contains("expected offset 2"));
     }
 
     @Test
@@ -117,7 +117,7 @@ class GroupHistoryTest {
         happens("a", ASSIGNED).reads("a", 0, 0, 1).commits("a", 2).commits("a", 1);
         assertThat(violations()).singleElement().asString().contains("2 was committed before");
         commits("a", 3);
-        assertThat(violations()).hasSize(2).last().asString().contains("nobody had read that far");
+        assertThat(violations()).hasSize(2).last().asString().contains("no member had read that far");
     }
 
     @Test

@@ -16,6 +16,13 @@ public enum AnomalyKind {
     REALTIME_ORDER("a send that began after another's acknowledgement does not have a higher offset"),
     END_OFFSET("a reported end offset is at or below a record that was acknowledged or read"),
     REPLICA_DIGEST("replicas differ, lack records or cannot be read after healing"),
+    GROUP_OWNERSHIP("two members of a group owned a partition at once, or a member read one that it did not own"),
+    GROUP_STALE_COMMIT("a commit was accepted from a member that no longer owned the partition"),
+    GROUP_SKIP("a group read or committed past a record that it had not received, or resumed at an uncommitted offset"),
+    GROUP_REWIND("a group went back behind its position or an acknowledged commit"),
+    UNAVAILABLE("a partition did not resume during a fault that it must survive, or after the last fault"),
+    CLIENT_ERROR("a client reported an error in a scenario that allows none"),
+    FLAPPING("leadership changed more often than the scenario allows"),
     VACUOUS("the run proves nothing");
 
     private final String meaning;

@@ -5,13 +5,16 @@ import io.flotilla.chaos.history.Mop.Fate;
 import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
+import io.flotilla.chaos.history.Workload;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Everything that a history tells, by partition; read in one pass. */
 final class Facts {
@@ -20,6 +23,7 @@ final class Facts {
 
     private final List<Op> ops;
     private final Map<String, PartitionFacts> partitions = new TreeMap<>();
+    private final Map<Integer, Workload> workloads = new TreeMap<>();
     private final List<ToldEnd> toldEnds = new ArrayList<>();
     /** For each process that asks where partitions end: the least it must be told. */
     private final Map<Integer, Map<String, Long>> askedEnds = new TreeMap<>();
@@ -41,6 +45,7 @@ final class Facts {
     private void take(Op op) {
         switch (op.f()) {
             case SEND -> takeSend(op);
+            case CLIENT -> op.mops().forEach(mop -> workloads.put(op.process(), ((Mop.Client) mop).workload()));
             case POLL -> takePoll(op);
             case END_OFFSETS -> takeEndOffsets(op);
             default -> {
@@ -126,6 +131,23 @@ final class Facts {
     /** What the run must amount to; empty when nobody said so. */
     Optional<Mop.Expectation> expectation() {
         return expectation;
+    }
+
+    /** Empty if the operation's process declared none. */
+    Optional<Workload> workload(Op op) {
+        return Optional.ofNullable(workloads.get(op.process()));
+    }
+
+    /** All declared workloads. */
+    Set<Workload> workloads() {
+        return new TreeSet<>(workloads.values());
+    }
+
+    /** Excludes the hasty senders, which are meant to time out. */
+    List<Op> clientErrors() {
+        return ops(Act.ERROR).stream()
+                .filter(op -> workloads.get(op.process()) != Workload.HASTY)
+                .toList();
     }
 
     boolean has(Mop.Rule rule) {

@@ -14,8 +14,16 @@ final class Findings {
     private final List<Anomaly> examples = new ArrayList<>();
 
     void add(AnomalyKind kind, String text) {
+        add(kind, text, List.of());
+    }
+
+    /** Ignores negative elements of {@code ops}, which stand for operations that never happened. */
+    void add(AnomalyKind kind, String text, List<Long> ops) {
         if (counts.merge(kind, 1, Integer::sum) <= EXAMPLES_MAX) {
-            examples.add(new Anomaly(kind, text));
+            examples.add(new Anomaly(
+                    kind,
+                    text,
+                    ops.stream().filter(idx -> idx >= 0).distinct().sorted().toList()));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.chaos.checker;
 
+import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -26,16 +27,22 @@ public final class HistoryChecker {
         SendOrder.check(facts, findings);
         PartitionEnds.check(facts, findings);
         ReplicaContents.check(facts, findings);
+        Groups.check(facts, findings);
+        Availability availability = new Availability(facts);
+        availability.check(facts, findings);
+        Expectations.check(facts, statistics, findings);
         Vacuity.check(facts, statistics, findings);
         Map<AnomalyKind, Integer> counts = new EnumMap<>(AnomalyKind.class);
+        Map<AnomalyKind, Integer> expected = new EnumMap<>(AnomalyKind.class);
         findings.counts().forEach((kind, count) -> {
             if (!legal.contains(kind)) {
-                counts.put(kind, count);
+                (facts.has(Mop.Rule.LOSS_EXPECTED) && Expectations.LOSS.contains(kind) ? expected : counts)
+                        .put(kind, count);
             }
         });
         List<Anomaly> examples = findings.examples().stream()
                 .filter(anomaly -> !legal.contains(anomaly.kind()))
                 .toList();
-        return new Verdict(counts, examples, statistics);
+        return new Verdict(counts, expected, examples, statistics, availability, facts.clientErrors());
     }
 }

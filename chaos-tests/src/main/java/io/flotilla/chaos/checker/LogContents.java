@@ -1,6 +1,8 @@
 package io.flotilla.chaos.checker;
 
+import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Mop.Fate;
+import java.util.List;
 
 /** One value an offset, one offset a value, and only values that were sent and not refused. */
 final class LogContents {
@@ -8,23 +10,27 @@ final class LogContents {
 
     static void check(Facts facts, Findings findings) {
         facts.partitions().forEach(partition -> {
-            checkOffsets(partition, findings);
+            checkOffsets(partition, facts.has(Mop.Rule.LOSS_EXPECTED), findings);
             checkValues(partition, findings);
         });
     }
 
-    private static void checkOffsets(PartitionFacts partition, Findings findings) {
+    private static void checkOffsets(PartitionFacts partition, boolean lossExpected, Findings findings) {
         partition.log().forEach((offset, values) -> {
             if (values.size() > 1) {
                 findings.add(
                         AnomalyKind.INCONSISTENT_OFFSETS,
-                        partition.key() + " offset " + offset + " holds the values " + values);
+                        partition.key() + " offset " + offset + " holds the values " + values,
+                        partition.opsOf(values));
             }
         });
         partition.offsets().forEach((value, offsets) -> {
-            if (offsets.size() > 1) {
+            // The retry of a record that was read and then lost gets a second offset, but is stored only once.
+            if (offsets.size() > 1 && (!lossExpected || partition.wasFinallyDuplicated(value))) {
                 findings.add(
-                        AnomalyKind.DUPLICATE, partition.key() + " value " + value + " is at the offsets " + offsets);
+                        AnomalyKind.DUPLICATE,
+                        partition.key() + " value " + value + " is at the offsets " + offsets,
+                        partition.opsOf(List.of(value)));
             }
         });
     }
@@ -36,9 +42,13 @@ final class LogContents {
                 findings.add(
                         AnomalyKind.PHANTOM,
                         partition.key() + " value " + value + " at "
-                                + partition.offsets().get(value) + ", read by op " + idx + ", was never sent there");
+                                + partition.offsets().get(value) + ", read by op " + idx + ", was never sent there",
+                        partition.opsOf(List.of(value)));
             } else if (sent.fate() == Fate.NOT_APPLIED) {
-                findings.add(AnomalyKind.ABORTED_READ, partition.key() + " " + sent + " was read by op " + idx);
+                findings.add(
+                        AnomalyKind.ABORTED_READ,
+                        partition.key() + " " + sent + " was read by op " + idx,
+                        partition.opsOf(List.of(value)));
             }
         });
     }

@@ -1,5 +1,7 @@
 package io.flotilla.chaos.checker;
 
+import java.util.List;
+
 /**
  * What was acknowledged, or read by anybody, is there: the final reader must get all of it. Without a final reader what
  * was acknowledged must have been read by somebody, as far as anybody got.
@@ -27,7 +29,8 @@ final class Losses {
                         offset < partition.highestFinallyRead() ? AnomalyKind.LOST_WRITE : AnomalyKind.UNSEEN,
                         partition.key() + " " + sent + ", known at " + offset + readBy(partition, sent)
                                 + ", is missing from the final read; the highest offset in that read is "
-                                + partition.highestFinallyRead());
+                                + partition.highestFinallyRead(),
+                        partition.opsAt(offset, List.of()));
             }
         }
     }
@@ -43,7 +46,8 @@ final class Losses {
                 findings.add(
                         AnomalyKind.LOST_WRITE,
                         partition.key() + " " + sent + " was never read; the highest offset read is "
-                                + partition.highestRead());
+                                + partition.highestRead(),
+                        sent.ops());
             }
         }
     }

@@ -1,5 +1,7 @@
 package io.flotilla.chaos.checker;
 
+import java.util.List;
+
 /** What clients are told of the end of a partition. */
 final class PartitionEnds {
     private PartitionEnds() {}
@@ -9,7 +11,8 @@ final class PartitionEnds {
             findings.add(
                     AnomalyKind.END_OFFSET,
                     told.key() + " ends at " + told.end() + " according to op " + told.idx() + ", though offset "
-                            + (told.leastEnd() - 1) + " had been acknowledged or read before the request");
+                            + (told.leastEnd() - 1) + " had been acknowledged or read before the request",
+                    facts.of(told.key()).opsAt(told.leastEnd() - 1, List.of(told.idx())));
         });
     }
 }

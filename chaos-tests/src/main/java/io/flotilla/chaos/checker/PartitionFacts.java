@@ -1,16 +1,20 @@
 package io.flotilla.chaos.checker;
 
 import io.flotilla.chaos.history.Mop.Fate;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What a history tells of one partition: what was sent to it, what lies where, what was read. */
@@ -23,6 +27,10 @@ final class PartitionFacts {
 
     private final Map<Long, NavigableSet<Long>> offsets = new TreeMap<>();
     private final Map<Long, Long> firstReadAt = new TreeMap<>();
+    /** By value, the operations that first showed it at each of its offsets. */
+    private final Map<Long, List<Long>> placedBy = new HashMap<>();
+
+    private final Set<Long> finallyDuplicated = new TreeSet<>();
     private long highestAcked = -1;
     private long highestRead = -1;
     private final Set<Long> finallyRead = new TreeSet<>();
@@ -49,27 +57,56 @@ final class PartitionFacts {
         }
         found.end(fate, offset, idx);
         if (fate == Fate.ACKED) {
-            place(offset, value);
+            place(offset, value, idx);
             highestAcked = Math.max(highestAcked, offset);
         }
     }
 
     void read(long offset, long value, long idx) {
-        place(offset, value);
+        place(offset, value, idx);
         firstReadAt.putIfAbsent(value, idx);
         highestRead = Math.max(highestRead, offset);
     }
 
     /** The final reader got a value. */
     void readFinally(long offset, long value) {
-        finallyRead.add(value);
+        if (!finallyRead.add(value)) {
+            finallyDuplicated.add(value);
+        }
         highestFinallyRead = Math.max(highestFinallyRead, offset);
     }
 
-    private void place(long offset, long value) {
+    private void place(long offset, long value, long idx) {
         log.computeIfAbsent(offset, none -> new TreeSet<>()).add(value);
-        offsets.computeIfAbsent(value, none -> new TreeSet<>()).add(offset);
+        if (offsets.computeIfAbsent(value, none -> new TreeSet<>()).add(offset)) {
+            placedBy.computeIfAbsent(value, none -> new ArrayList<>(1)).add(idx);
+        }
         places = null;
+    }
+
+    /** The operations that sent the values, first read them, or showed them at a new offset. */
+    List<Long> opsOf(Collection<Long> values) {
+        List<Long> ops = new ArrayList<>();
+        for (long value : values) {
+            SentValue send = sent.get(value);
+            if (send != null) {
+                ops.addAll(send.ops());
+            }
+            ops.addAll(placedBy.getOrDefault(value, List.of()));
+            ops.add(firstReadAt.getOrDefault(value, -1L));
+        }
+        return ops;
+    }
+
+    /** The operations of the values at an offset, and further ones. */
+    List<Long> opsAt(long offset, List<Long> further) {
+        return Stream.concat(
+                        opsOf(log.getOrDefault(offset, Collections.emptyNavigableSet())).stream(), further.stream())
+                .toList();
+    }
+
+    boolean wasFinallyDuplicated(long value) {
+        return finallyDuplicated.contains(value);
     }
 
     String key() {

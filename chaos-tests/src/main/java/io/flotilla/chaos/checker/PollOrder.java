@@ -3,6 +3,8 @@ package io.flotilla.chaos.checker;
 import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.OpType;
+import io.flotilla.chaos.history.Workload;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -13,6 +15,8 @@ final class PollOrder {
     /** By process and key: the dense place of the record that must come next. */
     private final Map<Integer, Map<String, Integer>> nexts = new TreeMap<>();
 
+    private final Map<Integer, Map<String, Long>> lastPolls = new TreeMap<>();
+
     private PollOrder(Facts facts, Findings findings) {
         this.facts = facts;
         this.findings = findings;
@@ -21,7 +25,8 @@ final class PollOrder {
     static void check(Facts facts, Findings findings) {
         PollOrder order = new PollOrder(facts, findings);
         for (Op op : facts.ops()) {
-            if (op.type() != OpType.OK) {
+            if (op.type() != OpType.OK
+                    || facts.workload(op).filter(Workload::isGroup).isPresent()) {
                 continue;
             }
             switch (op.f()) {
@@ -48,13 +53,17 @@ final class PollOrder {
         for (Mop mop : op.mops()) {
             Mop.Read read = (Mop.Read) mop;
             int place = facts.of(read.key()).place(read.offset());
+            Long previous = lastPolls
+                    .computeIfAbsent(op.process(), none -> new TreeMap<>())
+                    .put(read.key(), op.idx());
             Integer expected = next.put(read.key(), place + 1);
             if (expected != null && place != expected) {
                 findings.add(
                         place > expected ? AnomalyKind.POLL_SKIP : AnomalyKind.NONMONOTONIC_POLL,
                         read.key() + " process " + op.process() + " in op " + op.idx() + " read value " + read.value()
                                 + " at " + read.offset() + ", " + Math.abs(place - expected) + " known records "
-                                + (place > expected ? "too far" : "back"));
+                                + (place > expected ? "too far" : "back"),
+                        List.of(previous == null ? -1 : previous, op.idx()));
             }
         }
     }

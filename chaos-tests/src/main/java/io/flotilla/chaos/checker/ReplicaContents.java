@@ -5,6 +5,7 @@ import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -37,28 +38,36 @@ final class ReplicaContents {
     }
 
     private static void check(Facts facts, String key, List<Mop.Digest> digests, Findings findings) {
+        List<Long> ops = facts.ops(Act.DIGEST).stream()
+                .filter(op -> !Collections.disjoint(op.mops(), digests))
+                .map(Op::idx)
+                .toList();
         long nodes = digests.stream().map(Mop.Digest::node).distinct().count();
         facts.expectation()
                 .filter(least -> least.replicas() != nodes)
                 .ifPresent(least -> findings.add(
                         AnomalyKind.REPLICA_DIGEST,
-                        key + " has " + least.replicas() + " replicas, but digests of " + nodes + ": " + digests));
+                        key + " has " + least.replicas() + " replicas, but digests of " + nodes + ": " + digests,
+                        ops));
         PartitionFacts partition = facts.of(key);
+        long leastEnd = facts.has(Mop.Rule.LOSS_EXPECTED) ? partition.highestFinallyRead() + 1 : partition.leastEnd();
         for (Mop.Digest digest : digests) {
             Mop.Digest first = digests.get(0);
             if (!digest.isRead()) {
-                findings.add(AnomalyKind.REPLICA_DIGEST, "cannot be read: " + digest);
+                findings.add(AnomalyKind.REPLICA_DIGEST, "cannot be read: " + digest, ops);
             } else if (first.isRead() && !agree(digest, first)) {
-                findings.add(AnomalyKind.REPLICA_DIGEST, "differ: " + first + " and " + digest);
-            } else if (digest.end() < partition.leastEnd()) {
+                findings.add(AnomalyKind.REPLICA_DIGEST, "differ: " + first + " and " + digest, ops);
+            } else if (digest.end() < leastEnd) {
                 findings.add(
                         AnomalyKind.REPLICA_DIGEST,
-                        "ends below " + partition.leastEnd() + ", though the record before that was acknowledged or"
-                                + " read: " + digest);
+                        "ends below " + leastEnd + ", though the record before that was acknowledged or" + " read: "
+                                + digest,
+                        ops);
             } else if (digest.start() > partition.mostStart()) {
                 findings.add(
                         AnomalyKind.REPLICA_DIGEST,
-                        "begins above the record at " + partition.mostStart() + ", which was never deleted: " + digest);
+                        "begins above the record at " + partition.mostStart() + ", which was never deleted: " + digest,
+                        ops);
             }
         }
     }

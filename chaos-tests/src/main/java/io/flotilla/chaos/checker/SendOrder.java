@@ -1,5 +1,6 @@
 package io.flotilla.chaos.checker;
 
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -25,13 +26,15 @@ final class SendOrder {
                 findings.add(
                         AnomalyKind.NONMONOTONIC_SEND,
                         partition.key() + " " + sent + " is at " + offset + ", below the earlier " + before + " at "
-                                + partition.knownOffset(before));
+                                + partition.knownOffset(before),
+                        partition.opsOf(List.of(before.value(), sent.value())));
             }
             if (offset <= sent.ackedBefore()) {
                 findings.add(
                         AnomalyKind.REALTIME_ORDER,
                         partition.key() + " " + sent + " is at " + offset + ", though offset " + sent.ackedBefore()
-                                + " had been acknowledged before it began");
+                                + " had been acknowledged before it began",
+                        partition.opsAt(sent.ackedBefore(), sent.ops()));
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.flotilla.chaos.checker;
 
 import io.flotilla.chaos.history.Mop.Fate;
+import java.util.List;
 
 /** A value that a process sent to one partition, and what it learnt of it. Owned by the facts of the partition. */
 final class SentValue {
@@ -35,6 +36,10 @@ final class SentValue {
 
     long value() {
         return value;
+    }
+
+    List<Long> ops() {
+        return List.of(invokedAt, endedAt);
     }
 
     long ackedBefore() {

@@ -43,6 +43,7 @@ final class Vacuity {
     }
 
     private void checkFaults(Mop.Expectation least) {
+        checkCount("faults were injected", FaultWindow.of(facts.ops()).size(), least.faults());
         checkCount("nodes were killed", statistics.kills(), least.kills());
         checkCount(
                 "changes of a partition's leader", statistics.partitionLeaderChanges(), least.partitionLeaderChanges());

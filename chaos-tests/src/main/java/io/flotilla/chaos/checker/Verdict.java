@@ -1,16 +1,29 @@
 package io.flotilla.chaos.checker;
 
+import io.flotilla.chaos.history.Op;
+import io.flotilla.chaos.history.Workload;
 import java.io.PrintWriter;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.StringJoiner;
 
 /**
  * What the checker makes of a history.
  *
  * @param counts how many anomalies of each kind that is not legal
+ * @param expected the same for the loss that the scenario expects; these do not fail the run
  * @param examples the first few of each kind
  */
-public record Verdict(Map<AnomalyKind, Integer> counts, List<Anomaly> examples, Statistics statistics) {
+public record Verdict(
+        Map<AnomalyKind, Integer> counts,
+        Map<AnomalyKind, Integer> expected,
+        List<Anomaly> examples,
+        Statistics statistics,
+        Availability availability,
+        List<Op> clientErrors) {
     private static final double SECOND = 1e9;
 
     /** Whether nothing is wrong. */
@@ -34,12 +47,57 @@ public record Verdict(Map<AnomalyKind, Integer> counts, List<Anomaly> examples, 
         out.printf(
                 "leaders     %d changes of a partition's leader, %d of the active controller%n",
                 statistics.partitionLeaderChanges(), statistics.controllerChanges());
+        availability.faults().forEach(window -> printOutages(window, out));
+        out.printf("target      %s%n", target());
+        out.printf("errors      %,d reported by clients%n", clientErrors.size());
+        expected.forEach((kind, count) -> out.printf("expected    %s: %,d times: %s%n", kind, count, kind.meaning()));
         counts.forEach((kind, count) -> out.printf("anomaly     %s: %,d times: %s%n", kind, count, kind.meaning()));
         examples.forEach(anomaly -> out.printf("  %s%n", anomaly));
-        out.printf(
-                "verdict     %s%n",
-                holds() ? "HOLDS: nothing lost, duplicated or reordered, and not vacuous" : "FAILS: " + counts);
+        out.printf("verdict     %s%n", summary());
         out.flush();
+    }
+
+    /** The verdict in one line. */
+    public String summary() {
+        if (!holds()) {
+            return "FAILS: " + counts;
+        }
+        int lost = expected.getOrDefault(AnomalyKind.LOST_WRITE, 0) + expected.getOrDefault(AnomalyKind.UNSEEN, 0);
+        return lost == 0
+                ? "HOLDS: nothing lost, duplicated or reordered, and not vacuous"
+                : String.format(Locale.ROOT, "HOLDS: %,d records lost, as the scenario expects", lost);
+    }
+
+    /** Compares the longest write outage under a survivable fault with the target. */
+    public String target() {
+        OptionalLong longest = availability.faults().stream()
+                .filter(window -> window.fault().survivable())
+                .flatMapToLong(window -> availability.lanes().stream()
+                        .filter(lane -> lane.workload() == Workload.PRODUCER || lane.workload() == Workload.PUBLISH)
+                        .mapToLong(lane -> availability.outageNanos(window, lane)))
+                .max();
+        if (longest.isEmpty()) {
+            return "not applicable: no fault had to be survived";
+        }
+        return String.format(
+                Locale.ROOT,
+                "%s: writes stalled for up to %.1f s; the target is %.0f s",
+                longest.getAsLong() <= Availability.TARGET_NANOS ? "met" : "MISSED",
+                longest.getAsLong() / SECOND,
+                Availability.TARGET_NANOS / SECOND);
+    }
+
+    private void printOutages(FaultWindow window, PrintWriter out) {
+        Map<Workload, Long> longest = new EnumMap<>(Workload.class);
+        availability
+                .lanes()
+                .forEach(lane -> longest.merge(lane.workload(), availability.outageNanos(window, lane), Math::max));
+        StringJoiner outages = new StringJoiner(", ");
+        longest.forEach(
+                (workload, nanos) -> outages.add(String.format(Locale.ROOT, "%s %.1f s", workload, nanos / SECOND)));
+        out.printf(
+                "outage      %s at %.1f s for %.1f s: %s%n",
+                window.label(), window.start().tNanos() / SECOND, window.nanos() / SECOND, outages);
     }
 
     private double recoverySeconds() {

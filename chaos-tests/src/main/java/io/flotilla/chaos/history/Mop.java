@@ -5,6 +5,13 @@ import java.util.Set;
 
 /** A part of an operation. A key is a partition, "topic-number"; values are unique per key. */
 public sealed interface Mop {
+    /** A part that names a partition and an offset. */
+    sealed interface AtOffset extends Mop {
+        String key();
+
+        long offset();
+    }
+
     /** What a client knows of a record that it sent. */
     enum Fate {
         ACKED,
@@ -17,7 +24,7 @@ public sealed interface Mop {
      *
      * @param offset where it is, when acknowledged; else -1
      */
-    record Send(String key, long value, Fate fate, long offset) implements Mop {
+    record Send(String key, long value, Fate fate, long offset) implements AtOffset {
         /** As it is when the operation begins, or when nobody can say what became of it. */
         public static Send unknown(String key, long value) {
             return new Send(key, value, Fate.UNKNOWN, -1);
@@ -33,10 +40,10 @@ public sealed interface Mop {
     }
 
     /** A record is read; a value that nobody can have sent is negative. */
-    record Read(String key, long offset, long value) implements Mop {}
+    record Read(String key, long offset, long value) implements AtOffset {}
 
     /** Where a consumer starts in a partition, or where a partition is said to end. */
-    record Position(String key, long offset) implements Mop {}
+    record Position(String key, long offset) implements AtOffset {}
 
     /** Who leads a partition, or the quorum when the key is {@link #CONTROLLER}. */
     record Leader(String key, int node, long epoch) implements Mop {

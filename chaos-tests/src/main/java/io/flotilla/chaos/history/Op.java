@@ -22,6 +22,12 @@ public record Op(long idx, int process, OpType type, Act f, List<Mop> mops, long
         POLL,
         /** A consumer is given partitions and where to start in each. */
         ASSIGN,
+        /** A group member is assigned partitions. The offsets are -1. */
+        GROUP_ASSIGN,
+        /** A group member gives up partitions: OK if it owned them until now, INFO if it may have lost them earlier. */
+        GROUP_REVOKE,
+        /** A group member commits offsets. Several commits of a Consume stream can be outstanding beside its polls. */
+        COMMIT,
         /** A client asks where partitions end. */
         END_OFFSETS,
         /** What the run must amount to, said before anything is done. */

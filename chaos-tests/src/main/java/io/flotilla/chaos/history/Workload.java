@@ -19,6 +19,15 @@ public enum Workload {
     /** The members of a second group, using StreamService.Consume through a generated stub. */
     CONSUME;
 
+    public boolean isGroup() {
+        return this == GROUP || this == CONSUME;
+    }
+
+    /** Whether it works on every partition all the time, so that a lack of progress is an outage. */
+    public boolean isContinuous() {
+        return this != HASTY && this != REREAD;
+    }
+
     /** The name in reports and on the command line. */
     @Override
     public String toString() {

@@ -8,11 +8,10 @@ import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.FlotillaException;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 
 /** Asks again and again where the partitions end. Owned by one thread. */
 final class EndAsker implements Runnable {
-    private static final int PAUSE_MS = 50;
+    private static final int PAUSE_MS = 200;
 
     private final Load load;
 
@@ -29,12 +28,10 @@ final class EndAsker implements Runnable {
                     ask(load, process, consumer);
                 } catch (FlotillaException e) {
                     load.history().write(process, OpType.FAIL, Act.END_OFFSETS, List.of());
+                    load.recordError(process, e.toString());
                 }
-                TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
+                load.pause(PAUSE_MS);
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            load.end();
         }
     }
 

@@ -34,7 +34,7 @@ final class FinalReader {
             Reader.assign(load, process, consumer, starts);
             while (!reached(consumer, ends)) {
                 if (clock.nanos() - beganNanos > PATIENCE.toNanos()
-                        || Reader.poll(load, process, consumer) == OpType.FAIL) {
+                        || Reader.poll(load, process, consumer).isEmpty()) {
                     return false;
                 }
             }

@@ -1,11 +1,20 @@
 package io.flotilla.chaos.workload;
 
 import io.flotilla.chaos.history.HistoryWriter;
+import io.flotilla.chaos.history.Mop;
+import io.flotilla.chaos.history.Mop.Fate;
+import io.flotilla.chaos.history.Op.Act;
+import io.flotilla.chaos.history.OpType;
+import io.flotilla.chaos.history.Workload;
 import io.flotilla.client.TopicPartition;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -22,6 +31,7 @@ final class Load {
     private final Map<TopicPartition, Long> readUpTo = new ConcurrentSkipListMap<>();
     private final AtomicLong acked = new AtomicLong();
     private final AtomicLong inDoubt = new AtomicLong();
+    private final Set<String> awaited = new ConcurrentSkipListSet<>();
     private volatile boolean ending;
 
     Load(String bootstrapServer, String topic, int partitions, HistoryWriter history) {
@@ -39,6 +49,10 @@ final class Load {
         return config;
     }
 
+    String topic() {
+        return partitions.get(0).topic();
+    }
+
     List<TopicPartition> partitions() {
         return partitions;
     }
@@ -52,8 +66,89 @@ final class Load {
         return processes.getAndIncrement();
     }
 
+    /** Starts a process and records its workload. */
+    int newProcess(Workload workload) {
+        int process = newProcess();
+        history.write(process, OpType.INFO, Act.CLIENT, List.of(new Mop.Client(workload)));
+        return process;
+    }
+
+    /** Records an error that an application would have to handle. */
+    void recordError(int process, String message) {
+        history.write(process, OpType.INFO, Act.ERROR, List.of(new Mop.Failure(message)));
+    }
+
+    /** Adds every partition of the workload to {@link #awaited} until it next makes progress. */
+    void expectProgress(Workload workload) {
+        partitions.forEach(partition -> awaited.add(workload + " " + partition));
+    }
+
+    void onProgress(Workload workload, String key) {
+        awaited.remove(workload + " " + key);
+    }
+
+    List<String> awaited() {
+        return List.copyOf(awaited);
+    }
+
+    /** Records the start of a send of one new value to each target. */
+    List<Mop.Send> beginSend(int process, List<TopicPartition> targets) {
+        List<Mop.Send> sends = targets.stream()
+                .map(target -> Mop.Send.unknown(target.toString(), newValue(target)))
+                .toList();
+        history.write(process, OpType.INVOKE, Act.SEND, sends);
+        return sends;
+    }
+
+    /** Records the results of a send. The process must retire if this returns INFO. */
+    OpType endSend(int process, Workload workload, List<Mop.Send> results) {
+        List<Mop.Send> stored =
+                results.stream().filter(send -> send.fate() == Fate.ACKED).toList();
+        OpType type = OpType.INFO;
+        if (stored.size() == results.size()) {
+            type = OpType.OK;
+        } else if (results.stream().allMatch(send -> send.fate() == Fate.NOT_APPLIED)) {
+            type = OpType.FAIL;
+        } else {
+            inDoubt.incrementAndGet();
+        }
+        history.write(process, type, Act.SEND, results);
+        acked.addAndGet(stored.size());
+        stored.forEach(send -> onProgress(workload, send.key()));
+        return type;
+    }
+
+    /** Records a group's acknowledged commit. */
+    void committed(int process, Workload workload, List<Mop.Position> offsets) {
+        history.write(process, OpType.OK, Act.COMMIT, offsets);
+        offsets.forEach(offset -> onProgress(workload, offset.key()));
+    }
+
+    /** Records a GROUP_ASSIGN or GROUP_REVOKE, unless it is empty. */
+    void rebalanced(int process, OpType type, Act act, Collection<TopicPartition> moved) {
+        if (!moved.isEmpty()) {
+            history.write(
+                    process,
+                    type,
+                    act,
+                    moved.stream()
+                            .map(partition -> new Mop.Position(partition.toString(), -1))
+                            .toList());
+        }
+    }
+
+    /** Sleeps; an interrupt ends the load. */
+    void pause(int ms) {
+        try {
+            TimeUnit.MILLISECONDS.sleep(ms);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            end();
+        }
+    }
+
     /** A value that was never sent to the partition. */
-    long newValue(TopicPartition partition) {
+    private long newValue(TopicPartition partition) {
         AtomicLong last = values.get(partition);
         if (last == null) {
             throw new IllegalArgumentException(partition + " is not part of this load");
@@ -66,17 +161,14 @@ final class Load {
         readUpTo.merge(partition, offset, Math::max);
     }
 
+    /** After a log truncation the remembered offsets may be out of range. */
+    void forgetReadEnds() {
+        readUpTo.clear();
+    }
+
     /** The offset behind what anybody has read of a partition; 0 at first. */
     long readEnd(TopicPartition partition) {
         return readUpTo.getOrDefault(partition, -1L) + 1;
-    }
-
-    void countAcked(long records) {
-        acked.addAndGet(records);
-    }
-
-    void countInDoubt() {
-        inDoubt.incrementAndGet();
     }
 
     long acked() {

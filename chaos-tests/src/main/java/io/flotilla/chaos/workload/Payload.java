@@ -21,13 +21,16 @@ final class Payload {
 
     /** The value of a record; a negative number, which nobody sends, when its bytes are not what was sent there. */
     static long decode(ConsumerRecord record) {
-        long foreign = -1 - record.offset();
-        byte @Nullable [] bytes = record.value();
+        return decode(record.topicPartition(), record.offset(), record.value());
+    }
+
+    static long decode(TopicPartition partition, long offset, byte @Nullable [] bytes) {
+        long foreign = -1 - offset;
         if (bytes == null) {
             return foreign;
         }
         String text = new String(bytes, StandardCharsets.UTF_8);
-        String start = record.topicPartition() + ":";
+        String start = partition + ":";
         if (!text.startsWith(start) || !text.endsWith(FILLING)) {
             return foreign;
         }

@@ -3,6 +3,7 @@ package io.flotilla.chaos.workload;
 import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
+import io.flotilla.chaos.history.Workload;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.LogTruncationException;
@@ -11,20 +12,20 @@ import io.flotilla.model.error.FlotillaException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
-/**
- * Reads all partitions by assignment. From time to time its process ends and a new one, with a new consumer, starts a
- * little before where others have read. Owned by one thread.
- */
-final class Reader implements Runnable {
-    private static final int POLLS_MIN = 200;
-    private static final int POLLS_MAX = 800;
+/** Reads all partitions by assignment. Owned by one thread. */
+final class Reader {
+    private static final int POLLS_MIN = 50;
+    private static final int POLLS_MAX = 200;
     private static final int STEPS_BACK_MAX = 200;
-    private static final int PAUSE_MS = 20;
+    private static final int PAUSE_MS = 100;
+    private static final int REREAD_PAUSE_MS = 2_000;
     private static final Duration POLL = Duration.ofMillis(200);
+    private static final Map<String, String> CONFIG = Map.of("auto.offset.reset", "none");
 
     private final Load load;
     private final SplittableRandom random;
@@ -34,28 +35,61 @@ final class Reader implements Runnable {
         this.random = random;
     }
 
-    @Override
-    public void run() {
+    /**
+     * Follows the log end, starting a little before it.
+     *
+     * @param restarts whether to replace the consumer periodically, which tests bootstrapping but would hide a stuck
+     *     client
+     */
+    void follow(boolean restarts) {
         while (!load.isEnding()) {
-            runProcess(load.newProcess());
+            int process = load.newProcess(Workload.CONSUMER);
+            try (Consumer consumer = new Consumer(load.config(CONFIG))) {
+                assign(
+                        load,
+                        process,
+                        consumer,
+                        offsets(partition -> Math.max(0, load.readEnd(partition) - random.nextInt(STEPS_BACK_MAX))));
+                int polls = restarts ? random.nextInt(POLLS_MIN, POLLS_MAX) : Integer.MAX_VALUE;
+                while (polls-- > 0 && !load.isEnding()) {
+                    Optional<List<ConsumerRecord>> records = poll(load, process, consumer);
+                    load.pause(PAUSE_MS);
+                    if (records.isEmpty()) {
+                        load.forgetReadEnds();
+                        break;
+                    }
+                    records.get()
+                            .forEach(record -> load.onProgress(
+                                    Workload.CONSUMER, record.topicPartition().toString()));
+                }
+            }
         }
     }
 
-    private void runProcess(int process) {
-        try (Consumer consumer = new Consumer(load.config(Map.of("auto.offset.reset", "none")))) {
-            Map<TopicPartition, Long> starts = new TreeMap<>();
-            load.partitions()
-                    .forEach(partition -> starts.put(
-                            partition, Math.max(0, load.readEnd(partition) - random.nextInt(STEPS_BACK_MAX))));
-            assign(load, process, consumer, starts);
-            int polls = random.nextInt(POLLS_MIN, POLLS_MAX);
-            while (polls-- > 0 && !load.isEnding() && poll(load, process, consumer) != OpType.FAIL) {
-                TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
+    /** Repeatedly reads from offset 0 to the log end, so that brokers keep serving their closed segments. */
+    void reread() {
+        while (!load.isEnding()) {
+            int process = load.newProcess(Workload.REREAD);
+            try (Consumer consumer = new Consumer(load.config(CONFIG))) {
+                Map<TopicPartition, Long> unread = offsets(partition -> Math.max(1, load.readEnd(partition)));
+                assign(load, process, consumer, offsets(partition -> 0L));
+                while (!unread.isEmpty() && !load.isEnding()) {
+                    Optional<List<ConsumerRecord>> records = poll(load, process, consumer);
+                    if (records.isEmpty()) {
+                        break;
+                    }
+                    records.get().forEach(record -> unread.remove(record.topicPartition(), record.offset() + 1));
+                    load.pause(PAUSE_MS);
+                }
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            load.end();
+            load.pause(load.isEnding() ? 0 : REREAD_PAUSE_MS);
         }
+    }
+
+    private Map<TopicPartition, Long> offsets(Function<TopicPartition, Long> offset) {
+        Map<TopicPartition, Long> offsets = new TreeMap<>();
+        load.partitions().forEach(partition -> offsets.put(partition, offset.apply(partition)));
+        return offsets;
     }
 
     static void assign(Load load, int process, Consumer consumer, Map<TopicPartition, Long> starts) {
@@ -68,15 +102,16 @@ final class Reader implements Runnable {
         load.history().write(process, OpType.OK, Act.ASSIGN, positions);
     }
 
-    /** Polls once; FAIL when the consumer can no longer go on. */
-    static OpType poll(Load load, int process, Consumer consumer) {
+    /** Polls once; empty if the poll failed. */
+    static Optional<List<ConsumerRecord>> poll(Load load, int process, Consumer consumer) {
         load.history().write(process, OpType.INVOKE, Act.POLL, List.of());
         List<ConsumerRecord> records;
         try {
             records = consumer.poll(POLL);
         } catch (FlotillaException | LogTruncationException e) {
             load.history().write(process, OpType.FAIL, Act.POLL, List.of());
-            return OpType.FAIL;
+            load.recordError(process, e.toString());
+            return Optional.empty();
         }
         load.history()
                 .write(
@@ -88,6 +123,6 @@ final class Reader implements Runnable {
                                         record.topicPartition().toString(), record.offset(), Payload.decode(record)))
                                 .toList());
         records.forEach(record -> load.readUpTo(record.topicPartition(), record.offset()));
-        return OpType.OK;
+        return Optional.of(records);
     }
 }

@@ -1,12 +1,10 @@
 package io.flotilla.chaos.workload;
 
 import io.flotilla.chaos.history.Mop;
-import io.flotilla.chaos.history.Mop.Fate;
-import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
+import io.flotilla.chaos.history.Workload;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
-import io.flotilla.client.RecordMetadata;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
@@ -16,147 +14,92 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Sends bursts of records, one burst at a time, with acks=all and idempotence. When nobody can say what became of a
- * burst, its process is retired and a new one, with a new producer, goes on. Owned by one thread.
- */
-final class Sender implements Runnable {
-    private static final int BURST_MAX = 12;
-    private static final int PAUSE_MS_MAX = 30;
-
-    /** How long a sender waits for an answer before it gives up. */
-    enum Patience {
-        /** Outlasts every fault: what it sends ends well, however often it is retried. */
-        PATIENT("60000", "30000"),
-        /**
-         * Gives up while a leader is being replaced, as an application with a deadline does: nobody knows how it ended.
-         */
-        HASTY("400", "300");
-
-        private final String deliveryMs;
-        private final String requestMs;
-
-        Patience(String deliveryMs, String requestMs) {
-            this.deliveryMs = deliveryMs;
-            this.requestMs = requestMs;
-        }
-    }
+/** Sends bursts of records through an idempotent producer, one burst at a time. Owned by one thread. */
+final class Sender {
+    private static final int BURST_MAX = 6;
+    private static final int PAUSE_MS_MAX = 200;
+    /** With acks=1 a record is at risk only until it is replicated, so exposing a loss takes a denser load. */
+    private static final int ACKS_1_PAUSE_MS_MAX = 20;
 
     private final Load load;
-    private final Patience patience;
-    private final SplittableRandom random;
     private final String acks;
+    private final SplittableRandom random;
 
-    Sender(Load load, Patience patience, String acks, SplittableRandom random) {
+    Sender(Load load, String acks, SplittableRandom random) {
         this.load = load;
-        this.patience = patience;
         this.acks = acks;
         this.random = random;
     }
 
-    @Override
-    public void run() {
+    /** Sends to one partition, so that waiting for it never delays the sends to another. */
+    void run(Producer shared, TopicPartition partition) {
         while (!load.isEnding()) {
-            runProcess(load.newProcess());
+            runProcess(Workload.PRODUCER, shared, List.of(partition));
         }
     }
 
-    /** Sends until the end, or until an operation ends in doubt. */
-    private void runProcess(int process) {
-        Producer producer = new Producer(load.config(config()));
-        try {
-            OpType last = OpType.OK;
-            while (!load.isEnding() && last != OpType.INFO) {
-                last = sendBurst(process, producer);
-                TimeUnit.MILLISECONDS.sleep(random.nextInt(PAUSE_MS_MAX));
+    /** Sends to all partitions with timeouts shorter than a failover, and replaces the producer after each timeout. */
+    void runHasty() {
+        Map<String, String> config =
+                Map.of("acks", acks, "linger.ms", "2", "delivery.timeout.ms", "400", "request.timeout.ms", "300");
+        while (!load.isEnding()) {
+            Producer producer = new Producer(load.config(config));
+            try {
+                runProcess(Workload.HASTY, producer, load.partitions());
+            } finally {
+                producer.close(Duration.ZERO);
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            load.end();
-        } finally {
-            producer.close(Duration.ZERO);
         }
     }
 
-    private Map<String, String> config() {
-        return Map.of(
-                "acks",
-                acks,
-                "linger.ms",
-                "2",
-                "delivery.timeout.ms",
-                patience.deliveryMs,
-                "request.timeout.ms",
-                patience.requestMs);
+    /** Sends until the load ends or a burst has an unknown outcome. */
+    private void runProcess(Workload workload, Producer producer, List<TopicPartition> partitions) {
+        int process = load.newProcess(workload);
+        OpType last = OpType.OK;
+        while (!load.isEnding() && last != OpType.INFO) {
+            List<TopicPartition> targets = random.ints(1 + random.nextInt(BURST_MAX), 0, partitions.size())
+                    .mapToObj(partitions::get)
+                    .toList();
+            last = load.endSend(process, workload, sendBurst(process, producer, targets));
+            load.pause(random.nextInt(acks.equals("1") ? ACKS_1_PAUSE_MS_MAX : PAUSE_MS_MAX));
+        }
     }
 
-    private OpType sendBurst(int process, Producer producer) throws InterruptedException {
-        List<Mop.Send> invoked = new ArrayList<>();
-        List<TopicPartition> targets = new ArrayList<>();
-        int size = 1 + random.nextInt(BURST_MAX);
-        for (int i = 0; i < size; i++) {
-            TopicPartition partition =
-                    load.partitions().get(random.nextInt(load.partitions().size()));
-            targets.add(partition);
-            invoked.add(Mop.Send.unknown(partition.toString(), load.newValue(partition)));
+    private List<Mop.Send> sendBurst(int process, Producer producer, List<TopicPartition> targets) {
+        List<Mop.Send> invoked = load.beginSend(process, targets);
+        List<CompletableFuture<Mop.Send>> results = new ArrayList<>();
+        for (int i = 0; i < targets.size(); i++) {
+            results.add(send(process, producer, targets.get(i), invoked.get(i)));
         }
-        load.history().write(process, OpType.INVOKE, Act.SEND, invoked);
-        List<@Nullable CompletableFuture<RecordMetadata>> answers = new ArrayList<>();
-        for (int i = 0; i < size; i++) {
-            answers.add(send(producer, targets.get(i), invoked.get(i).value()));
-        }
-        List<Mop.Send> ended = new ArrayList<>();
-        for (int i = 0; i < size; i++) {
-            ended.add(ended(invoked.get(i), answers.get(i)));
-        }
-        OpType type = typeOf(ended);
-        load.history().write(process, type, Act.SEND, ended);
-        load.countAcked(ended.stream().filter(send -> send.fate() == Fate.ACKED).count());
-        if (type == OpType.INFO) {
-            load.countInDoubt();
-        }
-        return type;
+        return results.stream().map(CompletableFuture::join).toList();
     }
 
-    /** Null when the producer refused the record at once. */
-    private static @Nullable CompletableFuture<RecordMetadata> send(
-            Producer producer, TopicPartition partition, long value) {
+    private CompletableFuture<Mop.Send> send(
+            int process, Producer producer, TopicPartition partition, Mop.Send invoked) {
+        long value = invoked.value();
+        Mop.Send rejected = Mop.Send.notApplied(invoked.key(), value);
+        ProducerRecord record = new ProducerRecord(
+                partition.topic(),
+                partition.partition(),
+                null,
+                Payload.key(value),
+                Payload.encode(partition, value),
+                List.of());
         try {
-            return producer.send(new ProducerRecord(
-                    partition.topic(),
-                    partition.partition(),
-                    null,
-                    Payload.key(value),
-                    Payload.encode(partition, value),
-                    List.of()));
+            return producer.send(record).handle((metadata, failure) -> {
+                if (failure == null) {
+                    return Mop.Send.acked(invoked.key(), value, metadata.offset());
+                }
+                load.recordError(process, failure.toString());
+                return failure instanceof FlotillaException known
+                                && known.error().outcome() == Outcome.NOT_APPLIED
+                        ? rejected
+                        : invoked;
+            });
         } catch (FlotillaException e) {
-            return null;
+            load.recordError(process, e.toString());
+            return CompletableFuture.completedFuture(rejected);
         }
-    }
-
-    private static Mop.Send ended(Mop.Send invoked, @Nullable CompletableFuture<RecordMetadata> answer)
-            throws InterruptedException {
-        if (answer == null) {
-            return Mop.Send.notApplied(invoked.key(), invoked.value());
-        }
-        try {
-            return Mop.Send.acked(invoked.key(), invoked.value(), answer.get().offset());
-        } catch (ExecutionException e) {
-            return e.getCause() instanceof FlotillaException failure
-                            && failure.error().outcome() == Outcome.NOT_APPLIED
-                    ? Mop.Send.notApplied(invoked.key(), invoked.value())
-                    : invoked;
-        }
-    }
-
-    private static OpType typeOf(List<Mop.Send> ended) {
-        if (ended.stream().allMatch(send -> send.fate() == Fate.ACKED)) {
-            return OpType.OK;
-        }
-        return ended.stream().allMatch(send -> send.fate() == Fate.NOT_APPLIED) ? OpType.FAIL : OpType.INFO;
     }
 }

@@ -1,6 +1,9 @@
 package io.flotilla.chaos.workload;
 
 import io.flotilla.chaos.history.HistoryWriter;
+import io.flotilla.chaos.history.Workload;
+import io.flotilla.client.Producer;
+import io.flotilla.client.TopicPartition;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
@@ -8,10 +11,15 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -23,10 +31,12 @@ import picocli.CommandLine.Spec;
         description = "Send to and read from a topic until a file appears, then read everything; write a history.",
         mixinStandardHelpOptions = true)
 public final class WorkloadCommand implements Callable<Integer> {
-    /** What it prints as soon as records are acknowledged. */
+    /** What it prints once every workload has made progress. */
     public static final String UNDER_WAY = "load is under way";
 
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final int GROUP_MEMBERS = 3;
     private static final int WATCH_MS = 100;
 
     @Spec
@@ -60,31 +70,68 @@ public final class WorkloadCommand implements Callable<Integer> {
             description = "seed for the generated load; default: ${DEFAULT-VALUE}")
     private long seed;
 
-    @Option(names = "--senders", defaultValue = "6", description = "default: ${DEFAULT-VALUE}")
+    @Option(
+            names = "--senders",
+            defaultValue = "2",
+            description = "producers, each sending to every partition; default: ${DEFAULT-VALUE}")
     private int senders;
 
     @Option(names = "--hasty-senders", defaultValue = "2", description = "default: ${DEFAULT-VALUE}")
     private int hastySenders;
 
-    @Option(names = "--readers", defaultValue = "3", description = "default: ${DEFAULT-VALUE}")
+    @Option(names = "--readers", defaultValue = "2", description = "default: ${DEFAULT-VALUE}")
     private int readers;
 
     @Option(names = "--acks", defaultValue = "all", description = "all, or 1 (may lose); default: ${DEFAULT-VALUE}")
     private String acks = "all";
 
+    @Option(
+            names = "--workloads",
+            split = ",",
+            paramLabel = "NAME",
+            description = "any of ${COMPLETION-CANDIDATES}; default: all of them")
+    private Set<Workload> workloads = EnumSet.allOf(Workload.class);
+
     private final Clock clock = new SystemClock();
+    private final List<Thread> clients = new ArrayList<>();
+    private final List<Producer> producers = new ArrayList<>();
+
+    /** Runs this command without loading the others, so that an earlier release's jars can be on the class path. */
+    public static void main(String[] args) {
+        System.exit(new CommandLine(new WorkloadCommand()).execute(args));
+    }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (HistoryWriter writer = new HistoryWriter(history, clock)) {
+        List<Workload> selected = workloads.stream()
+                .filter(workload -> clientCount(workload) > 0)
+                .sorted()
+                .toList();
+        if (partitions < 1) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(), "--partitions must be at least 1, not " + partitions);
+        }
+        if (Collections.disjoint(selected, List.of(Workload.PRODUCER, Workload.HASTY, Workload.PUBLISH))) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(), "the workloads " + selected + " write nothing; add producer, hasty or publish");
+        }
+        try (HistoryWriter writer = new HistoryWriter(history, clock);
+                GrpcBrokers brokers = new GrpcBrokers(bootstrapServer)) {
             Load load = new Load(bootstrapServer, topic, partitions, writer);
-            List<Thread> clients = clients(load);
-            clients.forEach(Thread::start);
+            SplittableRandom random = new SplittableRandom(seed);
+            for (Workload workload : selected) {
+                for (int i = 0; i < clientCount(workload); i++) {
+                    startClient(workload, i, load, brokers, random.split());
+                }
+            }
+            awaitProgress(load, selected);
             awaitEnd(load);
+            awaitProgress(load, selected);
             load.end();
             for (Thread client : clients) {
                 client.join();
             }
+            producers.forEach(Producer::close);
             boolean all = new FinalReader(load, clock).readAll();
             out().println(all ? "everything was read" : "not everything could be read");
             out().flush();
@@ -92,31 +139,66 @@ public final class WorkloadCommand implements Callable<Integer> {
         }
     }
 
-    private List<Thread> clients(Load load) {
-        SplittableRandom random = new SplittableRandom(seed);
-        List<Thread> clients = new ArrayList<>();
-        for (int i = 0; i < senders; i++) {
-            clients.add(thread("sender-" + i, new Sender(load, Sender.Patience.PATIENT, acks, random.split())));
+    private int clientCount(Workload workload) {
+        return switch (workload) {
+            case PRODUCER -> senders;
+            case HASTY -> hastySenders;
+            case CONSUMER -> readers;
+            case REREAD -> 1;
+            case GROUP, CONSUME -> GROUP_MEMBERS;
+            case PUBLISH -> partitions;
+        };
+    }
+
+    private void startClient(Workload workload, int index, Load load, GrpcBrokers brokers, SplittableRandom random) {
+        String name = workload + "-" + index;
+        switch (workload) {
+            case PRODUCER -> {
+                Producer producer = new Producer(load.config(Map.of("acks", acks)));
+                producers.add(producer);
+                for (TopicPartition partition : load.partitions()) {
+                    Sender sender = new Sender(load, acks, random.split());
+                    start(name + "-" + partition, () -> sender.run(producer, partition));
+                }
+            }
+            case HASTY -> start(name, new Sender(load, acks, random)::runHasty);
+            case CONSUMER -> {
+                start(name, () -> new Reader(load, random).follow(index > 0));
+                if (index == 0) {
+                    start("end-offsets", new EndAsker(load));
+                }
+            }
+            case REREAD -> start(name, new Reader(load, random)::reread);
+            case GROUP -> start(name, () -> GroupConsumer.run(load, index == 0, random));
+            case PUBLISH ->
+                start(name, new GrpcPublisher(load, brokers, load.partitions().get(index), random));
+            case CONSUME -> start(name, () -> GrpcConsumer.run(load, brokers, index, index == 0, random));
         }
-        for (int i = 0; i < hastySenders; i++) {
-            clients.add(thread("hasty-" + i, new Sender(load, Sender.Patience.HASTY, acks, random.split())));
+    }
+
+    /** Gives every workload time to make progress on every partition. The checker reports those that did not. */
+    private void awaitProgress(Load load, List<Workload> selected) {
+        selected.stream().filter(Workload::isContinuous).forEach(load::expectProgress);
+        long startNanos = clock.nanos();
+        while (!load.awaited().isEmpty() && !load.isEnding()) {
+            if (clock.nanos() - startNanos > PROGRESS_NANOS) {
+                out().println("no progress: " + load.awaited());
+                return;
+            }
+            load.pause(WATCH_MS);
         }
-        for (int i = 0; i < readers; i++) {
-            clients.add(thread("reader-" + i, new Reader(load, random.split())));
-        }
-        clients.add(thread("end-asker", new EndAsker(load)));
-        return clients;
     }
 
     /** A client that dies of something unforeseen takes the whole run with it: its history would have a hole. */
-    private static Thread thread(String name, Runnable client) {
+    private void start(String name, Runnable client) {
         Thread thread = new Thread(client, name);
         thread.setUncaughtExceptionHandler((dead, cause) -> {
             System.err.println(dead.getName() + " died");
             cause.printStackTrace();
             Runtime.getRuntime().halt(3);
         });
-        return thread;
+        clients.add(thread);
+        thread.start();
     }
 
     private void awaitEnd(Load load) throws InterruptedException {

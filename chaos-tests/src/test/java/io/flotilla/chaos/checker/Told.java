@@ -4,6 +4,7 @@ import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
+import io.flotilla.chaos.history.Workload;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -17,9 +18,40 @@ final class Told {
     private static final long MS = 1_000_000;
 
     private final List<Op> ops = new ArrayList<>();
+    private long waitedNanos;
+
+    Told waits(int seconds) {
+        waitedNanos += seconds * 1_000 * MS;
+        return this;
+    }
+
+    Told runs(int process, Workload workload) {
+        return tell(process, OpType.INFO, Act.CLIENT, new Mop.Client(workload));
+    }
+
+    Told injects(Mop.Fault fault) {
+        return tell(-1, OpType.INVOKE, Act.FAULT, fault).tell(-1, OpType.OK, Act.FAULT, fault);
+    }
+
+    Told removes(Mop.Fault fault) {
+        return tell(-1, OpType.INVOKE, Act.FAULT_END, fault).tell(-1, OpType.OK, Act.FAULT_END, fault);
+    }
+
+    Told gains(int process) {
+        return tell(process, OpType.OK, Act.GROUP_ASSIGN, new Mop.Position(KEY, -1));
+    }
+
+    Told revokes(int process, OpType type) {
+        return tell(process, type, Act.GROUP_REVOKE, new Mop.Position(KEY, -1));
+    }
+
+    Told commits(int process, long offset, OpType result) {
+        Mop position = new Mop.Position(KEY, offset);
+        return tell(process, OpType.INVOKE, Act.COMMIT, position).tell(process, result, Act.COMMIT, position);
+    }
 
     Told tell(int process, OpType type, Act f, Mop... mops) {
-        ops.add(new Op(ops.size(), process, type, f, List.of(mops), ops.size() * MS));
+        ops.add(new Op(ops.size(), process, type, f, List.of(mops), ops.size() * MS + waitedNanos));
         return this;
     }
 

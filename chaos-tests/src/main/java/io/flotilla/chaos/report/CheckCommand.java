@@ -1,12 +1,20 @@
-package io.flotilla.chaos.checker;
+package io.flotilla.chaos.report;
 
+import io.flotilla.chaos.checker.AnomalyKind;
+import io.flotilla.chaos.checker.HistoryChecker;
+import io.flotilla.chaos.checker.Verdict;
 import io.flotilla.chaos.history.HistoryFile;
+import io.flotilla.chaos.history.Op;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.CommandSpec;
@@ -37,10 +45,21 @@ public final class CheckCommand implements Callable<Integer> {
             description = "what the run's settings allow, for example lost-write,unseen with acks=1")
     private Set<AnomalyKind> legal = EnumSet.noneOf(AnomalyKind.class);
 
+    @Option(names = "--report", paramLabel = "FILE", description = "also write an HTML report to this file")
+    private @Nullable Path report;
+
     @Override
     public Integer call() throws IOException {
-        Verdict verdict = HistoryChecker.check(HistoryFile.read(file), legal);
+        if (report != null && Files.exists(report) && Files.isSameFile(report, file)) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(), "--report " + report + " would overwrite the history; name another file");
+        }
+        List<Op> ops = HistoryFile.read(file);
+        Verdict verdict = HistoryChecker.check(ops, legal);
         verdict.print(spec.commandLine().getOut());
+        if (report != null) {
+            HtmlReport.write(report, file.toString(), ops, verdict);
+        }
         return verdict.holds() ? 0 : 1;
     }
 

@@ -1,0 +1,67 @@
+package io.flotilla.chaos.checker;
+
+import io.flotilla.chaos.history.Mop;
+import io.flotilla.chaos.history.Op;
+import io.flotilla.chaos.history.Op.Act;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+
+/** Checks a scenario's limits on leader changes and client errors, and that an expected loss happened. */
+final class Expectations {
+    /** What follows when a log loses its tail and reuses the offsets. */
+    static final Set<AnomalyKind> LOSS = Set.of(
+            AnomalyKind.LOST_WRITE,
+            AnomalyKind.UNSEEN,
+            AnomalyKind.INCONSISTENT_OFFSETS,
+            AnomalyKind.NONMONOTONIC_SEND,
+            AnomalyKind.REALTIME_ORDER,
+            AnomalyKind.END_OFFSET,
+            AnomalyKind.GROUP_REWIND);
+
+    private Expectations() {}
+
+    /** Call after {@link Losses}. */
+    static void check(Facts facts, Statistics statistics, Findings findings) {
+        facts.expectation().ifPresent(expected -> {
+            checkChanges(
+                    "a partition's leader",
+                    statistics.partitionLeaderChanges(),
+                    expected.maxPartitionLeaderChanges(),
+                    facts,
+                    findings);
+            checkChanges(
+                    "the active controller",
+                    statistics.controllerChanges(),
+                    expected.maxControllerChanges(),
+                    facts,
+                    findings);
+        });
+        if (facts.has(Mop.Rule.NO_CLIENT_ERRORS)) {
+            for (Op op : facts.clientErrors()) {
+                findings.add(
+                        AnomalyKind.CLIENT_ERROR,
+                        "process " + op.process()
+                                + facts.workload(op)
+                                        .map(workload -> " (" + workload + ")")
+                                        .orElse("") + " in op " + op.idx() + ": "
+                                + ((Mop.Failure) op.mops().get(0)).message(),
+                        List.of(op.idx()));
+            }
+        }
+        if (facts.has(Mop.Rule.LOSS_EXPECTED)
+                && Collections.disjoint(
+                        findings.counts().keySet(), Set.of(AnomalyKind.LOST_WRITE, AnomalyKind.UNSEEN))) {
+            findings.add(AnomalyKind.VACUOUS, "the scenario expects a loss, but no record was lost");
+        }
+    }
+
+    private static void checkChanges(String role, int changes, int max, Facts facts, Findings findings) {
+        if (changes > max) {
+            findings.add(
+                    AnomalyKind.FLAPPING,
+                    "changes of " + role + ": " + changes + "; at most " + max + " allowed",
+                    facts.ops(Act.LEADER).stream().map(Op::idx).toList());
+        }
+    }
+}

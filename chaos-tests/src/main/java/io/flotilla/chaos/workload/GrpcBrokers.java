@@ -1,0 +1,45 @@
+package io.flotilla.chaos.workload;
+
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/** A plain gRPC channel to each broker, with the keepalive that docs/grpc.md recommends. Thread-safe. */
+final class GrpcBrokers implements AutoCloseable {
+    private static final Set<Status.Code> RETRIABLE =
+            Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.RESOURCE_EXHAUSTED);
+
+    private final List<ManagedChannel> channels = new ArrayList<>();
+
+    GrpcBrokers(String bootstrapServer) {
+        for (String endpoint : bootstrapServer.split(",", -1)) {
+            channels.add(Grpc.newChannelBuilder("dns:///" + endpoint.strip(), InsecureChannelCredentials.create())
+                    .keepAliveTime(15, TimeUnit.SECONDS)
+                    .keepAliveTimeout(5, TimeUnit.SECONDS)
+                    .build());
+        }
+    }
+
+    /** Any index is valid; consecutive ones select different brokers. */
+    ManagedChannel channel(int index) {
+        ManagedChannel channel = channels.get(Math.floorMod(index, channels.size()));
+        // gRPC's reconnect backoff grows to minutes and would count as an outage.
+        channel.resetConnectBackoff();
+        return channel;
+    }
+
+    /** Whether the API tells clients to retry on any broker. Such a failure is not a client error. */
+    static boolean isRetriable(Throwable failure) {
+        return RETRIABLE.contains(Status.fromThrowable(failure).getCode());
+    }
+
+    @Override
+    public void close() {
+        channels.forEach(ManagedChannel::shutdownNow);
+    }
+}
