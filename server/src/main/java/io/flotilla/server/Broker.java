@@ -3,6 +3,7 @@ package io.flotilla.server;
 import io.flotilla.broker.api.data.StreamLimits;
 import io.flotilla.broker.api.metadata.WatchManager;
 import io.flotilla.broker.group.GroupSettings;
+import io.flotilla.broker.log.disk.DiskProbe;
 import io.flotilla.broker.log.scrub.ReplicaComparator;
 import io.flotilla.broker.metadata.AppliedMetadata;
 import io.flotilla.broker.metadata.FeedOutage;
@@ -25,6 +26,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,12 +49,14 @@ public final class Broker {
     private final MetadataFollower follower;
 
     /**
+     * @param probes one per log directory, polled by the caller
      * @param mover moves logs between directories
      * @param onFatal receives the reason why the process must exit
      */
     public Broker(
             BrokerContext base,
             LogManager logs,
+            List<DiskProbe> probes,
             Executor mover,
             GroupSettings groupSettings,
             Consumer<String> onFatal) {
@@ -67,9 +71,12 @@ public final class Broker {
                 base.ports.metadataLoop(),
                 List.of(engine.replicas(), groups.listener(), base.image, watch, base.run, statics),
                 statics.forBroker());
+        long sessionNanos = TimeUnit.MILLISECONDS.toNanos(config.replication().sessionTimeoutMs());
+        HealthReporter health =
+                new HealthReporter(probes, logs, () -> engine.fetcher().unreachableBrokers(sessionNanos));
         this.lifecycle = new BrokerLifecycle(
                 new BrokerLifecycle.Ports(
-                        base.ports.control(), base.clock, base.controller, engine.replicas(), applied),
+                        base.ports.control(), base.clock, base.controller, engine.replicas(), applied, health),
                 registration(base, logs),
                 LifecycleSettings.of(
                         config.replication().heartbeatIntervalMs(),

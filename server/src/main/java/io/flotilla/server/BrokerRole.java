@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.log.disk.DiskProbe;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.loop.PartitionLoop;
 import io.flotilla.broker.replica.LogManager;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -87,7 +89,12 @@ final class BrokerRole implements AutoCloseable {
         this.threads = threads;
         NodeConfig config = base.config;
         this.broker = new Broker(
-                base, recovery.logs(), directories.mover(), GroupEngine.settings(config.groups()), faultHandler::stop);
+                base,
+                recovery.logs(),
+                directories.probes(),
+                directories.mover(),
+                GroupEngine.settings(config.groups()),
+                faultHandler::stop);
         this.network = new ClientNetwork(config.network(), base.budget, base.ports.readers(), base.clock);
         for (PartitionLoop loop : broker.partitionLoops()) {
             loopThreads.add(threads.thread("partition-loop-" + loopThreads.size(), loop::run));
@@ -149,16 +156,20 @@ final class BrokerRole implements AutoCloseable {
                 new GroupLagMetrics(broker.groups.lags()));
     }
 
-    /** Ready once the controller lets it serve. */
+    /** Ready once the controller lets it serve, unless a disk is stalled. */
     Health.Role health() {
         long epoch = broker.lifecycle().brokerEpoch();
         String lacking = epoch < 0
                 ? "not registered yet: waiting for an active controller"
                 : broker.lifecycle().fenced() ? "fenced by the controller" : "";
+        Optional<String> stalled = directories.probes().stream()
+                .filter(DiskProbe::isStalled)
+                .map(probe -> "log directory " + probe.directory() + " is stalled")
+                .findFirst();
         Map<String, Long> facts = new LinkedHashMap<>();
         facts.put("epoch", epoch);
         facts.put("metadataRevision", base.image.get().revision());
-        return new Health.Role("broker", lacking, facts);
+        return new Health.Role("broker", stalled.orElse(lacking), facts);
     }
 
     /** Has {@link #awaitLogs} return soon, whatever is not recovered yet; then it must not be started. Any thread. */

@@ -6,6 +6,7 @@ import io.flotilla.broker.log.cleaner.LogCleaner;
 import io.flotilla.broker.log.directory.DirectorySettings;
 import io.flotilla.broker.log.directory.InvalidLogDirectoryException;
 import io.flotilla.broker.log.directory.LogDirectory;
+import io.flotilla.broker.log.disk.DiskProbe;
 import io.flotilla.broker.log.disk.FileDisk;
 import io.flotilla.broker.log.disk.OpenFileCache;
 import io.flotilla.broker.log.disk.SyncWatch;
@@ -21,6 +22,7 @@ import io.flotilla.server.config.FileDescriptors;
 import io.flotilla.server.config.LogDefaults;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.metrics.DirectoryMetrics;
+import io.flotilla.server.metrics.DiskProbeMetrics;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.OpenFileMetrics;
 import java.nio.file.Path;
@@ -54,6 +56,7 @@ final class LogDirectories implements AutoCloseable {
     /** Threads that use the directories by themselves; ended before the directories are closed. */
     private final List<ExecutorService> writers = new ArrayList<>();
 
+    private final DiskProbes probes;
     private final SyncWatch syncs;
     private final OpenFileCache openFiles;
 
@@ -64,6 +67,7 @@ final class LogDirectories implements AutoCloseable {
     private @Nullable SharedCleanerThrottle pace;
 
     private LogDirectories(SyncWatch syncs, OpenFileCache openFiles, NodeThreads threads) {
+        this.probes = new DiskProbes(threads);
         this.syncs = syncs;
         this.openFiles = openFiles;
         this.mover = threads.single("log-mover");
@@ -112,6 +116,9 @@ final class LogDirectories implements AutoCloseable {
                 SPACE_LOOK_MS,
                 SPACE_LOOK_MS,
                 TimeUnit.MILLISECONDS);
+        opened.all()
+                .forEach(directory -> opened.probes.start(
+                        directory, clock, config.replication().sessionTimeoutMs()));
         opened.compact(config.storage().cleaner(), clock, threads);
         return opened;
     }
@@ -208,8 +215,13 @@ final class LogDirectories implements AutoCloseable {
 
     /** The directories as operators watch them. */
     MetricGroup metrics() {
-        List<MetricGroup> groups = List.of(new DirectoryMetrics(all()), new OpenFileMetrics(openFiles));
+        List<MetricGroup> groups =
+                List.of(new DirectoryMetrics(all()), new DiskProbeMetrics(probes()), new OpenFileMetrics(openFiles));
         return readings -> groups.forEach(group -> group.read(readings));
+    }
+
+    List<DiskProbe> probes() {
+        return probes.all();
     }
 
     List<LogDirectory> all() {
@@ -229,6 +241,7 @@ final class LogDirectories implements AutoCloseable {
     /** Only once nothing uses a log any more. */
     @Override
     public void close() {
+        probes.close();
         if (pace != null) {
             pace.stop();
         }

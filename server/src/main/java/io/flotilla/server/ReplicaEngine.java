@@ -130,6 +130,10 @@ final class ReplicaEngine {
         return streams;
     }
 
+    ReplicaFetcher fetcher() {
+        return fetcher;
+    }
+
     ReplicaManager replicas() {
         return replicas;
     }

@@ -25,6 +25,11 @@ public final class ImagePeers implements ReplicaPeers {
     }
 
     @Override
+    public boolean mayLead(int peerId) {
+        return image.get().brokers().eligible(peerId);
+    }
+
+    @Override
     public Optional<ReplicaStreamParams> streamParams(int leaderId) {
         MetadataImage now = image.get();
         Optional<BrokerRegistration> own = now.brokers()

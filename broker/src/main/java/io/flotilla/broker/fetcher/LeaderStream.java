@@ -32,6 +32,9 @@ final class LeaderStream {
     /** The attempt whose events count; null between attempts. Written on the control loop. */
     private volatile @Nullable Attempt current;
 
+    /** Ticks since the leader last responded. Unlike a timestamp, this ignores pauses of our own process. */
+    private final AtomicLong silentTicks = new AtomicLong();
+
     // The control loop's alone:
     private Backoff backoff;
     /** A timer will try to open the stream. */
@@ -74,6 +77,16 @@ final class LeaderStream {
         });
     }
 
+    boolean isUnreachable(long timeoutNanos) {
+        FetcherSettings settings = context.settings();
+        return silentTicks.get() * settings.heartbeatNanos() >= Math.max(timeoutNanos, settings.silenceNanosMax());
+    }
+
+    /** An unreachable broker is retried after its partitions have moved, so that they do not move back too early. */
+    private boolean isNeeded() {
+        return !wanting.isEmpty() || isUnreachable(0);
+    }
+
     private void wanted() {
         keepTicking();
         if (!retrying) {
@@ -89,7 +102,7 @@ final class LeaderStream {
     }
 
     private void open() {
-        if (closed || current != null || wanting.isEmpty()) {
+        if (closed || current != null || !isNeeded()) {
             return;
         }
         Optional<ReplicaStreamParams> params = context.peers().streamParams(leaderId);
@@ -123,7 +136,11 @@ final class LeaderStream {
         if (closed) {
             return;
         }
-        if (wanting.isEmpty()) {
+        silentTicks.incrementAndGet();
+        if (!isNeeded() || !context.peers().mayLead(leaderId)) {
+            silentTicks.set(0);
+        }
+        if (!isNeeded()) {
             drop();
             ticking = false;
             if (!wanting.isEmpty()) { // somebody asked while the stream still was there
@@ -142,6 +159,8 @@ final class LeaderStream {
                 drop();
                 retryLater();
             }
+        } else if (!retrying) {
+            open();
         }
         tickLater();
     }
@@ -219,10 +238,15 @@ final class LeaderStream {
 
         @Override
         public void onHeartbeat() {
-            heardAtNanos = context.clock().nanos();
+            heard();
             if (!accepted) {
                 context.loop().execute(this::accept);
             }
+        }
+
+        private void heard() {
+            heardAtNanos = context.clock().nanos();
+            silentTicks.lazySet(0);
         }
 
         private void accept() {
@@ -238,7 +262,7 @@ final class LeaderStream {
 
         @Override
         public void onResponse(PartitionId partition, ReceivedResponse response) {
-            heardAtNanos = context.clock().nanos();
+            heard();
             if (current != this) {
                 return;
             }

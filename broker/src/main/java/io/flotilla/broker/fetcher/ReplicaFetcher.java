@@ -5,6 +5,7 @@ import io.flotilla.broker.partition.replication.ReplicaRequest;
 import io.flotilla.broker.partition.replication.ReplicaRequestSender;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.time.Clock;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -51,6 +52,15 @@ public final class ReplicaFetcher implements ReplicaRequestSender, AutoCloseable
         for (LeaderStream leader : leaders.values()) {
             leader.send();
         }
+    }
+
+    /** The unfenced brokers that have not responded to this follower for the given time, ascending. */
+    public List<Integer> unreachableBrokers(long timeoutNanos) {
+        return leaders.entrySet().stream()
+                .filter(leader -> leader.getValue().isUnreachable(timeoutNanos))
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
     }
 
     /** Gives up all streams; what is asked from now on is dropped. */

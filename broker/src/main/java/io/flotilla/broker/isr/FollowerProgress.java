@@ -5,6 +5,12 @@ final class FollowerProgress {
     /** Stands for "nothing heard in this epoch". */
     static final long NOTHING = -1;
 
+    /** A replica is slow when its lag exceeds the maximum divided by this. */
+    private static final int SLOW_LAG_DIVISOR = 4;
+
+    /** How long a replica stays slow, in multiples of the maximum lag. */
+    private static final int SLOW_FOR_LAGS = 5;
+
     private final int brokerId;
     private final long logRevision;
     /** Epoch that the follower's fetch stream was opened with, or {@link #NOTHING}. */
@@ -19,6 +25,9 @@ final class FollowerProgress {
     private long heardAtNanos = Long.MIN_VALUE;
     /** The last moment known at which it held all that the log held. */
     private long caughtUpAtNanos;
+    /** It counts as slow before this time. */
+    private long slowUntilNanos;
+
     /** Proven dead, and not heard since. */
     private boolean lost;
     /** When it may next be proposed for the ISR. */
@@ -29,6 +38,7 @@ final class FollowerProgress {
         this.logRevision = logRevision;
         this.caughtUpAtNanos = nowNanos;
         this.joinAtNanos = nowNanos;
+        this.slowUntilNanos = nowNanos;
     }
 
     /** Judges a message before its offset is believed. */
@@ -61,6 +71,9 @@ final class FollowerProgress {
     }
 
     void update(ReplicaReport report, LagCheck lagCheck) {
+        if (reportedOffset != NOTHING && isSlow(lagCheck)) {
+            slowUntilNanos = lagCheck.nowNanos() + SLOW_FOR_LAGS * lagCheck.lagNanosMax();
+        }
         reportedOffset = Math.max(reportedOffset, Math.min(report.reportedOffset(), lagCheck.logEnd()));
         seenRound = Math.max(seenRound, report.seenRound());
         heardAtNanos = lagCheck.nowNanos();
@@ -71,6 +84,16 @@ final class FollowerProgress {
     /** Whether the replica was last caught up too long ago for the ISR (R17). */
     boolean isLagging(LagCheck lagCheck) {
         return lagCheck.exceedsMaxLag(lagCheck.caughtUpAtNanos(reportedOffset, caughtUpAtNanos));
+    }
+
+    /** Whether its recent lag has stayed far below the maximum, so that it would do better than a slow leader. */
+    boolean isFast(LagCheck lagCheck) {
+        return lagCheck.nowNanos() - slowUntilNanos >= 0 && !isSlow(lagCheck);
+    }
+
+    private boolean isSlow(LagCheck lagCheck) {
+        long lagNanos = lagCheck.nowNanos() - lagCheck.caughtUpAtNanos(reportedOffset, caughtUpAtNanos);
+        return lagNanos > lagCheck.lagNanosMax() / SLOW_LAG_DIVISOR;
     }
 
     /** Whether a member of the ISR may remain one. */

@@ -337,6 +337,7 @@ public final class LeaderState {
                 && followers
                         .members(committed)
                         .anyMatch(follower -> follower.isInSync(lagCheck(nowNanos))
+                                && (drained || follower.isFast(lagCheck(nowNanos)))
                                 && follower.reportedOffset() >= highWatermark
                                 && eligibility.mayJoin(follower.brokerId(), brokerEpochOf(follower.brokerId())));
     }

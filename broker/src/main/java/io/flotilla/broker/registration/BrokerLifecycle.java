@@ -16,9 +16,11 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
+import io.flotilla.proto.internal.v1.BrokerHealth;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,7 +66,12 @@ public final class BrokerLifecycle {
      * @param loop the lifecycle's thread; may be another than the metadata follower's
      */
     public record Ports(
-            ControlLoop loop, Clock clock, ControllerClient controller, LocalLogs logs, AppliedMetadata metadata) {}
+            ControlLoop loop,
+            Clock clock,
+            ControllerClient controller,
+            LocalLogs logs,
+            AppliedMetadata metadata,
+            Supplier<BrokerHealth> health) {}
 
     /** @param registration what to register; its directories are filled in from the marks */
     public BrokerLifecycle(Ports ports, Registration registration, LifecycleSettings settings, LifecycleEvents events) {
@@ -257,14 +264,16 @@ public final class BrokerLifecycle {
         Registered known = Objects.requireNonNull(consent, "heartbeat before broker registration");
         MetadataImage image = ports.metadata().image();
         boolean caughtUp = image.revision() >= known.revision();
+        BrokerHealth health = ports.health().get();
         return new Heartbeat(
                 known.brokerEpoch(),
                 image.revision(),
-                caughtUp && !wantShutdown,
+                caughtUp && !wantShutdown && !health.getDiskStalled(),
                 wantShutdown,
                 caughtUp ? lostAndCountedOn(image) : List.of(),
                 ports.logs().failedDirectories(),
-                caughtUp);
+                caughtUp,
+                health);
     }
 
     private List<LostLog> lostAndCountedOn(MetadataImage image) {

@@ -7,6 +7,7 @@ import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.proto.internal.v1.BrokerHealth;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -78,7 +79,8 @@ public interface ControllerClient {
             boolean wantShutdown,
             List<LostLog> lostReplicas,
             List<DirectoryId> failedDirectories,
-            boolean recoveryReported) {
+            boolean recoveryReported,
+            BrokerHealth health) {
         public Heartbeat {
             lostReplicas = List.copyOf(lostReplicas);
             failedDirectories = List.copyOf(failedDirectories);

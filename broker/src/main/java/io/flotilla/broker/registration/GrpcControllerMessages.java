@@ -45,7 +45,8 @@ final class GrpcControllerMessages {
                 .setAppliedRevision(heartbeat.appliedRevision())
                 .setWantUnfenced(heartbeat.wantUnfenced())
                 .setWantShutdown(heartbeat.wantShutdown())
-                .setRecoveryReported(heartbeat.recoveryReported());
+                .setRecoveryReported(heartbeat.recoveryReported())
+                .setHealth(heartbeat.health());
         heartbeat
                 .lostReplicas()
                 .forEach(lost -> message.addLostReplicas(LostReplica.newBuilder()

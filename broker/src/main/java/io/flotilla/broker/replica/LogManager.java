@@ -195,6 +195,13 @@ public final class LogManager {
                 .toList();
     }
 
+    /** Whether an online directory rejects leader appends for lack of space. Does not access the disk. */
+    public boolean hasFullDirectory() {
+        return directories.stream()
+                .anyMatch(directory ->
+                        !directory.health().isOffline() && !directory.space().acceptsLeaderAppends());
+    }
+
     /** How many logs are open. */
     public int openLogCount() {
         return openLogs.size();

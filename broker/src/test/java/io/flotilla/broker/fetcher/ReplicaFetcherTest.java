@@ -109,6 +109,25 @@ class ReplicaFetcherTest {
     }
 
     @Test
+    void anUnreachableLeaderIsReportedUntilItRespondsEvenIfItsPartitionsMove() {
+        asks();
+        leaderAccepts();
+        loop.pass(2_900);
+        assertThat(fetcher.unreachableBrokers(3_000 * MS)).isEmpty();
+        loop.pass(100);
+        assertThat(fetcher.unreachableBrokers(3_000 * MS)).containsExactly(LEADER);
+
+        fetcher.enqueue(LEADER, ORDERS, new ReplicaRequest(5, 4, 1, 0, new ReplicaRequestType.Stop()));
+        loop.pass(60_000);
+        assertThat(fetcher.unreachableBrokers(3_000 * MS)).containsExactly(LEADER);
+
+        leaderAccepts();
+        loop.pass(60_000);
+        assertThat(fetcher.unreachableBrokers(3_000 * MS)).isEmpty();
+        assertThat(transport.last().closed).isTrue();
+    }
+
+    @Test
     void aLeaderThatIsSlowToAcceptIsGivenMoreTime() {
         asks();
         ScriptedTransport.Opened first = transport.last();

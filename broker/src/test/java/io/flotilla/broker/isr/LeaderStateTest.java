@@ -176,6 +176,20 @@ class LeaderStateTest {
     }
 
     @Test
+    void r17LeaderWithALateDiskStaysIfItsFollowersAreSlowToo() {
+        var leader = leaderWith(isr(1, 2, 3))
+                .appendedUnsyncedUpTo(10)
+                .fetchedBy(2, 0)
+                .fetchedBy(3, 0)
+                .after(LAG_MS_MAX / 2);
+        assertThat(leader.fetchedBy(2, 10).fetchedBy(3, 10).after(LAG_MS_MAX).proposals())
+                .isZero();
+        assertThat(leader.after(4 * LAG_MS_MAX).lastProposal().resign())
+                .as("its own fsync hangs")
+                .isTrue();
+    }
+
+    @Test
     void r17LeaderWithALateDiskStaysWhileNobodyCanReplaceIt() {
         var leader = leaderWith(isr(1), 1, 0).appendedUnsyncedUpTo(10).after(2 * LAG_MS_MAX);
         assertThat(leader.proposals()).isZero();

@@ -29,6 +29,7 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.proto.internal.v1.BrokerHealth;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -57,8 +58,9 @@ class BrokerLifecycleTest {
     private final ScriptedLogs logs = new ScriptedLogs(MARK);
     private final MetadataStage metadata = new MetadataStage(loop);
     private final List<FlotillaError> fatal = new ArrayList<>();
+    private BrokerHealth health = BrokerHealth.getDefaultInstance();
     private final BrokerLifecycle lifecycle = new BrokerLifecycle(
-            new BrokerLifecycle.Ports(loop, loop, controller, logs, metadata.applied()),
+            new BrokerLifecycle.Ports(loop, loop, controller, logs, metadata.applied(), () -> health),
             new Registration(
                     "c1", 1, run(EPOCH), 1, false, Optional.empty(), Map.of(), FeatureRange.CURRENT, List.of()),
             new LifecycleSettings(
@@ -159,13 +161,13 @@ class BrokerLifecycleTest {
     void itAsksToServeOnceItHasAppliedItsRegistrationAndReportedWhatItLost() {
         register();
         logs.lost = List.of(LOST);
-        assertThat(heartbeat()).isEqualTo(new Heartbeat(EPOCH, 0, false, false, List.of(), List.of(), false));
+        assertThat(heartbeat()).isEqualTo(new Heartbeat(EPOCH, 0, false, false, List.of(), List.of(), false, health));
 
         MetadataImage image = registeredImage(led(2, 1, 1));
         apply(image);
 
         assertThat(heartbeat())
-                .isEqualTo(new Heartbeat(EPOCH, image.revision(), true, false, List.of(LOST), List.of(), true));
+                .isEqualTo(new Heartbeat(EPOCH, image.revision(), true, false, List.of(LOST), List.of(), true, health));
         assertThat(lifecycle.ready()).isNotDone();
         assertThat(lifecycle.fenced()).isTrue();
 

@@ -31,6 +31,7 @@ import io.flotilla.proto.internal.v1.AllocateProducerIdsRequest;
 import io.flotilla.proto.internal.v1.AllocateProducerIdsResponse;
 import io.flotilla.proto.internal.v1.AlterPartitionRequest;
 import io.flotilla.proto.internal.v1.AlterPartitionResponse;
+import io.flotilla.proto.internal.v1.BrokerHealth;
 import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
 import io.flotilla.proto.internal.v1.HeartbeatRequest;
 import io.flotilla.proto.internal.v1.HeartbeatResponse;
@@ -268,7 +269,14 @@ class GrpcControllerClientTest {
     void heartbeatsGoOutAndAnswersComeBack() throws Exception {
         HeartbeatStream stream = client.openHeartbeats(sink());
         stream.send(new Heartbeat(
-                4, 17, true, false, List.of(new LostLog(ORDERS_0, 4)), List.of(new DirectoryId(new UUID(3, 3))), true));
+                4,
+                17,
+                true,
+                false,
+                List.of(new LostLog(ORDERS_0, 4)),
+                List.of(new DirectoryId(new UUID(3, 3))),
+                true,
+                BrokerHealth.getDefaultInstance()));
 
         HeartbeatRequest request = (HeartbeatRequest) asked.poll(WAIT_S_MAX, TimeUnit.SECONDS);
         assertThat(request.getAppliedRevision()).isEqualTo(17);

@@ -31,6 +31,7 @@ final class Causes {
             case ADMINISTER ->
                 who(command) + " " + asked(command.getAdminister().getOperationCase());
             case BALANCE_LEADERS -> "the active controller ran a preferred leader election";
+            case REPLACE_LEADERS -> command.getReplaceLeaders().getReason();
             default -> "a command of type " + command.getCommandCase();
         };
     }

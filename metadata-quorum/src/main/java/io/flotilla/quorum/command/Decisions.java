@@ -50,6 +50,7 @@ public final class Decisions {
             case SET_STATIC_CONFIGS -> BrokerConfigs.setStatic(image, command.getSetStaticConfigs());
             case ADMINISTER -> Administration.decide(image, command.getAdminister(), command.getSeed());
             case BALANCE_LEADERS -> BalanceLeaders.decide(image, command.getBalanceLeaders());
+            case REPLACE_LEADERS -> ReplaceLeaders.decide(image, command.getReplaceLeaders());
             case NOOP, COMPARE_IMAGES -> Decision.nothing();
             case COMMAND_NOT_SET ->
                 Decision.reject(ErrorCode.INVALID_REQUEST, "this version does not support the command type");

@@ -9,6 +9,7 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.BeginShutdownCommand;
+import io.flotilla.proto.internal.v1.BrokerHealth;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.HeartbeatRequest;
 import io.flotilla.proto.internal.v1.HeartbeatResponse;
@@ -116,6 +117,14 @@ final class BrokerStreams {
                 tell(stream, broker, false);
             });
         }
+    }
+
+    /** The latest health report of each connected broker. */
+    Map<Integer, BrokerHealth> health() {
+        Map<Integer, BrokerHealth> reports = new TreeMap<>();
+        streams.forEach(
+                (id, stream) -> registration(stream).ifPresent(broker -> reports.put(id, stream.last.getHealth())));
+        return reports;
     }
 
     /** Forgets a stream; empty when it was replaced before, or never heard. */

@@ -11,8 +11,10 @@ import io.flotilla.proto.internal.v1.BrokerToFence;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.FenceBrokersCommand;
 import io.flotilla.proto.internal.v1.HeartbeatRequest;
+import io.flotilla.proto.internal.v1.ReplaceLeadersCommand;
 import io.flotilla.proto.internal.v1.SetStaticConfigsCommand;
 import io.flotilla.quorum.command.BalanceLeaders;
+import io.flotilla.quorum.command.DegradedBrokers;
 import io.flotilla.quorum.command.ImageDigest;
 import io.flotilla.quorum.liveness.BrokerSessions;
 import io.flotilla.quorum.liveness.LivenessAction;
@@ -50,6 +52,7 @@ final class ControllerTerm {
     private long publishAtNanos;
     private long tickedAtNanos;
     private long balanceAtNanos;
+    private long healthCheckAtNanos;
     private boolean ended;
 
     ControllerTerm(ActiveController.Ports ports, ControllerSettings settings, long term) {
@@ -62,6 +65,7 @@ final class ControllerTerm {
         this.bootstrapAtNanos = ports.clock().nanos();
         this.publishAtNanos = bootstrapAtNanos;
         this.tickedAtNanos = bootstrapAtNanos;
+        this.healthCheckAtNanos = bootstrapAtNanos;
         this.balanceAtNanos = bootstrapAtNanos + balanceNanos();
     }
 
@@ -82,15 +86,16 @@ final class ControllerTerm {
             balance();
         }
         FenceBrokersCommand.Builder fence = FenceBrokersCommand.newBuilder();
+        if (now - healthCheckAtNanos >= 0) {
+            healthCheckAtNanos = now + settings.liveness().repeatNanos();
+            DegradedBrokers degraded = new DegradedBrokers(image(), streams.health());
+            fence.addAllBrokers(degraded.fencings());
+            degraded.replacements().forEach(this::replaceLeaders);
+        }
         for (LivenessAction action : sessions.due(now)) {
             if (action instanceof Probe probe) {
                 probe(probe);
             } else if (action instanceof Fence suspect) {
-                LOG.warn(
-                        "fencing broker {} (epoch {}): {}",
-                        suspect.brokerId(),
-                        suspect.brokerEpoch(),
-                        suspect.reason());
                 fence.addBrokers(BrokerToFence.newBuilder()
                         .setBrokerId(suspect.brokerId())
                         .setBrokerEpoch(suspect.brokerEpoch())
@@ -102,7 +107,20 @@ final class ControllerTerm {
         }
     }
 
+    private void replaceLeaders(int broker, ReplaceLeadersCommand command) {
+        if (submit("the failover from broker " + broker, Command.newBuilder().setReplaceLeaders(command))) {
+            LOG.warn("Electing new leaders for {} partitions: {}", command.getReplacementsCount(), command.getReason());
+        }
+    }
+
     private void fence(FenceBrokersCommand.Builder fence) {
+        for (BrokerToFence broker : fence.getBrokersList()) {
+            LOG.warn(
+                    "fencing broker {} (epoch {}): {}",
+                    broker.getBrokerId(),
+                    broker.getBrokerEpoch(),
+                    broker.getReason());
+        }
         List<Integer> ids =
                 fence.getBrokersList().stream().map(BrokerToFence::getBrokerId).toList();
         long sinceNanos = ports.clock().nanos();
@@ -177,6 +195,10 @@ final class ControllerTerm {
     }
 
     private void balance() {
+        if (!new DegradedBrokers(image(), streams.health()).isEmpty()) {
+            LOG.info("Skipping the preferred leader election: a broker is stalled, out of space or unreachable");
+            return;
+        }
         BalanceLeaders.proposal(image(), settings.balancing().limits()).ifPresent(command -> {
             if (submit("the leader rebalance", command)) {
                 LOG.info("leader imbalance exceeds the threshold; electing preferred leaders");

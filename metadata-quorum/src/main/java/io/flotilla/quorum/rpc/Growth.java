@@ -30,6 +30,7 @@ final class Growth {
                     COMPARE_IMAGES,
                     SET_STATIC_CONFIGS,
                     BALANCE_LEADERS,
+                    REPLACE_LEADERS,
                     COMMAND_NOT_SET -> false;
         };
     }

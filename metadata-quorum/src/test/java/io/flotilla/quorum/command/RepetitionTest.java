@@ -124,6 +124,7 @@ class RepetitionTest {
             case ADMINISTER ->
                 Operations.command(operation(OperationCase.CREATE_PARTITIONS).setRequestId(TestCluster.requestId(5)));
             case SET_STATIC_CONFIGS -> setStaticConfigs();
+            case REPLACE_LEADERS -> cluster.replaceLeader(topic, 2);
             case BALANCE_LEADERS -> balance();
             case COMMAND_NOT_SET -> throw new AssertionError("not a command");
         };

@@ -189,6 +189,16 @@ final class TestCluster {
         accepted(Command.newBuilder().setFenceBrokers(fence));
     }
 
+    Command.Builder replaceLeader(TopicId topic, int successor) {
+        Command.Builder command = Command.newBuilder();
+        command.getReplaceLeadersBuilder()
+                .addReplacementsBuilder()
+                .setTopicId(Ids.bytes(topic))
+                .setLeaderEpoch(partition(topic).leaderEpoch())
+                .setSuccessor(successor);
+        return command;
+    }
+
     void beginShutdown(int broker) {
         accepted(Command.newBuilder()
                 .setBeginShutdown(

@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Test;
 
 /** The feature level goes up to what everybody understands, and never down. */
 class UpdateFeaturesTest {
-    private final TestCluster cluster = TestCluster.of(3);
+    private final TestCluster cluster = TestCluster.of(4);
 
     @Test
     void theLevelIsNeverLowered() {
         assertThat(update(1).getError().getMessage()).contains("downgrades are not supported");
         assertThat(update(1).getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(cluster.image().featureLevel()).isEqualTo(3);
+        assertThat(cluster.image().featureLevel()).isEqualTo(4);
     }
 
     @Test
@@ -36,15 +36,15 @@ class UpdateFeaturesTest {
         assertThat(Decisions.decide(low, raise.build(), 1))
                 .isInstanceOfSatisfying(
                         Decision.Accepted.class,
-                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(3)));
+                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(4)));
     }
 
     @Test
     void aBrokerThatDoesNotUnderstandALevelStandsInItsWay() {
-        UpdateFeaturesResponse refused = update(4);
+        UpdateFeaturesResponse refused = update(5);
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 3, not 4");
+        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 4, not 5");
     }
 
     private UpdateFeaturesResponse update(int level) {

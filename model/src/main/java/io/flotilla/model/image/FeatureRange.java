@@ -3,7 +3,7 @@ package io.flotilla.model.image;
 /** Feature levels that a process understands, both ends included. */
 public record FeatureRange(int min, int max) {
     /** What this version understands. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 3);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 4);
 
     /** From this level on: planned changes of partitions, and configs of brokers that change while they run. */
     public static final int OPERATIONS = 2;
@@ -13,6 +13,9 @@ public record FeatureRange(int min, int max) {
      * enforced, topics accept the timestamp bound configs, and producer id 0 is never allocated.
      */
     public static final int CLUSTER_DEFAULTS = 3;
+
+    /** From this level on: the controller replaces partition leaders that are unreachable or out of disk space. */
+    public static final int LEADER_FAILOVER = 4;
 
     public FeatureRange {
         if (min < 1 || max < min) {

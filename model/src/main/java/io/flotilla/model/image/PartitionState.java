@@ -55,6 +55,12 @@ public record PartitionState(
         return Optional.empty();
     }
 
+    /** The candidates of a clean election once this broker has left the ISR: the rest of it, or else the ELR (R6). */
+    public List<Integer> cleanSuccessorsOf(int brokerId) {
+        List<Integer> rest = isr.stream().filter(id -> id != brokerId).toList();
+        return rest.isEmpty() ? elr : rest;
+    }
+
     /** Whether a loss of this log of the broker is news: a later one is not counted on yet (R8, R19). */
     public boolean countsOnLog(int brokerId, long logRevision) {
         return replica(brokerId)

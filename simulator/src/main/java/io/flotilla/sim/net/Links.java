@@ -30,6 +30,9 @@ public final class Links {
     /** Hosts whose firewall answers for them that nobody listens, by who asks. */
     private final TreeSet<Way> refusals = new TreeSet<>();
 
+    /** From the host that connects to the host that listens. */
+    private final TreeSet<Way> dropped = new TreeSet<>();
+
     /** @param random of the network alone */
     public Links(Random random) {
         this.random = random;
@@ -87,6 +90,19 @@ public final class Links {
         }
     }
 
+    /** Drops the packets of connections opened by {@code client}, as a firewall does. The server's own still work. */
+    public void drop(int client, int server, boolean drop) {
+        if (drop) {
+            dropped.add(new Way(client, server));
+        } else {
+            dropped.remove(new Way(client, server));
+        }
+    }
+
+    public boolean drops(int client, int server) {
+        return !dropped.isEmpty() && dropped.contains(new Way(client, server));
+    }
+
     public boolean refuses(int from, int to) {
         return !refusals.isEmpty() && refusals.contains(new Way(from, to));
     }
@@ -106,5 +122,6 @@ public final class Links {
         cuts.clear();
         clogNanos.clear();
         refusals.clear();
+        dropped.clear();
     }
 }

@@ -11,6 +11,7 @@ final class LoopDriver {
     private final PartitionLoop loop;
     private final Runnable onTurn;
     private boolean planned;
+    private boolean blocked;
     private long wakeNanos = NEVER;
 
     /** @param onTurn runs after each turn in which something was done */
@@ -24,8 +25,17 @@ final class LoopDriver {
         return loop;
     }
 
+    /** Stops the thread, as a blocking write does, or resumes it. */
+    void block(boolean block) {
+        blocked = block;
+        look();
+    }
+
     /** Something may have been handed to the loop. */
     void look() {
+        if (blocked) {
+            return;
+        }
         if (!planned && loop.queued() > 0) {
             planned = true;
             process.at(process.delays().threadNanos(), this::turn);
@@ -48,7 +58,7 @@ final class LoopDriver {
     }
 
     private void run() {
-        if (loop.runOne() > 0) {
+        if (!blocked && loop.runOne() > 0) {
             onTurn.run();
         }
     }

@@ -224,6 +224,19 @@ public final class Node implements NodeView {
         delays.slowBy(factor);
     }
 
+    /** See {@link Delays#slowSyncs}. */
+    public void slowSyncs(long nanos) {
+        delays.slowSyncs(nanos);
+    }
+
+    /** Blocks or resumes the partition loops of the running process. */
+    public void blockPartitionLoops(boolean block) {
+        NodeRunWiring running = run();
+        if (running != null) {
+            running.blockPartitionLoops(block);
+        }
+    }
+
     private void say(String what) {
         around.world().trace().say("node " + id, what);
     }

@@ -7,6 +7,7 @@ import io.flotilla.broker.log.cleaner.LogCleaner;
 import io.flotilla.broker.log.directory.DirectorySettings;
 import io.flotilla.broker.log.directory.InvalidLogDirectoryException;
 import io.flotilla.broker.log.directory.LogDirectory;
+import io.flotilla.broker.log.disk.DiskProbe;
 import io.flotilla.broker.log.producer.ProducerLimits;
 import io.flotilla.broker.log.scrub.LogScrubber;
 import io.flotilla.broker.log.scrub.ReplicaComparator;
@@ -29,6 +30,7 @@ import io.flotilla.proto.internal.v1.CommandResult;
 import io.flotilla.server.Broker;
 import io.flotilla.server.BrokerContext;
 import io.flotilla.server.BrokerPorts;
+import io.flotilla.server.config.NodeConfig;
 import io.flotilla.sim.rpc.StreamMemory;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.TaskThread;
@@ -44,6 +46,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** One run of a node's process, from its start to its end: broker, and on some nodes controller. */
@@ -135,10 +138,16 @@ public final class NodeRunWiring {
         }
         LogManager logs = new LogManager(directories);
         logs.recover(directory -> Runnable::run).toCompletableFuture().join();
-        BrokerContext context = new BrokerContext(around.settings().config(node.id()), ports());
+        NodeConfig config = around.settings().config(node.id());
+        BrokerContext context = new BrokerContext(config, ports());
         budget = context.budget();
-        Broker made =
-                new Broker(context, logs, new TaskThread(process), groupSettings(), reason -> node.exit(this, reason));
+        Broker made = new Broker(
+                context,
+                logs,
+                node.drives().stream().map(drive -> probe(drive, config)).toList(),
+                new TaskThread(process),
+                groupSettings(),
+                reason -> node.exit(this, reason));
         broker = made;
         made.partitionLoops().forEach(loop -> loops.add(new LoopDriver(process, loop, () -> changed = true)));
         if (around.settings().groupPartitions() > 0) {
@@ -155,6 +164,11 @@ public final class NodeRunWiring {
         around.network()
                 .wire()
                 .listen(Node.clientEndpoint(node.id()), process, streamMemory.intercept(made.clientServices()));
+        scheduleMaintenance(made);
+        made.start();
+    }
+
+    private void scheduleMaintenance(Broker made) {
         new TaskThread(process).every(CHECKPOINT_NANOS, this::checkpoint);
         new TaskThread(process)
                 .every(
@@ -166,7 +180,19 @@ public final class NodeRunWiring {
         if (around.settings().cleans()) {
             clean();
         }
-        made.start();
+    }
+
+    /** The probe waits as long as an fsync does, but writes nothing, so it uses up no injected disk error. */
+    private DiskProbe probe(Drive drive, NodeConfig config) {
+        Executor thread = drive.flushExecutor(new TaskThread(process, node.delays()::syncNanos));
+        DiskProbe probe = new DiskProbe(
+                drive.toString(),
+                () -> {},
+                thread,
+                process.clock(),
+                config.replication().sessionTimeoutMs());
+        process.every(DiskProbe.POLL_MS * World.MS, probe::poll);
+        return probe;
     }
 
     private BrokerPorts ports() {
@@ -330,6 +356,10 @@ public final class NodeRunWiring {
         return bytes == 0 && requests == 0
                 ? Optional.empty()
                 : Optional.of(node + " holds " + requests + " requests and " + bytes + " bytes of its memory budget");
+    }
+
+    void blockPartitionLoops(boolean block) {
+        loops.stream().limit(around.settings().loops()).forEach(loop -> loop.block(block));
     }
 
     private void afterEvent() {

@@ -102,7 +102,7 @@ final class WireChannel extends ManagedChannel {
         }
         Links links = wire.links();
         WireListener listener = wire.listener(endpoint);
-        if (host >= 0 && !links.isOpenBothWays(process.node(), host)) {
+        if (host >= 0 && (!links.isOpenBothWays(process.node(), host) || links.drops(process.node(), host))) {
             if (number < SYN_AGAIN_NANOS.length) {
                 process.at(SYN_AGAIN_NANOS[number], () -> attempt(number + 1));
             } else {

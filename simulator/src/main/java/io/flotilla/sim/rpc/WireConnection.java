@@ -69,7 +69,7 @@ final class WireConnection {
             World world = wire.world();
             long now = world.nowNanos();
             while (!broken && !packets.isEmpty() && packets.peek().atNanos() <= now) {
-                if (!wire.links().isOpen(from.node(), to.node())) {
+                if (!wire.links().isOpen(from.node(), to.node()) || wire.links().drops(client.node(), server.node())) {
                     stall(now);
                     return;
                 }

@@ -72,6 +72,7 @@ public final class Simulation {
     private final Optional<GroupJudge> judge;
 
     private final Optional<StaleCoordinator> staleCoordinator;
+    private final DegradedNode degradedNode;
     private final Operator operator;
     private final int topics;
     private final Site site;
@@ -132,6 +133,7 @@ public final class Simulation {
         this.staleCoordinator = judge.filter(each -> stale)
                 .map(each -> new StaleCoordinator(
                         load, each, cluster, cluster.around().network().links(), this::passUntil));
+        this.degradedNode = new DegradedNode(cluster, load, this::passUntil);
         this.site = new Site(cluster.around(), cluster.machines(), operator, cluster.budget(), clients.machines());
         this.swarm = new Swarm(site);
     }
@@ -167,6 +169,11 @@ public final class Simulation {
             cluster.machines().forEach(Node::start);
             passUntil(CALM_NANOS);
             staleCoordinator.ifPresent(StaleCoordinator::run);
+            if (staleCoordinator.isEmpty() && DegradedNode.isEnabled(world)) {
+                List<Integer> all = cluster.machines().stream().map(Node::id).toList();
+                new Convergence(cluster, clients, this::passUntil, all).awaitService();
+                degradedNode.run(counts);
+            }
             Mark calm = mark();
             swarm.begin();
             passUntil(lull(world.nowNanos() + FAULTS_NANOS - CALM_NANOS));

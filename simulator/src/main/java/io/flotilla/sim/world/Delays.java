@@ -14,6 +14,7 @@ public final class Delays {
     private final Random random;
     private long syncMicrosMax;
     private int slowness = 1;
+    private long slowSyncNanos;
 
     /** @param random of this machine alone */
     public Delays(Random random) {
@@ -26,6 +27,11 @@ public final class Delays {
         slowness = factor;
     }
 
+    /** Makes each fsync take one to three times this long; 0 restores the normal latency. */
+    public void slowSyncs(long nanos) {
+        slowSyncNanos = nanos;
+    }
+
     /** Until a thread that was given work runs. */
     public long threadNanos() {
         boolean late = random.nextInt(LATE_ONE_IN) == 0;
@@ -35,6 +41,9 @@ public final class Delays {
 
     /** Until a sync is through. */
     public long syncNanos() {
+        if (slowSyncNanos > 0) {
+            return random.nextLong(slowSyncNanos, 3 * slowSyncNanos);
+        }
         boolean late = random.nextInt(LATE_ONE_IN) == 0;
         long micros = 50 + random.nextLong(late ? 20 * syncMicrosMax : syncMicrosMax);
         return micros * MICRO * slowness;

@@ -1,0 +1,158 @@
+package io.flotilla.sim.run;
+
+import io.flotilla.client.internal.routing.PartitionName;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.sim.check.Violation;
+import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.Writer;
+import io.flotilla.sim.node.Drive;
+import io.flotilla.sim.node.Node;
+import io.flotilla.sim.world.World;
+import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import java.util.function.LongConsumer;
+
+/**
+ * Injects one fault that leaves a node's process and heartbeats running, and checks liveness while it lasts. It runs
+ * before the random faults, which would hide an outage by ending it.
+ */
+final class DegradedNode {
+    private static final int SEEDS_ONE_IN = 3;
+    private static final int WRITER_HOST = 400;
+    private static final long POLL_NANOS = 100 * World.MS;
+    private static final long FAULT_NANOS = 15 * World.SECOND;
+    private static final long WRITE_NANOS_MAX = 10 * World.SECOND;
+
+    private enum Kind {
+        HUNG_LEADER_DISK,
+        HUNG_CONTROLLER_DISK,
+        UNREACHABLE_LEADER,
+        FULL_LEADER_DISK,
+        SLOW_DISKS
+    }
+
+    private final Cluster cluster;
+    private final Load load;
+    private final LongConsumer runUntil;
+    private final Random random;
+    private final Kind kind;
+
+    /** @param runUntil runs the simulation up to the given time */
+    DegradedNode(Cluster cluster, Load load, LongConsumer runUntil) {
+        this.cluster = cluster;
+        this.load = load;
+        this.runUntil = runUntil;
+        this.random = load.world().random("degraded node");
+        this.kind = Kind.values()[random.nextInt(Kind.values().length)];
+    }
+
+    static boolean isEnabled(World world) {
+        return world.random("degraded nodes").nextInt(SEEDS_ONE_IN) == 0;
+    }
+
+    /** Runs the scenario on a healthy cluster, and heals the fault. */
+    void run(Counts counts) {
+        if (kind == Kind.FULL_LEADER_DISK && cluster.around().settings().freeBytesMin() == 0) {
+            return; // free space is not monitored
+        }
+        Writer writer = new Writer(load, WRITER_HOST);
+        write(writer, load.names());
+        int id = kind == Kind.HUNG_CONTROLLER_DISK
+                ? cluster.leader().orElseThrow()
+                : state(load.names().get(random.nextInt(load.names().size()))).leader();
+        Node node = cluster.machines().stream()
+                .filter(each -> each.id() == id)
+                .findFirst()
+                .orElseThrow();
+        load.world().trace().say("fault", "%s at %s", kind, node);
+        inject(node, true);
+        if (kind == Kind.SLOW_DISKS) {
+            checkLeadersStay();
+        } else {
+            checkWritesContinue(writer, id);
+        }
+        inject(node, false);
+        counts.add("degraded node: " + kind.name().toLowerCase(Locale.ROOT).replace('_', ' '));
+    }
+
+    private void inject(Node node, boolean active) {
+        switch (kind) {
+            case HUNG_LEADER_DISK, HUNG_CONTROLLER_DISK -> {
+                // A frozen file system blocks writes too; a hung device only fsyncs, until the page cache is full.
+                node.blockPartitionLoops(active && random.nextBoolean());
+                node.drives().forEach(drive -> drive.stallFlushes(active));
+            }
+            case UNREACHABLE_LEADER ->
+                cluster.machines().stream()
+                        .filter(peer -> peer != node)
+                        .forEach(peer -> cluster.around().network().links().drop(peer.id(), node.id(), active));
+            case FULL_LEADER_DISK -> {
+                long freeBytes = cluster.around().settings().freeBytesMin() - 1;
+                node.drives().forEach(active ? drive -> drive.fill(freeBytes) : Drive::repair);
+            }
+            case SLOW_DISKS -> {
+                long nanos = active ? random.nextLong(World.SECOND, 4 * World.SECOND) : 0;
+                cluster.machines().forEach(each -> each.slowSyncs(nanos));
+            }
+        }
+    }
+
+    private void checkWritesContinue(Writer writer, int degraded) {
+        List<PartitionName> writable = load.names().stream()
+                .filter(name -> kind == Kind.UNREACHABLE_LEADER || hasMinIsrWithout(name, degraded))
+                .toList();
+        long endNanos = cluster.nowNanos() + FAULT_NANOS;
+        while (cluster.nowNanos() < endNanos) {
+            write(writer, writable);
+            runFor(World.SECOND);
+        }
+    }
+
+    private boolean hasMinIsrWithout(PartitionName name, int broker) {
+        PartitionState state = state(name);
+        return state.isr().stream().filter(id -> id != broker).count()
+                >= topic(name).settings().minInsyncReplicas(state.replicationFactor());
+    }
+
+    private void write(Writer writer, List<PartitionName> names) {
+        long deadlineNanos = cluster.nowNanos() + WRITE_NANOS_MAX;
+        writer.lastWords(names);
+        while (writer.unheard().isPresent()) {
+            if (cluster.nowNanos() >= deadlineNanos) {
+                throw new Violation(
+                        "WritesResume",
+                        kind + ": " + writer.unheard().orElseThrow() + " after " + WRITE_NANOS_MAX / World.SECOND
+                                + " s");
+            }
+            runFor(POLL_NANOS);
+        }
+    }
+
+    private void checkLeadersStay() {
+        List<Integer> before = leaderEpochs();
+        runFor(2 * FAULT_NANOS);
+        if (!leaderEpochs().equals(before)) {
+            throw new Violation(
+                    "NoFlapping",
+                    "all disks are slow, yet the leader epochs went from " + before + " to " + leaderEpochs());
+        }
+    }
+
+    private List<Integer> leaderEpochs() {
+        return load.names().stream().map(name -> state(name).leaderEpoch()).toList();
+    }
+
+    private TopicImage topic(PartitionName name) {
+        return cluster.image().topics().named(name.topic()).orElseThrow();
+    }
+
+    private PartitionState state(PartitionName name) {
+        return topic(name).partition(name.partition()).orElseThrow();
+    }
+
+    private void runFor(long nanos) {
+        runUntil.accept(cluster.nowNanos() + nanos);
+    }
+}
