@@ -14,6 +14,9 @@ COPY jars /opt/flotilla/lib
 COPY scripts /opt/flotilla/scripts
 
 ENV FLOTILLA_LIB=/opt/flotilla/lib
+# The archive only speeds up startup, so a failure to create it does not fail the build.
+ARG CDS=false
+RUN if [ "$CDS" = true ]; then /opt/flotilla/scripts/archive-classes.sh || true; fi
 USER 9092:9092
 WORKDIR /var/lib/flotilla
 VOLUME /var/lib/flotilla

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Builds the Flotilla container image without using an image registry.
 #
-# Usage: build-image.sh [--tag IMAGE] [--base IMAGE] [--base-only] [--fresh-base]
+# Usage: build-image.sh [--tag IMAGE] [--base IMAGE] [--base-only] [--fresh-base] [--cds]
 #
 #   --tag IMAGE    image tag (default flotilla:latest)
 #   --base IMAGE   use this base image instead of building one; it needs bash, useradd and Java 17 or later
 #   --base-only    build only the base image
 #   --fresh-base   rebuild the base image even if it exists
+#   --cds          add a class data sharing archive (80 MB), so that containers start faster
 #
 # The base image is a minimal Debian with a Java runtime, built by debootstrap from this machine's apt mirror. Building it
 # requires root and takes a minute or two. The container engine caches it as flotilla-base:RELEASE.
@@ -14,13 +15,14 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-tag=flotilla:latest base='' base_only=false fresh_base=false
+tag=flotilla:latest base='' base_only=false fresh_base=false cds=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --tag) tag=${2:?--tag needs a name}; shift 2 ;;
     --base) base=${2:?--base needs an image}; shift 2 ;;
     --base-only) base_only=true; shift ;;
     --fresh-base) fresh_base=true; shift ;;
+    --cds) cds=true; shift ;;
     -h | --help) usage_of "$0"; exit 0 ;;
     *) die "unknown option '$1'; see --help" ;;
   esac
@@ -87,14 +89,14 @@ for jar in "$FLOTILLA_LIB"/*.jar; do
     *) cp -Lp "$jar" "$folder/context/libraries" ;;
   esac
 done
-cp "$FLOTILLA_SCRIPTS/flotilla" "$FLOTILLA_SCRIPTS/lib.sh" "$FLOTILLA_ROOT/docker/entrypoint.sh" "$folder/context/scripts"
+cp "$FLOTILLA_SCRIPTS"/{flotilla,lib.sh,archive-classes.sh} "$FLOTILLA_ROOT/docker/entrypoint.sh" "$folder/context/scripts"
 cp "$FLOTILLA_ROOT/docker/Dockerfile" "$folder/context"
 chmod -R a+rX "$folder/context"
 before=$(docker image inspect --format '{{.Id}}' "$tag" 2>/dev/null || true)
 # Without the buildx plugin only the classic builder is there.
 if docker buildx version >/dev/null 2>&1; then builder=1; else builder=0; fi
-if ! DOCKER_BUILDKIT=$builder docker build --network none --build-arg "BASE=$base" --tag "$tag" "$folder/context" \
-  >"$folder/log" 2>&1; then
+if ! DOCKER_BUILDKIT=$builder docker build --network none --build-arg "BASE=$base" --build-arg "CDS=$cds" \
+  --tag "$tag" "$folder/context" >"$folder/log" 2>&1; then
   tail -n 20 "$folder/log" >&2
   die "docker build failed"
 fi

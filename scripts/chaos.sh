@@ -3,23 +3,35 @@
 #
 # Usage: chaos.sh list
 #        chaos.sh run NAME... [--seed S] [--minutes M] [--acks all|1] [--keep]
-#        chaos.sh check HISTORY
+#        chaos.sh check HISTORY [--report FILE]
 #        chaos.sh clean
 #
 #   list           list the scenarios
 #   run NAME...    build the image if needed, run the scenarios in order, and print for each: acknowledgements, records with
-#                  unknown outcome, the longest gap between acknowledgements, recovery, leader changes, verdict
+#                  unknown outcome, the longest gap between acknowledgements, recovery, leader changes, verdict; the name
+#                  "all" runs every scenario
 #     --seed S     seed for fault targets, pauses and load (default: different on each run)
-#     --minutes M  duration of fault injection (default 2)
+#     --minutes M  duration of fault injection (default 2; 0.1 usually injects one fault)
 #     --acks 1     produce with acks=1, to show the data loss and that the checker detects it
 #     --keep       also keep the history of a passing run
-#   check HISTORY  check a recorded history
-#   clean          remove containers left by a killed run
+#   check HISTORY  check a recorded history; --report also writes its HTML report
+#   clean          remove the containers and loop mounts left by a killed run
 #
-# A failed run leaves its history (JSON Lines, one operation per line) and the node logs in run/chaos/NAME-SEED.
+# Each run writes run/chaos/NAME-SEED/report.html. A failed run also leaves its history (JSON Lines, one operation per line)
+# and the node logs there. Network and disk faults need root.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+
+# The layout of LoopDisk: a directory per disk, with the file "image" and the mount point "mount".
+shopt -s nullglob
+disks=(/var/lib/flotilla-chaos/disk-*)
+
+# is_mounted DISK: whether its mount point holds the file system in its own image.
+is_mounted() {
+  local device
+  device=$(mountpoint -d "$1/mount" 2>/dev/null) && [ "$(cat "/sys/dev/block/$device/loop/backing_file" 2>/dev/null)" = "$1/image" ]
+}
 
 case "${1:-}" in
   -h | --help | '') usage_of "$0"; exit 0 ;;
@@ -27,15 +39,32 @@ case "${1:-}" in
     shift
     require_java
     require_build
-    "$FLOTILLA_SCRIPTS/build-image.sh"
+    if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
+      (ensure_debian_packages e2fsprogs iptables xfsprogs) || say "network and disk faults may be unavailable"
+    fi
+    "$FLOTILLA_SCRIPTS/build-image.sh" --cds
+    arguments=" $* "
+    case ${arguments// --acks all / } in
+      *' rolling-upgrade '* | *' all '*) "$FLOTILLA_SCRIPTS/build-release.sh" --image >/dev/null ;;
+    esac
     exec "$FLOTILLA_SCRIPTS/flotilla" chaos run --dir "$FLOTILLA_ROOT/run/chaos" "$@"
     ;;
   list | check) exec "$FLOTILLA_SCRIPTS/flotilla" chaos "$@" ;;
   clean)
+    [ ${#disks[@]} -eq 0 ] || [ "$(id -u)" = 0 ] || die "removing ${disks[*]} requires root"
+    # Thaw first: a process that is blocked on a frozen file system cannot be killed.
+    for disk in "${disks[@]}"; do
+      if is_mounted "$disk"; then fsfreeze --unfreeze "$disk/mount" 2>/dev/null || true; fi
+    done
     ensure_engine
     mapfile -t left < <(docker ps --all --quiet --filter label=io.flotilla.chaos)
     [ ${#left[@]} -eq 0 ] || docker rm --force --volumes "${left[@]}" >/dev/null
     say "removed ${#left[@]} containers"
+    for disk in "${disks[@]}"; do
+      if is_mounted "$disk"; then umount "$disk/mount"; fi
+      rm -df "$disk/mount" "$disk/image" "$disk"
+    done
+    [ ${#disks[@]} -eq 0 ] || say "removed ${#disks[@]} loop disks"
     docker network prune --force --filter label=org.testcontainers=true >/dev/null
     ;;
   *) die "unknown command '$1'; see --help" ;;

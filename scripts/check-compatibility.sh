@@ -9,7 +9,6 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-release=c89dc943ae0d0f229878b40fe3aedb92caad2f3a
 japicmp_version=0.27.0 javassist_version=3.30.2-GA
 
 case "${1:-}" in
@@ -20,7 +19,6 @@ esac
 
 cd "$FLOTILLA_ROOT"
 tools=$FLOTILLA_ROOT/target/compatibility
-old=$tools/${release:0:7}
 buf=proto/target/tools/buf
 
 # maven ARGUMENT...: silent unless it fails.
@@ -33,34 +31,13 @@ fetch_jar() {
   [ -f "$tools/$2-$3.jar" ] || maven -N dependency:copy -Dartifact="$1:$2:$3" -DoutputDirectory="$tools"
 }
 
-# Maven only generates the stubs; plain javac compiles the client and what it refers to, without the release's static checks.
-build_release() {
-  git cat-file -e "$release^{commit}" 2>/dev/null ||
-    die "release ${release:0:7} is not in the git history here; use a full clone, or run: git fetch --unshallow"
-  say "compiling the client of release ${release:0:7}"
-  rm -rf "$old"
-  mkdir -p "$old"
-  git archive "$release" pom.xml proto model/src/main client/src/main | tar -x -C "$old"
-  maven -f "$old/proto/pom.xml" generate-sources
-  (
-    cd "$old"
-    "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 --release 17 -encoding UTF-8 -proc:none -nowarn -d classes \
-      -cp "$libraries" -sourcepath client/src/main/java:model/src/main/java:proto/target/generated-sources/protobuf \
-      client/src/main/java/io/flotilla/client/*.java
-    "$JAVA_HOME/bin/jar" -cf client.jar -C classes .
-    api_types >api-types.tmp
-    mv api-types.tmp api-types
-    rm -rf classes client model proto/target
-  )
-}
-
 # The public types of io.flotilla.client and, transitively, the model types in their signatures.
 api_types() {
   local types previous=''
-  types=$(cd classes && printf '%s\n' io/flotilla/client/*.class | sed 's/\.class$//; s#/#.#g')
+  types=$("$JAVA_HOME/bin/jar" -tf "$old_client" | grep -x 'io/flotilla/client/[^/]*\.class' | sed 's/\.class$//; s#/#.#g')
   while [ "$types" != "$previous" ]; do
     previous=$types
-    types=$(xargs "$JAVA_HOME/bin/javap" -protected -cp classes <<<"$types" | awk '/^[^ }]/ { shown = /^public/ } shown' |
+    types=$(xargs "$JAVA_HOME/bin/javap" -protected -cp "$old_client" <<<"$types" | awk '/^[^ }]/ { shown = /^public/ } shown' |
       grep -oE 'io\.flotilla\.(client|model\.[a-z.]+)\.[A-Z][A-Za-z0-9$]*' | sort -u)
   done
   say "$types"
@@ -75,8 +52,8 @@ check_schema() {
 check_client() {
   local new classpath=$tools/japicmp-$japicmp_version.jar:$tools/javassist-$javassist_version.jar:$libraries
   new=$(printf '%s\n' "$FLOTILLA_LIB"/flotilla-{client,model,proto}-*.jar | paste -sd: -)
-  "$(java_command)" -XX:TieredStopAtLevel=1 -cp "$classpath" japicmp.JApiCmp --old "$old/client.jar" --new "${new//:/;}" \
-    --old-classpath "$old/client.jar:$libraries" --new-classpath "$new:$libraries" \
+  "$(java_command)" -XX:TieredStopAtLevel=1 -cp "$classpath" japicmp.JApiCmp --old "$old_client" --new "${new//:/;}" \
+    --old-classpath "$old_client:$libraries" --new-classpath "$new:$libraries" \
     --include "$(paste -sd';' "$old/api-types")" --only-modified \
     --error-on-binary-incompatibility --error-on-source-incompatibility >"$tools/japicmp.log" 2>&1 ||
     { cat "$tools/japicmp.log" && false; }
@@ -86,7 +63,12 @@ require_build
 ensure_tools
 mkdir -p "$tools"
 libraries=$(find "$FLOTILLA_LIB/" -name '*.jar' ! -name 'flotilla-*' | paste -sd: -)
-[ -f "$old/api-types" ] || build_release
+old=$("$FLOTILLA_SCRIPTS/build-release.sh")
+old_client=$old/lib/flotilla-client.jar
+if [ ! -f "$old/api-types" ]; then
+  api_types >"$old/api-types.tmp"
+  mv "$old/api-types.tmp" "$old/api-types"
+fi
 [ -f "$buf" ] || maven -Pchecks -pl proto dependency:copy@fetch-buf
 chmod +x "$buf"
 fetch_jar com.github.siom79.japicmp japicmp "$japicmp_version"
@@ -95,5 +77,5 @@ fetch_jar org.javassist javassist "$javassist_version"
 failed=''
 check_schema || failed='the schema'
 check_client || failed="${failed:+$failed and }the client API"
-[ -z "$failed" ] || die "$failed failed the check against release ${release:0:7}; add to an API, never rename or remove"
-say "the schema and $(wc -l <"$old/api-types") types of the client API are compatible with release ${release:0:7}"
+[ -z "$failed" ] || die "$failed failed the check against release ${old##*/}; add to an API, never rename or remove"
+say "the schema and $(wc -l <"$old/api-types") types of the client API are compatible with release ${old##*/}"

@@ -1,93 +1,109 @@
 package io.flotilla.chaos.cluster;
 
 import io.flotilla.client.Admin;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Combined nodes in containers, numbered from 1, on a network of their own. For one thread, except {@link #admin}.
- * Whoever makes it closes it, which removes the containers and their data.
+ * Combined nodes in containers, numbered from 1, on a private network. Closing it removes the containers and their
+ * data; so does SIGINT or SIGTERM.
  */
 public final class ContainerCluster implements AutoCloseable {
-    private static final Duration WATCHING = Duration.ofSeconds(3);
-
-    private final String image;
     private final PrivateNetwork network = PrivateNetwork.create();
-    private final Map<Integer, ContainerNode> nodes = new TreeMap<>();
-    private final String endpoints;
-    private final Admin admin;
+    private final List<ContainerNode> nodes = new ArrayList<>();
+    private @Nullable DriverContainer driver;
+    private boolean closed;
 
-    /** Starts so many nodes; they need some seconds until they serve. */
-    public ContainerCluster(String image, int size) {
-        this.image = image;
+    /** An operation on one node. */
+    public interface NodeAction {
+        void apply(ContainerNode node) throws IOException, InterruptedException;
+    }
+
+    /**
+     * Starts the nodes, without waiting until they serve.
+     *
+     * @param overrides environment variables for every node
+     */
+    public synchronized void start(String image, int size, boolean loopDisks, Map<String, String> overrides)
+            throws IOException {
+        Runtime.getRuntime().addShutdownHook(new Thread(this::close, "cluster-cleanup"));
         for (int id = 1; id <= size; id++) {
-            nodes.put(id, new ContainerNode(image, id, size, network));
+            nodes.add(new ContainerNode(id, size, network, overrides, loopDisks ? LoopDisk.create() : null));
         }
-        this.endpoints = nodes.keySet().stream()
-                .map(id -> ContainerNode.address(id, network) + ":9092")
-                .collect(Collectors.joining(","));
-        this.admin = newAdmin(WATCHING);
+        onAllNodes(node -> node.startFrom(image));
+    }
+
+    public List<ContainerNode> nodes() {
+        return List.copyOf(nodes);
+    }
+
+    public List<Integer> nodeIds() {
+        return nodes.stream().map(ContainerNode::id).toList();
+    }
+
+    public ContainerNode node(int id) {
+        return nodes.get(id - 1);
+    }
+
+    /** Runs the action on all nodes concurrently, and waits for all of them even if one fails. */
+    public void onAllNodes(NodeAction action) {
+        CompletableFuture.allOf(nodes.stream()
+                        .map(node ->
+                                CompletableFuture.runAsync(() -> apply(action, node), task -> new Thread(task).start()))
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
+    }
+
+    private static void apply(NodeAction action, ContainerNode node) {
         try {
-            nodes.values().parallelStream().forEach(ContainerNode::create);
-        } catch (RuntimeException e) {
-            close();
-            throw e;
+            action.apply(node);
+        } catch (IOException | InterruptedException e) {
+            throw new IllegalStateException("node " + node.id() + ": " + e, e);
         }
     }
 
-    public int size() {
-        return nodes.size();
+    public String bootstrapServers() {
+        return nodes.stream().map(ContainerNode::endpoint).collect(Collectors.joining(","));
     }
 
-    /** Asks the cluster from this host, each call for 3 s at most. Any thread. */
-    public Admin admin() {
-        return admin;
+    /** Creates a client on the host. The caller closes it. */
+    public Admin newAdmin(Duration timeout) {
+        return new Admin(Map.of(
+                "bootstrap.servers", bootstrapServers(), "default.api.timeout.ms", Long.toString(timeout.toMillis())));
     }
 
-    /** Asks the cluster from this host, each call for so long at most. Any thread; whoever asks for it closes it. */
-    public Admin newAdmin(Duration patience) {
-        return new Admin(
-                Map.of("bootstrap.servers", endpoints, "default.api.timeout.ms", Long.toString(patience.toMillis())));
+    /** Creates the container for the workload, which uses the image's client and writes {@code history} on the host. */
+    public synchronized DriverContainer driver(String image, Path history, List<String> arguments) {
+        driver = new DriverContainer(image, network, bootstrapServers(), history, arguments);
+        return driver;
     }
 
-    /** Kills a node with SIGKILL and waits until it is gone. */
-    public void kill(int id) throws InterruptedException {
-        node(id).kill();
-    }
-
-    /** Starts a killed node again, with the data that it left. */
-    public void start(int id) {
-        node(id).startAgain();
-    }
-
-    /** A container beside the nodes in which load will run. */
-    public DriverContainer driver(String... arguments) {
-        return new DriverContainer(image, network, endpoints, arguments);
-    }
-
-    /** Hands over what each node has printed in all its lives. */
-    public void forEachLog(BiConsumer<String, String> taker) {
-        nodes.values().forEach(node -> taker.accept(ContainerNode.name(node.id()), node.log()));
-    }
-
-    /** Names the nodes that have died unbidden. */
-    public void forEachDead(Consumer<Integer> taker) {
-        nodes.values().stream().filter(node -> !node.isRunning()).forEach(node -> taker.accept(node.id()));
-    }
-
-    private ContainerNode node(int id) {
-        return Objects.requireNonNull(nodes.get(id), () -> "there is no node " + id);
+    /** Passes the name and output of each container. */
+    public void forEachLog(BiConsumer<String, String> action) {
+        nodes.forEach(node -> action.accept(ContainerNode.name(node.id()), node.log()));
+        if (driver != null) {
+            action.accept("driver", driver.log());
+        }
     }
 
     @Override
-    public void close() {
-        admin.close();
-        nodes.values().forEach(ContainerNode::close);
-        network.close();
+    public synchronized void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        DriverContainer workload = driver;
+        try (network;
+                workload) {
+            onAllNodes(ContainerNode::close);
+        }
     }
 }

@@ -2,39 +2,67 @@ package io.flotilla.chaos.cluster;
 
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.InspectContainerResponse.ContainerState;
+import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.testcontainers.containers.BindMode;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.utility.DockerImageName;
 
-/** A node in a container; its data survive its death. Not safe for several threads. Whoever makes it closes it. */
-final class ContainerNode implements AutoCloseable {
+/** A node in a container. Its data survives restarts and upgrades. Closed by its cluster. */
+public final class ContainerNode {
     static final String LABEL = "io.flotilla.chaos";
 
     /** A node lives for seconds: what the optimising compiler spends would never pay. */
     static final String SHORT_LIVED_JVM = "-XX:TieredStopAtLevel=1";
 
     private static final int EXIT_CODE_OF_SIGKILL = 137;
+    private static final int EXIT_CODE_OF_SIGTERM = 143;
     private static final int WATCH_MS = 20;
-    private static final int WATCHES_MAX = 500;
+    private static final int WATCHES_MAX = 3_000;
 
     private final int id;
-    private final GenericContainer<?> container;
+    private final int size;
+    private final PrivateNetwork network;
+    private final Map<String, String> overrides;
+    private final @Nullable LoopDisk disk;
 
-    ContainerNode(String image, int id, int size, PrivateNetwork network) {
+    /** One per image that the node has run, oldest first. */
+    private final List<GenericContainer<?>> containers = new CopyOnWriteArrayList<>();
+
+    ContainerNode(int id, int size, PrivateNetwork network, Map<String, String> overrides, @Nullable LoopDisk disk) {
         this.id = id;
-        String address = address(id, network);
-        this.container = new GenericContainer<>(DockerImageName.parse(image))
+        this.size = size;
+        this.network = network;
+        this.overrides = overrides;
+        this.disk = disk;
+    }
+
+    /** Starts the node in a new container of the image, with the data of its stopped container if it has one. */
+    public synchronized void startFrom(String image) throws IOException {
+        GenericContainer<?> container = new GenericContainer<>(DockerImageName.parse(image))
                 .withImagePullPolicy(Engine.NEVER_PULL)
                 .withNetwork(network.network())
                 .withNetworkAliases(name(id))
-                .withEnv(environment(id, size, address))
+                .withEnv(environment(id, size, address()))
+                .withEnv(overrides)
                 .withLabel(LABEL, "node")
                 .withCreateContainerCmdModifier(
-                        command -> command.withHostName(name(id)).withIpv4Address(address));
+                        command -> command.withHostName(name(id)).withIpv4Address(address()));
         knowNames(container, size, network);
+        if (!containers.isEmpty()) {
+            container.withVolumesFrom(container(), BindMode.READ_WRITE);
+        } else if (disk != null) {
+            container.withFileSystemBind(disk.path().toString(), "/var/lib/flotilla", BindMode.READ_WRITE);
+        }
+        containers.add(container);
+        container.start();
     }
 
     /**
@@ -53,6 +81,10 @@ final class ContainerNode implements AutoCloseable {
 
     static String address(int id, PrivateNetwork network) {
         return network.address(10 + id);
+    }
+
+    public String address() {
+        return address(id, network);
     }
 
     private static Map<String, String> environment(int id, int size, String address) {
@@ -76,54 +108,102 @@ final class ContainerNode implements AutoCloseable {
         return environment;
     }
 
-    int id() {
+    public int id() {
         return id;
     }
 
-    void create() {
-        container.start();
+    /** Returns the client listener. */
+    public String endpoint() {
+        return address() + ":9092";
     }
 
-    /** Kills the process with SIGKILL and waits until it is gone. */
-    void kill() throws InterruptedException {
-        docker().killContainerCmd(container.getContainerId()).withSignal("KILL").exec();
-        ContainerState state = state();
-        for (int watch = 0; Boolean.TRUE.equals(state.getRunning()); watch++) {
+    public LoopDisk disk() {
+        return Objects.requireNonNull(disk, "the cluster was started without loop disks");
+    }
+
+    /** Valid until the node exits. */
+    public Firewall firewall() {
+        return new Firewall(Objects.requireNonNull(state().getPidLong()));
+    }
+
+    /** Sends SIGKILL and waits for the exit. */
+    public void kill() throws InterruptedException {
+        long exitCode = terminate("KILL");
+        if (exitCode != EXIT_CODE_OF_SIGKILL) {
+            throw new IllegalStateException(
+                    "node " + id + " was sent SIGKILL but exited with " + exitCode + ": it was already terminating");
+        }
+    }
+
+    /** Sends SIGTERM and waits for the controlled shutdown. */
+    public void stop() throws InterruptedException {
+        long exitCode = terminate("TERM");
+        if (exitCode != 0 && exitCode != EXIT_CODE_OF_SIGTERM) {
+            throw new IllegalStateException("node " + id + " failed to shut down: exit code " + exitCode);
+        }
+    }
+
+    private long terminate(String signal) throws InterruptedException {
+        docker().killContainerCmd(container().getContainerId())
+                .withSignal(signal)
+                .exec();
+        for (int watch = 0; isRunning(); watch++) {
             if (watch == WATCHES_MAX) {
-                throw new IllegalStateException("node " + id + " is still running after SIGKILL");
+                throw new IllegalStateException("node " + id + " is still running after SIG" + signal);
             }
             TimeUnit.MILLISECONDS.sleep(WATCH_MS);
-            state = state();
         }
-        if (!Objects.equals(state.getExitCodeLong(), (long) EXIT_CODE_OF_SIGKILL)) {
-            throw new IllegalStateException("node " + id + " was sent SIGKILL but exited with "
-                    + state.getExitCodeLong() + ": it was already terminating");
-        }
+        return Objects.requireNonNull(state().getExitCodeLong());
     }
 
-    void startAgain() {
-        docker().startContainerCmd(container.getContainerId()).exec();
+    /** Starts the stopped container again. */
+    public void start() {
+        docker().startContainerCmd(container().getContainerId()).exec();
     }
 
-    boolean isRunning() {
+    /** Suspends the process. The kernel keeps its connections open. */
+    public void pause() {
+        docker().pauseContainerCmd(container().getContainerId()).exec();
+    }
+
+    public void resume() {
+        docker().unpauseContainerCmd(container().getContainerId()).exec();
+    }
+
+    public boolean isRunning() {
         return Boolean.TRUE.equals(state().getRunning());
     }
 
     private ContainerState state() {
-        return docker().inspectContainerCmd(container.getContainerId()).exec().getState();
+        return docker().inspectContainerCmd(container().getContainerId()).exec().getState();
+    }
+
+    private GenericContainer<?> container() {
+        return containers.get(containers.size() - 1);
     }
 
     private DockerClient docker() {
-        return container.getDockerClient();
+        return container().getDockerClient();
     }
 
-    /** What it has printed in all its lives. */
-    String log() {
-        return container.getContainerId() == null ? "" : container.getLogs();
+    /** Returns the output of all its runs. */
+    public String log() {
+        return containers.stream()
+                .filter(container -> container.getContainerId() != null)
+                .map(GenericContainer::getLogs)
+                .collect(Collectors.joining());
     }
 
-    @Override
-    public void close() {
-        container.stop();
+    synchronized void close() throws IOException {
+        // The disk goes first: a process that is blocked on a frozen file system cannot be killed.
+        try {
+            if (disk != null) {
+                disk.close();
+            }
+        } finally {
+            for (int i = containers.size() - 1; i >= 0; i--) {
+                containers.get(i).stop();
+            }
+        }
     }
 }

@@ -4,46 +4,62 @@ import io.flotilla.chaos.workload.WorkloadCommand;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.testcontainers.containers.BindMode;
 import org.testcontainers.containers.Container.ExecResult;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
 import org.testcontainers.utility.MountableFile;
 
-/** The container that puts load on the nodes. For one thread. Whoever makes it closes it. */
+/** The container that puts load on the nodes. Closed by its cluster. */
 public final class DriverContainer implements AutoCloseable {
     private static final String HISTORY = "/var/lib/flotilla/history.jsonl";
     private static final String END = "/var/lib/flotilla/end";
-    private static final String CHAOS_LIB = "/opt/flotilla/chaos-tests/target/flotilla/lib/";
+    private static final String JAR = "/opt/flotilla/workload.jar";
+
+    /** Not the chaos command, whose other subcommands do not link against a released image's jars. */
+    private static final List<String> JAVA = List.of(
+            "java",
+            "-Xmx1g",
+            "-XX:+UseSerialGC",
+            ContainerNode.SHORT_LIVED_JVM,
+            "-XX:SharedArchiveFile=/opt/flotilla/classes.jsa",
+            "-cp",
+            "/opt/flotilla/lib/*:" + JAR,
+            WorkloadCommand.class.getName());
+
     private static final Duration UNDER_WAY = Duration.ofMinutes(3);
     private static final int END_SECONDS_MAX = 300;
 
     private final GenericContainer<?> container;
+    private final Path history;
 
-    DriverContainer(String image, PrivateNetwork network, String endpoints, String... arguments) {
-        List<String> command = new ArrayList<>(List.of("chaos", "workload", "--bootstrap-server", endpoints));
+    DriverContainer(String image, PrivateNetwork network, String endpoints, Path history, List<String> arguments) {
+        this.history = history.toAbsolutePath();
+        List<String> command = new ArrayList<>(List.of("--bootstrap-server", endpoints));
         command.addAll(List.of("--history", HISTORY, "--until", END));
-        command.addAll(List.of(arguments));
+        command.addAll(arguments);
         this.container = new GenericContainer<>(DockerImageName.parse(image))
                 .withImagePullPolicy(Engine.NEVER_PULL)
                 .withNetwork(network.network())
                 .withLabel(ContainerNode.LABEL, "driver")
-                .withEnv("FLOTILLA_OPTS", ContainerNode.SHORT_LIVED_JVM)
+                .withCreateContainerCmdModifier(create -> create.withEntrypoint(JAVA))
+                .withCopyFileToContainer(MountableFile.forHostPath(harness(), 0644), JAR)
+                .withFileSystemBind(this.history.toString(), HISTORY, BindMode.READ_WRITE)
                 .withCommand(command.toArray(String[]::new))
                 .waitingFor(Wait.forLogMessage(".*" + WorkloadCommand.UNDER_WAY + ".*\\n", 1)
                         .withStartupTimeout(UNDER_WAY));
-        harness()
-                .forEach(jar -> container.withCopyFileToContainer(
-                        MountableFile.forHostPath(jar, 0644), CHAOS_LIB + jar.getFileName()));
     }
 
-    /** The jars of this module, which the image does not hold. */
-    private static List<Path> harness() {
+    /** The jar of this module, which the image does not hold. */
+    private static Path harness() {
         try {
             Path self = Path.of(DriverContainer.class
                     .getProtectionDomain()
@@ -52,22 +68,25 @@ public final class DriverContainer implements AutoCloseable {
                     .toURI());
             Path lib = Files.isDirectory(self) ? self.resolveSibling("flotilla").resolve("lib") : self.getParent();
             try (var files = Files.list(lib)) {
-                List<Path> jars = files.filter(file -> file.toString().endsWith(".jar"))
-                        .sorted()
-                        .toList();
-                if (jars.isEmpty()) {
-                    throw new IllegalStateException(lib + " holds no jar; run: mvn -q package -DskipTests");
-                }
-                return jars;
+                return files.filter(file -> file.getFileName().toString().matches("flotilla-chaos-tests.*\\.jar"))
+                        .findFirst()
+                        .orElseThrow(() -> new NoSuchFileException(lib + "/flotilla-chaos-tests.jar"));
             }
         } catch (IOException | URISyntaxException e) {
-            throw new IllegalStateException("cannot list the jars of this module; run: mvn -q package -DskipTests", e);
+            throw new IllegalStateException("cannot find the jar of this module; run: mvn -q package -DskipTests", e);
         }
     }
 
     /** Starts the load and waits until records are acknowledged. */
-    public void start() {
-        container.start();
+    public void start() throws IOException {
+        Files.write(history, new byte[0]);
+        // The container's user needs write permission only to open the file.
+        Files.setPosixFilePermissions(history, PosixFilePermissions.fromString("rw-rw-rw-"));
+        try {
+            container.start();
+        } finally {
+            Files.setPosixFilePermissions(history, PosixFilePermissions.fromString("rw-r--r--"));
+        }
     }
 
     public boolean isRunning() {
@@ -86,14 +105,6 @@ public final class DriverContainer implements AutoCloseable {
         if (container.isRunning()) {
             throw new IOException("the driver did not exit within " + END_SECONDS_MAX + " s");
         }
-    }
-
-    /** Copies what is written so far; nothing when it was never started. */
-    public void copyHistory(Path to) {
-        if (container.getContainerId() == null) {
-            return;
-        }
-        container.copyFileFromContainer(HISTORY, to.toString());
     }
 
     public String log() {

@@ -18,7 +18,7 @@ public final class Engine {
      *
      * @throws IllegalStateException that says what is missing and how to get it
      */
-    public static void require(String image) {
+    public static void require(String image, String buildCommand) {
         if (!"true".equals(System.getenv(REAPER_OFF))) {
             throw new IllegalStateException(
                     REAPER_OFF + " is not true in the environment, so Testcontainers would pull an image; set it");
@@ -26,7 +26,7 @@ public final class Engine {
         try {
             DockerClientFactory.lazyClient().inspectImageCmd(image).exec();
         } catch (NotFoundException e) {
-            throw new IllegalStateException("there is no image " + image + "; run: scripts/build-image.sh", e);
+            throw new IllegalStateException("there is no image " + image + "; run: " + buildCommand, e);
         } catch (DockerException | IllegalStateException e) {
             throw new IllegalStateException(
                     "no container engine is reachable (" + e.getMessage()

@@ -1,83 +1,86 @@
 package io.flotilla.chaos.fault;
 
+import io.flotilla.chaos.cluster.ContainerCluster;
+import io.flotilla.chaos.cluster.ContainerNode;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.time.Clock;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Whether a cluster is whole: every broker serves, there is a controller, every replica is in sync. Any thread. */
+/** Waits until every broker serves, there is a controller, and every replica is in sync. Thread-safe. */
 public final class Health {
-    private static final int WATCH_MS = 50;
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
+    private static final int WATCH_MS = 250;
 
-    private final Admin admin;
-    private final int brokers;
+    private final List<ContainerNode> nodes;
     private final Clock clock;
 
-    public Health(Admin admin, int brokers, Clock clock) {
-        this.admin = admin;
-        this.brokers = brokers;
+    public Health(ContainerCluster cluster, Clock clock) {
+        this.nodes = cluster.nodes();
         this.clock = clock;
     }
 
-    /**
-     * Waits until nothing is lacking.
-     *
-     * @throws IllegalStateException with what still is
-     */
-    public void await(Duration patience) throws InterruptedException {
-        await(patience, -1, -1);
+    /** @throws IllegalStateException on timeout, or if a node has exited */
+    public void await() throws InterruptedException {
+        awaitReturn(Map.of());
     }
 
     /**
-     * Waits until a node that was killed is back and nothing is lacking. Until the cluster has noticed its death, all
-     * looks well: so it must have registered anew.
+     * Also waits until restarted nodes have registered again, since a cluster looks healthy until it notices an exit.
      *
-     * @param epochBefore of the broker when it was killed; each start raises it
-     * @throws IllegalStateException with what is lacking
+     * @param epochsBefore their broker epochs before the restart
      */
-    public void awaitReturn(int node, long epochBefore, Duration patience) throws InterruptedException {
-        await(patience, node, epochBefore);
-    }
-
-    /** The epoch of a broker; -1 while the cluster does not know it. */
-    public long epochOf(int node) {
-        return epochOf(admin.describeCluster(), node);
-    }
-
-    private static long epochOf(ClusterDescription cluster, int node) {
-        return cluster.brokers().stream()
-                .filter(broker -> broker.id() == node)
-                .mapToLong(ClusterDescription.BrokerDescription::epoch)
-                .findFirst()
-                .orElse(-1);
-    }
-
-    private void await(Duration patience, int node, long epochBefore) throws InterruptedException {
+    void awaitReturn(Map<Integer, Long> epochsBefore) throws InterruptedException {
         long beganNanos = clock.nanos();
-        for (String lacking = lacking(node, epochBefore); !lacking.isEmpty(); lacking = lacking(node, epochBefore)) {
-            if (clock.nanos() - beganNanos > patience.toNanos()) {
-                throw new IllegalStateException(
-                        "the cluster is not healthy after " + patience.toSeconds() + " s: " + lacking);
+        // Query every node: one that was cut off still has the healthy metadata from before the fault.
+        for (ContainerNode node : nodes) {
+            try (Admin admin =
+                    new Admin(Map.of("bootstrap.servers", node.endpoint(), "default.api.timeout.ms", "3000"))) {
+                for (String lacking = lacking(admin, epochsBefore);
+                        !lacking.isEmpty();
+                        lacking = lacking(admin, epochsBefore)) {
+                    requireRunning();
+                    if (clock.nanos() - beganNanos > TIMEOUT.toNanos()) {
+                        throw new IllegalStateException(
+                                "the cluster is not healthy after " + TIMEOUT.toSeconds() + " s: " + lacking);
+                    }
+                    TimeUnit.MILLISECONDS.sleep(WATCH_MS);
+                }
             }
-            TimeUnit.MILLISECONDS.sleep(WATCH_MS);
         }
     }
 
-    /** What is lacking; empty when nothing is. */
-    private String lacking(int node, long epochBefore) {
+    private void requireRunning() {
+        for (ContainerNode node : nodes) {
+            if (!node.isRunning()) {
+                throw new IllegalStateException("node " + node.id() + " exited unexpectedly");
+            }
+        }
+    }
+
+    static Map<Integer, Long> epochs(ClusterDescription cluster) {
+        return cluster.brokers().stream().collect(Collectors.toMap(broker -> broker.id(), broker -> broker.epoch()));
+    }
+
+    /** Describes what is unhealthy; empty if nothing is. */
+    private String lacking(Admin admin, Map<Integer, Long> epochsBefore) {
         try {
             ClusterDescription cluster = admin.describeCluster();
-            if (node >= 0 && epochOf(cluster, node) <= epochBefore) {
-                return "node " + node + " has not registered again";
+            for (Map.Entry<Integer, Long> before : epochsBefore.entrySet()) {
+                if (epochs(cluster).getOrDefault(before.getKey(), -1L) <= before.getValue()) {
+                    return "node " + before.getKey() + " has not registered again";
+                }
             }
             long serving = cluster.brokers().stream()
                     .filter(broker -> !broker.fenced() && !broker.shuttingDown())
                     .count();
-            if (serving < brokers) {
-                return serving + " of " + brokers + " brokers are serving";
+            if (serving < nodes.size()) {
+                return serving + " of " + nodes.size() + " brokers are serving";
             }
             if (cluster.controllerId() < 0) {
                 return "there is no active controller";

@@ -43,7 +43,10 @@ public final class LeaderWatch implements AutoCloseable {
             while (!ending) {
                 List<Mop.Leader> changed = new ArrayList<>();
                 for (Mop.Leader now : look()) {
-                    if (!now.equals(last.put(now.key(), now))) {
+                    Mop.Leader before = last.get(now.key());
+                    // A node that is cut off reports the leaders of earlier epochs.
+                    if (before == null || (now.epoch() >= before.epoch() && !now.equals(before))) {
+                        last.put(now.key(), now);
                         changed.add(now);
                     }
                 }

@@ -1,5 +1,6 @@
 package io.flotilla.chaos.fault;
 
+import io.flotilla.chaos.history.Mop;
 import io.flotilla.client.Admin;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import java.util.List;
@@ -29,6 +30,18 @@ public enum Target {
             var quorum = admin.describeQuorum();
             return new Victim(quorum.leaderId(), "active controller in epoch " + quorum.leaderEpoch());
         }
+    },
+
+    /** The coordinator of the workload's consumer group. */
+    GROUP_COORDINATOR {
+        @Override
+        public Victim find(Admin admin, String topic, RandomGenerator random) {
+            var group = admin.groups()
+                    .describeConsumerGroups(List.of(topic + "-group"))
+                    .get(0)
+                    .orThrow();
+            return new Victim(group.coordinator().brokerId(), "coordinator of " + group.group());
+        }
     };
 
     /**
@@ -36,7 +49,12 @@ public enum Target {
      *
      * @param role why it was chosen
      */
-    public record Victim(int node, String role) {}
+    public record Victim(int node, String role) {
+        /** Describes a fault of this node, which the other nodes must survive. */
+        Mop.Fault fault(String name) {
+            return new Mop.Fault(name, List.of(node), role, true);
+        }
+    }
 
     /** @throws io.flotilla.model.error.FlotillaException when the cluster does not say */
     public abstract Victim find(Admin admin, String topic, RandomGenerator random);

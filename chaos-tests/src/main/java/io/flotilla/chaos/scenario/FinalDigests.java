@@ -1,6 +1,6 @@
 package io.flotilla.chaos.scenario;
 
-import io.flotilla.chaos.fault.RepeatedKill;
+import io.flotilla.chaos.fault.Nemesis;
 import io.flotilla.chaos.fault.ReplicaAgreement;
 import io.flotilla.chaos.history.HistoryWriter;
 import io.flotilla.chaos.history.Mop;
@@ -40,7 +40,7 @@ final class FinalDigests {
     void write(HistoryWriter history, PrintWriter out) throws InterruptedException {
         ReplicaAgreement last = await(out);
         history.write(
-                RepeatedKill.NEMESIS,
+                Nemesis.PROCESS,
                 last == null ? OpType.FAIL : OpType.OK,
                 Act.DIGEST,
                 last == null

@@ -17,7 +17,7 @@ public final class ListCommand implements Callable<Integer> {
     public Integer call() {
         PrintWriter out = spec.commandLine().getOut();
         for (Scenario scenario : Scenario.values()) {
-            out.printf("%-16s %s%n", scenario, scenario.description());
+            out.printf("%-22s %s%n", scenario, scenario.description());
         }
         out.flush();
         return 0;

@@ -2,9 +2,11 @@ package io.flotilla.chaos.scenario;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -23,7 +25,7 @@ public final class RunCommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
 
-    @Parameters(arity = "1..*", paramLabel = "NAME", description = "as 'list' prints them")
+    @Parameters(arity = "1..*", paramLabel = "NAME", description = "as 'list' prints them, or all")
     private List<String> names = List.of();
 
     @Option(names = "--seed", description = "seed for fault targets, pauses and load; default: random")
@@ -52,17 +54,24 @@ public final class RunCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
-        List<Scenario> scenarios = names.stream().map(this::scenario).toList();
-        int failed = 0;
+        List<Scenario> scenarios = names.stream()
+                .flatMap(name -> name.equals("all") ? Stream.of(Scenario.values()) : Stream.of(scenario(name)))
+                .toList();
+        List<Scenario> failed = new ArrayList<>();
         for (Scenario scenario : scenarios) {
             long drawn = seed == null ? new SplittableRandom().nextLong(1_000_000) : seed;
             RunSettings settings =
                     new RunSettings(image, drawn, minutes, acks, folder.resolve(scenario + "-" + drawn), keep);
             if (!holds(scenario, settings)) {
-                failed++;
+                failed.add(scenario);
             }
         }
-        return failed == 0 ? 0 : 1;
+        if (scenarios.size() > 1 && !failed.isEmpty()) {
+            spec.commandLine()
+                    .getErr()
+                    .printf("chaos run: %d of %d failed: %s%n", failed.size(), scenarios.size(), failed);
+        }
+        return failed.isEmpty() ? 0 : 1;
     }
 
     /** A scenario that breaks off has not held; the next one has its turn all the same. */

@@ -71,13 +71,16 @@ final class RunFolder {
         return ops;
     }
 
-    void forget() throws IOException {
+    Path report() {
+        return folder.resolve("report.html");
+    }
+
+    void keepOnlyReport() throws IOException {
         try (var files = Files.list(folder)) {
-            for (Path file : files.toList()) {
+            for (Path file : files.filter(path -> !path.equals(report())).toList()) {
                 Files.delete(file);
             }
         }
-        Files.delete(folder);
     }
 
     @Override

@@ -27,7 +27,7 @@ public record RunSettings(String image, long seed, double minutes, String acks, 
     }
 
     /** Below this a run is too calm to prove anything: 5 in 2 minutes. */
-    int killsMin() {
+    int minFaults() {
         return (int) Math.max(1, Math.min(5, Math.floor(minutes * 2.5)));
     }
 }

@@ -1,53 +1,154 @@
 package io.flotilla.chaos.scenario;
 
-import io.flotilla.chaos.fault.Target;
+import static io.flotilla.chaos.fault.Target.ACTIVE_CONTROLLER;
+import static io.flotilla.chaos.fault.Target.GROUP_COORDINATOR;
+import static io.flotilla.chaos.fault.Target.PARTITION_LEADER;
+
+import io.flotilla.chaos.fault.Corruption;
+import io.flotilla.chaos.fault.Fault;
+import io.flotilla.chaos.fault.FullDisk;
+import io.flotilla.chaos.fault.HungDisk;
+import io.flotilla.chaos.fault.Kill;
+import io.flotilla.chaos.fault.NetworkPartition;
+import io.flotilla.chaos.fault.NetworkPartition.Shape;
+import io.flotilla.chaos.fault.Pause;
+import io.flotilla.chaos.fault.PowerLoss;
+import io.flotilla.chaos.fault.RandomMix;
+import io.flotilla.chaos.fault.Reassignment;
+import io.flotilla.chaos.fault.RollingRestart;
+import io.flotilla.chaos.fault.RollingUpgrade;
+import io.flotilla.chaos.fault.SlowDisks;
 import io.flotilla.chaos.history.Mop;
+import io.flotilla.chaos.history.Mop.Rule;
 import java.util.Arrays;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
-/** A story that can be run by name. */
+/** A named fault, with the configuration that it runs on and the evidence that it must leave in the history. */
 public enum Scenario {
-    KILL_LEADER("kill-leader", "kill -9 the leader of a partition repeatedly", Target.PARTITION_LEADER),
-    KILL_CONTROLLER("kill-controller", "kill -9 the active controller repeatedly", Target.ACTIVE_CONTROLLER);
+    KILL_LEADER("kill -9 the leader of a partition repeatedly", new Kill(PARTITION_LEADER)),
+    KILL_CONTROLLER("kill -9 the active controller repeatedly", new Kill(ACTIVE_CONTROLLER)),
+    KILL_COORDINATOR("kill -9 a group coordinator repeatedly", new Kill(GROUP_COORDINATOR)),
+    PAUSE_LEADER("suspend a partition leader", new Pause(PARTITION_LEADER)),
+    PAUSE_CONTROLLER("suspend the active controller", new Pause(ACTIVE_CONTROLLER)),
+    ISOLATE_LEADER(
+            "cut a partition leader off from all nodes and clients",
+            new NetworkPartition(PARTITION_LEADER, Shape.FULL)),
+    ISOLATE_CONTROLLER(
+            "cut the active controller off from the other nodes", new NetworkPartition(ACTIVE_CONTROLLER, Shape.PEERS)),
+    ISOLATE_COORDINATOR(
+            "cut a group coordinator off from the other nodes", new NetworkPartition(GROUP_COORDINATOR, Shape.PEERS)),
+    PARTIAL_PARTITION(
+            "cut the link between a partition leader and one other node",
+            new NetworkPartition(PARTITION_LEADER, Shape.PARTIAL)),
+    DROP_INBOUND(
+            "drop connections to a partition leader's internal and Raft ports",
+            new NetworkPartition(PARTITION_LEADER, Shape.INBOUND)),
+    DROP_OUTBOUND(
+            "drop a partition leader's connections to the other nodes",
+            new NetworkPartition(PARTITION_LEADER, Shape.OUTBOUND)),
+    HUNG_DISK_LEADER("freeze a partition leader's file system", new HungDisk(PARTITION_LEADER)),
+    HUNG_DISK_CONTROLLER("freeze the active controller's file system", new HungDisk(ACTIVE_CONTROLLER)),
+    SLOW_DISKS("stall the disks of all nodes; leadership must not flap", new SlowDisks()),
+    LOW_DISK("leave a partition leader less space than log.free.bytes.min", new FullDisk(PARTITION_LEADER, 400)),
+    FULL_DISK("fill a partition leader's file system completely", new FullDisk(PARTITION_LEADER, 0)),
+    CORRUPT_SEGMENT("flip a byte in a leader's closed segment and reread it", new Corruption()),
+    POWER_LOSS("cut the power of all nodes; a synced topic must lose nothing", new PowerLoss()),
+    POWER_LOSS_REPLICATED(
+            "cut the power of all nodes; the checker must report loss on a replicated topic", new PowerLoss()),
+    ROLLING_RESTART("restart each node in turn, without client errors", new RollingRestart()),
+    ROLLING_UPGRADE("upgrade from the last release, without errors in that release's client", new RollingUpgrade()),
+    REASSIGNMENT("move all replicas off a partition leader and back", new Reassignment(PARTITION_LEADER)),
+    RANDOM_MIX("draw each fault and its target from the seed", new RandomMix());
 
-    private final String name;
+    static final int PARTITIONS = 6;
+
     private final String description;
-    private final Target target;
 
-    Scenario(String name, String description, Target target) {
-        this.name = name;
+    @SuppressWarnings("ImmutableEnumChecker") // every fault is a record of constants
+    private final Fault fault;
+
+    Scenario(String description, Fault fault) {
         this.description = description;
-        this.target = target;
+        this.fault = fault;
     }
 
     public String description() {
         return description;
     }
 
-    public Target target() {
-        return target;
+    Fault fault() {
+        return fault;
+    }
+
+    /** Returns why this host cannot run the scenario, or empty if it can. */
+    Optional<String> unsupported() {
+        return fault.requires().stream()
+                .sorted()
+                .flatMap(capability -> capability.missing().stream())
+                .findFirst();
+    }
+
+    /** Returns false if the fault runs once, whatever the requested duration. */
+    boolean repeats() {
+        return this != ROLLING_UPGRADE && this != POWER_LOSS_REPLICATED && this != SLOW_DISKS;
+    }
+
+    Map<String, String> topicConfigs() {
+        return switch (this) {
+            case POWER_LOSS_REPLICATED -> Map.of("durability", "replicated");
+            case CORRUPT_SEGMENT, RANDOM_MIX -> Map.of("segment.ms", "5000");
+            default -> Map.of();
+        };
+    }
+
+    Map<String, String> nodeEnvironment() {
+        // The scrubber could repair the segment before a read does.
+        return this == CORRUPT_SEGMENT ? Map.of("FLOTILLA_LOG_SCRUB_BYTES_PER_SECOND", "0") : Map.of();
     }
 
     /**
-     * What a run must amount to: the kills that it must have move the leadership that they aim at, but for one in
-     * three, because a leadership can leave its node between the question and the kill.
+     * Returns what a run with at least this many faults must show. One in three may leave leadership unchanged, because
+     * a role can move between the choice of a node and the fault.
      */
-    public Mop.Expectation expectation(int replicas, int kills) {
-        int moves = kills - kills / 3;
-        return switch (target) {
-            case PARTITION_LEADER -> new Mop.Expectation(replicas, kills, moves, 0);
-            case ACTIVE_CONTROLLER -> new Mop.Expectation(replicas, kills, 0, moves);
+    public Mop.Expectation expectation(int replicas, int faults) {
+        int moves = faults - faults / 3;
+        return switch (this) {
+            case KILL_LEADER -> new Mop.Expectation(replicas, faults, moves, 0);
+            case KILL_CONTROLLER -> new Mop.Expectation(replicas, faults, 0, moves);
+            case PAUSE_LEADER, ISOLATE_LEADER, DROP_INBOUND, DROP_OUTBOUND, HUNG_DISK_LEADER ->
+                atLeast(replicas, faults, moves, 0);
+            case PAUSE_CONTROLLER, ISOLATE_CONTROLLER, HUNG_DISK_CONTROLLER -> atLeast(replicas, faults, 0, moves);
+            case KILL_COORDINATOR, ISOLATE_COORDINATOR, PARTIAL_PARTITION, POWER_LOSS, RANDOM_MIX ->
+                atLeast(replicas, faults, 0, 0);
+            case LOW_DISK, FULL_DISK, CORRUPT_SEGMENT ->
+                atLeast(replicas, faults, moves, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);
+            case POWER_LOSS_REPLICATED -> atLeast(replicas, faults, 0, 0, Rule.LOSS_EXPECTED);
+            case REASSIGNMENT ->
+                atLeast(replicas, faults, moves, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL, Rule.NO_CLIENT_ERRORS);
+            case ROLLING_RESTART, ROLLING_UPGRADE ->
+                atLeast(replicas, replicas, PARTITIONS, 1, Rule.UNKNOWN_OUTCOMES_OPTIONAL, Rule.NO_CLIENT_ERRORS);
+            // One move per role is tolerated, since the first node to stall cannot know that the others will.
+            case SLOW_DISKS -> new Mop.Expectation(replicas, 0, 0, 0, faults, PARTITIONS, 1, Set.of());
         };
+    }
+
+    private static Mop.Expectation atLeast(
+            int replicas, int faults, int leaderChanges, int controllerChanges, Rule... rules) {
+        int any = Mop.Expectation.UNLIMITED;
+        return new Mop.Expectation(replicas, 0, leaderChanges, controllerChanges, faults, any, any, Set.of(rules));
     }
 
     public static Optional<Scenario> named(String name) {
         return Arrays.stream(values())
-                .filter(scenario -> scenario.name.equals(name))
+                .filter(scenario -> scenario.toString().equals(name))
                 .findFirst();
     }
 
     @Override
     public String toString() {
-        return name;
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

@@ -3,32 +3,42 @@ package io.flotilla.chaos.scenario;
 import io.flotilla.chaos.checker.AnomalyKind;
 import io.flotilla.chaos.checker.HistoryChecker;
 import io.flotilla.chaos.checker.Verdict;
+import io.flotilla.chaos.cluster.Capability;
 import io.flotilla.chaos.cluster.ContainerCluster;
 import io.flotilla.chaos.cluster.DriverContainer;
 import io.flotilla.chaos.cluster.Engine;
 import io.flotilla.chaos.fault.Health;
 import io.flotilla.chaos.fault.LeaderWatch;
-import io.flotilla.chaos.fault.RepeatedKill;
+import io.flotilla.chaos.fault.Nemesis;
+import io.flotilla.chaos.fault.RollingUpgrade;
+import io.flotilla.chaos.history.HistoryTail;
 import io.flotilla.chaos.history.HistoryWriter;
+import io.flotilla.chaos.history.Mop;
+import io.flotilla.chaos.history.Mop.Rule;
+import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
+import io.flotilla.chaos.report.HtmlReport;
 import io.flotilla.client.Admin;
 import io.flotilla.client.NewTopic;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 
 /** One run of a scenario, from an empty cluster to the verdict. For one thread. */
 public final class ScenarioRun {
     private static final int NODES = 3;
-    private static final int PARTITIONS = 3;
     private static final String TOPIC = "chaos";
-    private static final Duration START = Duration.ofMinutes(3);
-    private static final Duration WHOLE = Duration.ofMinutes(3);
+    private static final int MAX_EXTRA_FAULTS = 5;
+    private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration DIGESTS = Duration.ofMinutes(5);
 
     private final Scenario scenario;
@@ -48,7 +58,11 @@ public final class ScenarioRun {
      * @throws IllegalStateException when the cluster does not start or does not recover
      */
     public Verdict run() throws IOException, InterruptedException {
-        Engine.require(settings.image());
+        scenario.unsupported().ifPresent(reason -> {
+            throw new IllegalStateException(reason);
+        });
+        Engine.require(settings.image(), "scripts/build-image.sh");
+        Engine.require(initialImage(), "scripts/build-release.sh --image");
         RunFolder folder = RunFolder.create(settings.folder(), out);
         out.printf(
                 "scenario    %s: %s; seed %d, %.1f minutes, acks=%s%n",
@@ -57,18 +71,26 @@ public final class ScenarioRun {
         boolean judged = false;
         boolean holds = false;
         try {
-            inContainers(folder);
+            Optional<String> outage = inContainers(folder);
             judged = true;
-            Verdict verdict = HistoryChecker.check(folder.merge(), EnumSet.noneOf(AnomalyKind.class));
+            List<Op> ops = folder.merge();
+            Verdict verdict = HistoryChecker.check(ops, EnumSet.noneOf(AnomalyKind.class));
+            String title = scenario + ", seed " + settings.seed()
+                    + outage.map(text -> ": FAILED " + text).orElse("");
+            HtmlReport.write(folder.report(), title, ops, verdict);
+            out.printf("report      %s%n", folder.report());
+            if (outage.isPresent() && verdict.holds()) {
+                throw new IllegalStateException(outage.get());
+            }
             verdict.print(out);
             holds = verdict.holds();
             return verdict;
         } finally {
             if (!judged) {
-                folder.keep(folder.load(), parts -> folder.merge());
+                folder.keep(folder.report(), file -> reportAborted(file, folder.merge()));
             }
             if (holds && !settings.keep()) {
-                folder.forget();
+                folder.keepOnlyReport();
             } else {
                 out.printf("kept        %s: the history and the logs; to recheck: flotilla chaos check FILE%n", folder);
             }
@@ -76,64 +98,98 @@ public final class ScenarioRun {
         }
     }
 
-    private void inContainers(RunFolder folder) throws IOException, InterruptedException {
+    private void reportAborted(Path file, List<Op> ops) throws IOException {
+        String title = scenario + ", seed " + settings.seed() + ": ABORTED";
+        HtmlReport.write(file, title, ops, HistoryChecker.check(ops, EnumSet.noneOf(AnomalyKind.class)));
+    }
+
+    /** Returns the image of the driver, and of the nodes when they first start. */
+    private String initialImage() {
+        return scenario == Scenario.ROLLING_UPGRADE ? RollingUpgrade.RELEASE_IMAGE : settings.image();
+    }
+
+    private int minFaults() {
+        return scenario.repeats() ? settings.minFaults() : 1;
+    }
+
+    private Mop.Expectation expectation() {
+        return scenario.expectation(NODES, minFaults());
+    }
+
+    /** Returns the outage that ended fault injection, if any. */
+    private Optional<String> inContainers(RunFolder folder) throws IOException, InterruptedException {
         long beganNanos = clock.nanos();
-        try (ContainerCluster cluster = new ContainerCluster(settings.image(), NODES);
-                DriverContainer driver = driver(cluster)) {
+        try (ContainerCluster cluster = new ContainerCluster()) {
             try (HistoryWriter faults = new HistoryWriter(folder.faults(), clock)) {
-                faults.write(
-                        RepeatedKill.NEMESIS,
-                        OpType.INFO,
-                        Act.EXPECT,
-                        List.of(scenario.expectation(NODES, settings.killsMin())));
-                Health health = new Health(cluster.admin(), NODES, clock);
-                health.await(START);
-                createTopic(cluster, health);
+                faults.write(Nemesis.PROCESS, OpType.INFO, Act.EXPECT, List.of(expectation()));
+                boolean loopDisks = scenario.fault().requires().contains(Capability.LOOP_DISKS);
+                cluster.start(initialImage(), NODES, loopDisks, scenario.nodeEnvironment());
+                Health health = new Health(cluster, clock);
+                health.await();
+                createTopic(cluster);
+                health.await();
+                DriverContainer driver = cluster.driver(initialImage(), folder.load(), driverArguments());
                 driver.start();
                 out.printf("ready       after %.1f s%n", (clock.nanos() - beganNanos) / 1e9);
-                try (LeaderWatch ignored = new LeaderWatch(cluster.admin(), TOPIC, faults)) {
-                    breakThings(cluster, faults);
-                }
-                health.await(WHOLE);
+                Optional<String> outage = injectFaults(cluster, faults, folder.load());
+                health.await();
                 driver.end();
                 compareReplicas(cluster, faults);
+                return outage;
             } finally {
                 cluster.forEachLog(folder::keepLog);
-                folder.keepLog("driver", driver.log());
-                folder.keep(folder.load(), driver::copyHistory);
             }
         }
     }
 
-    private DriverContainer driver(ContainerCluster cluster) {
-        return cluster.driver(
-                "--topic",
-                TOPIC,
-                "--partitions",
-                Integer.toString(PARTITIONS),
-                "--seed",
-                Long.toString(settings.seed()),
-                "--acks",
-                settings.acks());
+    private List<String> driverArguments() {
+        List<String> arguments = new ArrayList<>(List.of(
+                "--topic=" + TOPIC,
+                "--partitions=" + Scenario.PARTITIONS,
+                "--seed=" + settings.seed(),
+                "--acks=" + settings.acks()));
+        if (scenario == Scenario.ROLLING_UPGRADE) {
+            // The release has no Publish or Consume API.
+            arguments.add("--workloads=producer,consumer,reread,group");
+        }
+        return arguments;
     }
 
-    private void createTopic(ContainerCluster cluster, Health health) throws InterruptedException {
-        cluster.admin()
-                .createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, NODES)))
-                .get(0)
-                .orThrow();
-        health.await(WHOLE);
+    private void createTopic(ContainerCluster cluster) {
+        try (Admin admin = cluster.newAdmin(ADMIN_TIMEOUT)) {
+            NewTopic topic = new NewTopic(TOPIC, Scenario.PARTITIONS, NODES).withConfigs(scenario.topicConfigs());
+            admin.createTopics(List.of(topic)).get(0).orThrow();
+        }
     }
 
-    private void breakThings(ContainerCluster cluster, HistoryWriter faults) throws InterruptedException {
-        new RepeatedKill(new RepeatedKill.Scene(cluster, TOPIC, faults), scenario.target(), clock, settings.seed())
-                .run(Duration.ofMillis((long) (settings.minutes() * 60_000)), settings.killsMin(), out);
-        cluster.forEachDead(node -> out.printf("dead        node %d exited unexpectedly%n", node));
+    @SuppressWarnings("try") // the watch works on its own thread
+    private Optional<String> injectFaults(ContainerCluster cluster, HistoryWriter faults, Path load)
+            throws IOException, InterruptedException {
+        try (Admin admin = cluster.newAdmin(ADMIN_TIMEOUT);
+                Admin watcher = cluster.newAdmin(WATCH_TIMEOUT);
+                HistoryTail tail = new HistoryTail(load);
+                LeaderWatch ignored = new LeaderWatch(watcher, TOPIC, faults)) {
+            Nemesis.Scene scene = new Nemesis.Scene(cluster, admin, settings.image(), TOPIC, faults, tail);
+            Nemesis nemesis = new Nemesis(scene, clock, settings.seed(), out);
+            long endNanos = clock.nanos() + (long) (settings.minutes() * 60e9);
+            do {
+                nemesis.run(scenario.fault());
+            } while (scenario.repeats()
+                    && nemesis.outage().isEmpty()
+                    && (clock.nanos() - endNanos < 0 || needsMore(nemesis)));
+            return nemesis.outage();
+        }
+    }
+
+    /** A fast failover can miss every request in flight, which would leave a short run vacuous. */
+    private boolean needsMore(Nemesis nemesis) {
+        boolean hit = nemesis.sawUnknownOutcome() || expectation().rules().contains(Rule.UNKNOWN_OUTCOMES_OPTIONAL);
+        return nemesis.injections() < minFaults() + (hit ? 0 : MAX_EXTRA_FAULTS);
     }
 
     private void compareReplicas(ContainerCluster cluster, HistoryWriter faults) throws InterruptedException {
         try (Admin patient = cluster.newAdmin(DIGESTS)) {
-            new FinalDigests(patient, TOPIC, PARTITIONS, clock).write(faults, out);
+            new FinalDigests(patient, TOPIC, Scenario.PARTITIONS, clock).write(faults, out);
         }
     }
 }

@@ -15,9 +15,9 @@ class RunSettingsTest {
 
     @Test
     void twoMinutesTakeAtLeastFiveKills() {
-        assertThat(settings(2, "all").killsMin()).isEqualTo(5);
-        assertThat(settings(0.5, "all").killsMin()).isEqualTo(1);
-        assertThat(settings(10, "all").killsMin()).isEqualTo(5);
+        assertThat(settings(2, "all").minFaults()).isEqualTo(5);
+        assertThat(settings(0.5, "all").minFaults()).isEqualTo(1);
+        assertThat(settings(10, "all").minFaults()).isEqualTo(5);
     }
 
     @Test

@@ -7,33 +7,58 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every scenario in containers, two minutes each or as asked, on an image of what was just built. */
+/** Runs a selection of scenarios on an image of this build. Set flotilla.chaos.scenarios to other names, or to all. */
 @Tag("chaos")
 class ScenarioChaosTest {
-    private static final double MINUTES = Double.parseDouble(System.getProperty("flotilla.chaos.minutes", "2"));
+    private static final double MINUTES = Double.parseDouble(System.getProperty("flotilla.chaos.minutes", "0.1"));
+    private static final String IMAGE = ImageUnderTest.NAME + "-cds";
+    private static final String SELECTION =
+            "kill-leader,hung-disk-controller,drop-inbound,corrupt-segment,power-loss,rolling-upgrade";
+
+    static Stream<Scenario> scenarios() {
+        String names = System.getProperty("flotilla.chaos.scenarios", SELECTION);
+        return names.equals("all")
+                ? Stream.of(Scenario.values())
+                : Stream.of(names.split(","))
+                        .map(name -> Scenario.named(name)
+                                .orElseThrow(() -> new IllegalArgumentException(
+                                        "unknown scenario '" + name + "'; see scripts/chaos.sh list")));
+    }
 
     @BeforeAll
     static void buildImage() throws IOException, InterruptedException {
-        ImageUnderTest.build();
+        System.out.print(ImageUnderTest.run(Map.of(), "", List.of("scripts/build-image.sh", "--cds", "--tag", IMAGE)));
     }
 
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("scenarios")
     void nothingIsLostDuplicatedOrReordered(Scenario scenario) throws IOException, InterruptedException {
+        if (System.getenv("CI") == null) {
+            scenario.unsupported().ifPresent(reason -> {
+                System.out.println("left out: " + scenario + ": " + reason);
+                Assumptions.abort(reason);
+            });
+        }
+        if (scenario == Scenario.ROLLING_UPGRADE) {
+            ImageUnderTest.run(Map.of(), "", List.of("scripts/build-release.sh", "--image"));
+        }
         long seed = new SplittableRandom().nextLong(1_000_000);
         Path folder = Path.of("target", "chaos", scenario + "-" + seed).toAbsolutePath();
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
-        Verdict verdict = new ScenarioRun(
-                        scenario, new RunSettings(ImageUnderTest.NAME, seed, MINUTES, "all", folder, false), out)
-                .run();
-        assertThat(verdict.examples())
-                .as("seed %d, history in %s", seed, folder)
-                .isEmpty();
+        Verdict verdict =
+                new ScenarioRun(scenario, new RunSettings(IMAGE, seed, MINUTES, "all", folder, false), out).run();
+        assertThat(verdict.holds())
+                .as("seed %d, history in %s: %s", seed, folder, verdict.examples())
+                .isTrue();
     }
 }

@@ -1,0 +1,38 @@
+package io.flotilla.chaos.cluster;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Optional;
+
+/** What a fault needs from the host besides a container engine. */
+public enum Capability {
+    FIREWALL("network faults", "iptables util-linux", "iptables nsenter"),
+    LOOP_DISKS("disk faults", "e2fsprogs util-linux xfsprogs", "mkfs.ext4 fsfreeze fallocate setsid xfs_io");
+
+    private final String purpose;
+    private final String packages;
+    private final String programs;
+
+    Capability(String purpose, String packages, String programs) {
+        this.purpose = purpose;
+        this.packages = packages;
+        this.programs = programs;
+    }
+
+    /** Returns what this host lacks and how to get it, or empty if it has the capability. */
+    public Optional<String> missing() {
+        if (!Host.run("id", "-u").equals("0")) {
+            return Optional.of(purpose + " require root; run as root, or choose a kill, pause or rolling scenario");
+        }
+        if (this == LOOP_DISKS && !Files.exists(Path.of("/dev/loop-control"))) {
+            return Optional.of(purpose + " require loop devices, but /dev/loop-control is missing; run: modprobe loop");
+        }
+        return Arrays.stream(programs.split(" "))
+                .filter(program -> Arrays.stream(
+                                System.getenv().getOrDefault("PATH", "").split(":"))
+                        .noneMatch(directory -> Files.isExecutable(Path.of(directory, program))))
+                .findFirst()
+                .map(program -> purpose + " require " + program + " on the PATH; run: apt-get install " + packages);
+    }
+}

@@ -1,0 +1,32 @@
+package io.flotilla.chaos.fault;
+
+import io.flotilla.chaos.cluster.Capability;
+import io.flotilla.chaos.cluster.ContainerNode;
+import io.flotilla.chaos.fault.Target.Victim;
+import java.io.IOException;
+import java.util.Set;
+
+/** Fills the file system that holds a node's partitions and metadata log, leaving {@code freeMib}. */
+public record FullDisk(Target target, long freeMib) implements Fault {
+    @Override
+    public void run(Nemesis nemesis) throws IOException, InterruptedException {
+        Victim victim = nemesis.find(target);
+        ContainerNode node = nemesis.cluster().node(victim.node());
+        nemesis.inject(
+                victim.fault(freeMib == 0 ? "full disk" : "low disk space"),
+                () -> node.disk().fill(freeMib << 20),
+                nemesis::awaitFailover,
+                () -> {
+                    node.disk().free();
+                    // A node exits if it cannot write its metadata log.
+                    if (freeMib == 0 && !node.isRunning()) {
+                        nemesis.start(node);
+                    }
+                });
+    }
+
+    @Override
+    public Set<Capability> requires() {
+        return Set.of(Capability.LOOP_DISKS);
+    }
+}

@@ -1,0 +1,154 @@
+package io.flotilla.chaos.fault;
+
+import io.flotilla.chaos.history.Mop;
+import io.flotilla.chaos.history.Op;
+import io.flotilla.chaos.history.Op.Act;
+import io.flotilla.chaos.history.OpType;
+import io.flotilla.chaos.history.Workload;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/** Tracks whether every workload has written or read a new record on every partition since a mark. Not thread-safe. */
+final class Progress {
+    /** The history does not record the exit of a consumer, so one that stops polling for this long is gone. */
+    private static final long RETIRED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final List<String> partitions;
+    private final Map<Integer, Client> clients = new HashMap<>();
+    private final Set<Workload> workloads = EnumSet.noneOf(Workload.class);
+    private final Map<Flow, Long> firstWritten = new HashMap<>();
+    private final Map<Flow, Long> lastConsumed = new HashMap<>();
+    private long resetNanos;
+    private long markNanos;
+    private long latestNanos;
+    private int successfulSends;
+    private boolean unknownOutcome;
+
+    private record Flow(Workload workload, String partition) {}
+
+    private static final class Client {
+        final Workload workload;
+        final Map<String, Long> lastRead = new HashMap<>();
+        Op lastOp;
+        long invokedNanos;
+
+        Client(Workload workload, Op declaration) {
+            this.workload = workload;
+            this.lastOp = declaration;
+        }
+    }
+
+    Progress(List<String> partitions) {
+        this.partitions = partitions;
+    }
+
+    /** Resets the counts at the start of a fault. */
+    void reset(long nowNanos) {
+        resetNanos = nowNanos;
+        unknownOutcome = false;
+        successfulSends = 0;
+        mark(nowNanos);
+    }
+
+    /** From now on, only sends invoked after this time count as progress. */
+    void mark(long nowNanos) {
+        markNanos = nowNanos;
+        firstWritten.clear();
+    }
+
+    void accept(Op op) {
+        latestNanos = op.tNanos();
+        if (op.f() == Act.CLIENT && op.mops().get(0) instanceof Mop.Client declared) {
+            clients.put(op.process(), new Client(declared.workload(), op));
+            workloads.add(declared.workload());
+        }
+        Client client = clients.get(op.process());
+        if (client == null) {
+            return;
+        }
+        client.lastOp = op;
+        if (op.type() == OpType.INVOKE) {
+            client.invokedNanos = op.tNanos();
+            return;
+        }
+        if (op.f() == Act.SEND && op.type() == OpType.OK && client.invokedNanos > resetNanos) {
+            successfulSends++;
+        }
+        for (Mop mop : op.mops()) {
+            if (mop instanceof Mop.Read read && !client.workload.isGroup()) {
+                client.lastRead.put(read.key(), read.offset());
+                lastConsumed.merge(new Flow(client.workload, read.key()), read.offset(), Math::max);
+            } else if (mop instanceof Mop.Position commit && op.f() == Act.COMMIT && op.type() == OpType.OK) {
+                lastConsumed.merge(new Flow(client.workload, commit.key()), commit.offset() - 1, Math::max);
+            } else if (mop instanceof Mop.Send send) {
+                unknownOutcome |= send.fate() == Mop.Fate.UNKNOWN && op.tNanos() > resetNanos;
+                if (send.fate() == Mop.Fate.ACKED && client.invokedNanos > markNanos) {
+                    firstWritten.putIfAbsent(new Flow(client.workload, send.key()), send.offset());
+                }
+            }
+        }
+    }
+
+    /** Describes what has made no progress since the mark; empty if everything has. */
+    String stalled() {
+        List<String> unwritten = partitions.stream()
+                .filter(partition -> newOffset(partition).isEmpty())
+                .toList();
+        if (!unwritten.isEmpty()) {
+            return "no write was acknowledged on " + unwritten;
+        }
+        for (Workload workload : workloads) {
+            List<String> stalled = partitions.stream()
+                    .filter(partition -> !advanced(new Flow(workload, partition)))
+                    .toList();
+            if (workload.isContinuous() && !stalled.isEmpty()) {
+                return "the " + workload + " workload is stalled on " + stalled;
+            }
+        }
+        return clients.values().stream()
+                .filter(this::isStuck)
+                .findFirst()
+                .map(client -> "process " + client.lastOp.process() + " (" + client.workload + ") is stalled")
+                .orElse("");
+    }
+
+    private boolean advanced(Flow flow) {
+        return firstWritten.containsKey(flow) || isNew(flow.partition(), lastConsumed.getOrDefault(flow, -1L));
+    }
+
+    /** A working client must not hide a stuck one of the same workload. */
+    private boolean isStuck(Client client) {
+        boolean waiting = client.lastOp.type() == OpType.INVOKE;
+        if (client.lastOp.f() == Act.SEND) {
+            return client.workload.isContinuous() && waiting && client.invokedNanos <= markNanos;
+        }
+        return client.workload == Workload.CONSUMER
+                && client.lastOp.f() == Act.POLL
+                && (waiting || latestNanos - client.lastOp.tNanos() < RETIRED_NANOS)
+                && !partitions.stream().allMatch(key -> isNew(key, client.lastRead.getOrDefault(key, -1L)));
+    }
+
+    private boolean isNew(String partition, long offset) {
+        return offset >= newOffset(partition).orElseThrow();
+    }
+
+    private Optional<Long> newOffset(String partition) {
+        return firstWritten.entrySet().stream()
+                .filter(entry -> entry.getKey().partition().equals(partition))
+                .map(Map.Entry::getValue)
+                .min(Long::compare);
+    }
+
+    int successfulSends() {
+        return successfulSends;
+    }
+
+    boolean sawUnknownOutcome() {
+        return unknownOutcome;
+    }
+}

@@ -1,0 +1,29 @@
+package io.flotilla.chaos.fault;
+
+import io.flotilla.chaos.history.Mop;
+import io.flotilla.client.Admin;
+import java.io.IOException;
+
+/** Moves each node in turn from the last release to the image under test, then raises the feature level. */
+public record RollingUpgrade() implements Fault {
+    /** Built by {@code scripts/build-release.sh --image}. */
+    public static final String RELEASE_IMAGE = "flotilla:release";
+
+    @Override
+    public void run(Nemesis nemesis) throws IOException, InterruptedException {
+        Admin admin = nemesis.scene().admin();
+        int level = admin.describeFeatures().level();
+        RollingRestart.roll(
+                nemesis, "upgrade", node -> node.startFrom(nemesis.scene().image()));
+        nemesis.inject(
+                new Mop.Fault("feature upgrade", nemesis.cluster().nodeIds(), "from level " + level, true),
+                () -> {
+                    if (admin.upgradeFeatures(0) <= level) {
+                        throw new IllegalStateException(
+                                "the upgrade had no effect: the feature level is still " + level);
+                    }
+                },
+                nemesis::awaitFailover,
+                () -> {});
+    }
+}

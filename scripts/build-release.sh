@@ -1,0 +1,53 @@
+#!/usr/bin/env bash
+# Compiles the last release from git history, for check-compatibility.sh and the rolling-upgrade scenario. Run it after a build.
+#
+# Usage: build-release.sh [--image]
+#
+#   --image   also build its container image, flotilla:release
+#
+# The result is cached in target/compatibility, and its directory is printed. It uses this build's third-party libraries.
+set -euo pipefail
+# shellcheck source=scripts/lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+
+release=c89dc943ae0d0f229878b40fe3aedb92caad2f3a
+old=$FLOTILLA_ROOT/target/compatibility/${release:0:7}
+
+image=false
+for argument in "$@"; do
+  case "$argument" in
+    --image) image=true ;;
+    -h | --help) usage_of "$0"; exit 0 ;;
+    *) die "unknown option '$argument'; see --help" ;;
+  esac
+done
+
+# Maven only generates the stubs; plain javac compiles the rest, without the release's static checks.
+compile() {
+  local modules=(model client metadata-quorum broker server cli)
+  cd "$FLOTILLA_ROOT"
+  git cat-file -e "$release^{commit}" 2>/dev/null ||
+    die "release ${release:0:7} is not in the git history here; use a full clone, or run: git fetch --unshallow"
+  ensure_tools
+  say "compiling release ${release:0:7}"
+  rm -rf "$old"
+  mkdir -p "$old/lib.tmp"
+  git archive "$release" pom.xml proto scripts docker "${modules[@]/%//src/main}" | tar -x -C "$old"
+  cd "$old"
+  mvn -q -B -f proto/pom.xml generate-sources >maven.log 2>&1 || { cat maven.log && die "cannot generate the release's stubs"; }
+  find "$FLOTILLA_LIB/" -name '*.jar' ! -name 'flotilla-*' -exec cp -Lp -t lib.tmp {} +
+  find "${modules[@]}" proto/target/generated-sources -name '*.java' >sources
+  "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 --release 17 -encoding UTF-8 -parameters -proc:none -nowarn -d classes \
+    -cp 'lib.tmp/*' @sources
+  "$JAVA_HOME/bin/jar" -cf lib.tmp/flotilla-client.jar \
+    -C classes io/flotilla/client -C classes io/flotilla/model -C classes io/flotilla/proto
+  rm -rf classes/io/flotilla/{client,model,proto}
+  "$JAVA_HOME/bin/jar" -cf lib.tmp/flotilla-server.jar -C classes . -C server/src/main/resources . -C cli/src/main/resources .
+  rm -rf classes sources proto/target "${modules[@]}"
+  mv lib.tmp lib
+}
+
+require_build
+[ -d "$old/lib" ] || compile >&2
+if $image; then FLOTILLA_LIB=$old/lib "$old/scripts/build-image.sh" --tag flotilla:release >&2; fi
+say "$old"
