@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator;
 
+import io.flotilla.broker.log.scrub.StoredBatchCheck;
 import io.flotilla.broker.partition.loop.Loop;
 import io.flotilla.broker.partition.request.LogBounds;
 import io.flotilla.broker.partition.request.ResultCallback;
@@ -94,7 +95,7 @@ final class ShardLoader {
     private void replay(CommittedBatches read) {
         BatchDefect defect = BatchCheck.storedRegion(read.batches().duplicate());
         if (defect != null) { // whatever a bad bit says of a group would be believed from now on
-            log.reportCorruption(next);
+            log.reportCorruption(StoredBatchCheck.validEnd(read.batches(), next));
             listener.onFailure(FlotillaError.notApplied(
                     ErrorCode.KAFKA_STORAGE_ERROR, "a batch at or after offset " + next + " is corrupt: " + defect));
             return;

@@ -52,6 +52,11 @@ public final class ResponseQueue<A> {
             return first;
         }
 
+        /** Returns what to send in place of the response, immediately before it is sent on this thread. */
+        default A prepare(A response) {
+            return response;
+        }
+
         /** The response was passed to the transport. */
         default void onWritten(A response) {}
 
@@ -148,7 +153,7 @@ public final class ResponseQueue<A> {
                 return;
             }
             waiting.remove();
-            send(hooks.coalesce(next, waiting));
+            send(hooks.prepare(hooks.coalesce(next, waiting)));
         }
     }
 

@@ -24,6 +24,16 @@ public record StoredBatchCheck(
      * A gap is corruption; a concurrent truncation or deletion is not.
      */
     public static StoredBatchCheck of(LogView view, long offset, long upperOffset, int maxBytes) {
+        // The batch that holds the log start may begin below it.
+        var check = read(view, Math.max(offset, view.logStart()), upperOffset, maxBytes);
+        var found = check.corruption();
+        return found == null || found.offset() >= view.logStart()
+                ? check
+                : new StoredBatchCheck(
+                        check.nextOffset(), check.bytes(), new LogCorruption(view.logStart(), found.description()));
+    }
+
+    private static StoredBatchCheck read(LogView view, long offset, long upperOffset, int maxBytes) {
         try (LogSlice slice = view.read(offset, maxBytes, upperOffset)) {
             if (slice == null || offset >= Math.min(upperOffset, view.logEnd())) {
                 return new StoredBatchCheck(offset, 0, null);
@@ -54,7 +64,7 @@ public record StoredBatchCheck(
     }
 
     /** The offset after the region's valid prefix. */
-    private static long validEnd(ByteBuffer region, long baseOffset) {
+    public static long validEnd(ByteBuffer region, long baseOffset) {
         long end = baseOffset;
         int position = region.position();
         while (position < region.limit() && BatchCheck.stored(region, position, region.limit()) == null) {

@@ -4,6 +4,7 @@ import io.flotilla.model.disk.DiskException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,6 +90,13 @@ public final class LogSlice implements AutoCloseable {
                     baseOffset, segment.path() + " ends at byte " + (position + from + read) + ", within a batch");
         }
         return read;
+    }
+
+    /** Reports and returns corruption of the batch that starts at byte {@code at} of this slice. */
+    CorruptLogException corrupt(long offset, int at, String defect) {
+        return current.corrupt(
+                offset,
+                Objects.requireNonNull(segment).path() + " is corrupt at byte " + (position + at) + ": " + defect);
     }
 
     /** The file and position, for messages. */

@@ -114,6 +114,8 @@ public final class LogView {
                             + cursor.batch().nextOffset() + ", the log to " + logEnd);
         }
         if (cursor.batch().nextOffset() > upper) {
+            cursor.wholeBatch(); // bounds are normally batch boundaries; a corrupt offset delta must not stall the
+            // reader
             return LogSlice.empty(fromOffset);
         }
         long baseOffset = cursor.batch().baseOffset();
@@ -138,17 +140,20 @@ public final class LogView {
             end = jump;
             nextOffset = segment.baseOffset() + segment.index().offsetAtOrBefore(jump);
         }
+        // Base offsets have their own checksum, so after a mismatch the previous batch's end is what is corrupt.
+        long previousOffset = cursor == first ? baseOffset : nextOffset;
         while (cursor.advance()
                 && cursor.nextPosition() <= limit
                 && cursor.batch().nextOffset() <= upper) {
             if (cursor.batch().baseOffset() != nextOffset || cursor.batch().nextOffset() <= nextOffset) {
                 throw current.corrupt( // following a corrupt header could skip records or loop forever
-                        nextOffset,
+                        cursor.batch().baseOffset() == nextOffset ? nextOffset : previousOffset,
                         segment.path() + " is damaged at byte " + end + ": where offset " + nextOffset
                                 + " should be, a batch says that it begins at "
                                 + cursor.batch().baseOffset() + " and ends before "
                                 + cursor.batch().nextOffset());
             }
+            previousOffset = nextOffset;
             end = cursor.nextPosition();
             nextOffset = cursor.batch().nextOffset();
         }

@@ -30,8 +30,14 @@ final class SegmentReader {
      * @throws CorruptLogException on any other invalid data
      */
     boolean advance() {
+        long expected = cursor.nextOffset();
         try {
             if (cursor.advance()) {
+                if (!cursor.batch().headerCrcMatches()) {
+                    throw current.corrupt(
+                            offsetAt(position(), expected),
+                            segment.path() + " is damaged at byte " + position() + ": header_crc does not match");
+                }
                 return true;
             }
         } catch (DiskException e) {
@@ -78,12 +84,14 @@ final class SegmentReader {
         return BatchView.at(bytes, 0);
     }
 
-    /** Offset of the unreadable batch, clamped because the preceding headers were not validated. */
     private long nextOffset() {
+        return offsetAt(cursor.nextPosition(), cursor.nextOffset());
+    }
+
+    /** Offset of an unreadable batch, clamped because the end of the preceding one, or -1, was not validated. */
+    private long offsetAt(long position, long precedingEnd) {
         return clamp(
-                cursor.nextOffset() < 0
-                        ? segment.baseOffset() + segment.index().offsetAtOrBefore(cursor.nextPosition())
-                        : cursor.nextOffset());
+                precedingEnd < 0 ? segment.baseOffset() + segment.index().offsetAtOrBefore(position) : precedingEnd);
     }
 
     private long clamp(long offset) {

@@ -7,7 +7,8 @@ import java.util.Optional;
 
 /**
  * Looks up offsets by timestamp in a log view, below an upper offset. Segment timestamps and indexes keep the I/O
- * independent of the log size. Blocks: not on a loop.
+ * independent of the log size. Skipped batches are validated too, since only the checksum of the whole batch covers its
+ * timestamp. Blocks: not on a loop.
  */
 final class TimestampSearch {
     private final LogView view;
@@ -76,8 +77,9 @@ final class TimestampSearch {
                 segment.index().positionAtOrBelow(logStart - segment.baseOffset()));
         var reader = view.reader(number, from);
         while (reader.advance() && reader.batch().baseOffset() < upper) {
-            if (reader.batch().maxTimestampMs() >= timestampMs && reader.batch().nextOffset() > logStart) {
-                var found = record(reader, timestampMs, Match.FIRST);
+            var batch = reader.wholeBatch();
+            if (batch.maxTimestampMs() >= timestampMs && batch.nextOffset() > logStart) {
+                var found = record(batch, timestampMs, Match.FIRST);
                 if (found.isPresent()) {
                     return found;
                 }
@@ -98,7 +100,7 @@ final class TimestampSearch {
         long newestMs = segment.index().maxTimestampBefore(from);
         var reader = view.reader(number, from);
         while (reader.advance() && reader.batch().baseOffset() < upper) {
-            newestMs = Math.max(newestMs, reader.batch().maxTimestampMs());
+            newestMs = Math.max(newestMs, reader.wholeBatch().maxTimestampMs());
         }
         return newestMs;
     }
@@ -110,21 +112,21 @@ final class TimestampSearch {
         var reader = view.reader(number, segment.index().positionAtOrBelow(logStart - segment.baseOffset()));
         while (reader.advance() && reader.batch().baseOffset() < upper) {
             long leastMs = newest.map(found -> found.timestampMs() + 1).orElse(Long.MIN_VALUE);
-            if (reader.batch().maxTimestampMs() >= leastMs && reader.batch().nextOffset() > logStart) {
-                var found = record(reader, leastMs, Match.NEWEST);
+            var batch = reader.wholeBatch();
+            if (batch.maxTimestampMs() >= leastMs && batch.nextOffset() > logStart) {
+                var found = record(batch, leastMs, Match.NEWEST);
                 newest = found.isPresent() ? found : newest;
             }
         }
         return newest;
     }
 
-    /** A record of the current batch at or after the timestamp. */
-    private Optional<TimestampedOffset> record(SegmentReader reader, long timestampMs, Match wanted) {
-        var batch = reader.wholeBatch();
-        return DecompressionLimit.run(batch, () -> record(batch, timestampMs, wanted));
+    /** A record of the batch at or after the timestamp. */
+    private Optional<TimestampedOffset> record(BatchView batch, long timestampMs, Match wanted) {
+        return DecompressionLimit.run(batch, () -> scan(batch, timestampMs, wanted));
     }
 
-    private Optional<TimestampedOffset> record(BatchView batch, long timestampMs, Match wanted) {
+    private Optional<TimestampedOffset> scan(BatchView batch, long timestampMs, Match wanted) {
         TimestampedOffset found = null;
         try {
             var records = RecordReader.of(batch);

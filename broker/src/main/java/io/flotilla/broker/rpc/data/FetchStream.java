@@ -2,6 +2,9 @@ package io.flotilla.broker.rpc.data;
 
 import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.FetchApi;
+import io.flotilla.broker.log.segment.CorruptLogException;
+import io.flotilla.broker.log.segment.LogTruncatedException;
+import io.flotilla.broker.log.segment.VerifiedSlice;
 import io.flotilla.broker.network.CallMemory;
 import io.flotilla.broker.partition.request.Cancellation;
 import io.flotilla.broker.partition.request.FetchResult;
@@ -9,6 +12,8 @@ import io.flotilla.broker.rpc.BatchesResponse;
 import io.flotilla.broker.rpc.ResponseQueue;
 import io.flotilla.broker.rpc.SliceRegion;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.FetchRequest;
@@ -73,6 +78,23 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
         responses.stop();
     }
 
+    /** R19: corrupt batches are never served. The client retries, and finds the replica that takes over. */
+    @Override
+    public BatchesResponse prepare(BatchesResponse response) {
+        if (!response.hasBatches() || !(response.batches() instanceof SliceRegion stored)) {
+            return response;
+        }
+        try {
+            return new BatchesResponse(response.fields(), VerifiedSlice.of(stored.slice()));
+        } catch (LogTruncatedException | CorruptLogException | DiskException e) {
+            stored.close();
+            return toResponse(
+                    ((FetchResponse) response.fields()).getCorrelationId(),
+                    FlotillaError.notApplied(
+                            ErrorCode.KAFKA_STORAGE_ERROR, "the log could not be read: " + e.getMessage()));
+        }
+    }
+
     @Override
     public void onWritten(BatchesResponse response) {
         path.events().onSent(response.batches().sizeBytes());
@@ -93,6 +115,13 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
                 .setLogStartOffset(response.logStart())
                 .setLeaderEpoch(response.leaderEpoch())
                 .build();
+    }
+
+    private static BatchesResponse toResponse(long correlationId, FlotillaError error) {
+        return BatchesResponse.of(FetchResponse.newBuilder()
+                .setCorrelationId(correlationId)
+                .setError(Errors.toMessage(error))
+                .build());
     }
 
     /** An in-flight request. */
@@ -130,10 +159,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
 
         @Override
         public void onFailure(FlotillaError error) {
-            respond(BatchesResponse.of(FetchResponse.newBuilder()
-                    .setCorrelationId(correlationId)
-                    .setError(Errors.toMessage(error))
-                    .build()));
+            respond(toResponse(correlationId, error));
         }
 
         private void respond(BatchesResponse response) {

@@ -21,6 +21,7 @@ import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.TopicRef;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -282,6 +283,30 @@ class ProduceAndFetchTest {
         FetchResponse rest = fetch.next();
         assertThat(rest.getBatchesCount()).isEqualTo(6);
         assertThat(rest.getBatches(0).getBaseOffset()).isEqualTo(4);
+    }
+
+    @Test
+    void aFetchStopsBeforeACorruptBatchAndFailsInBand() throws Exception {
+        for (String value : List.of("a", "b")) {
+            produce.send(request(1, StubBatches.of(value)));
+            produce.next();
+        }
+        Path segment = directory.resolve("1/p/00000000000000000000.log");
+        byte[] stored = Files.readAllBytes(segment);
+        stored[stored.length - 1] ^= 1;
+        Files.write(segment, stored);
+
+        assertThat(fetchRefusal(fetchFrom(1).build())).isEqualTo("KAFKA_STORAGE_ERROR");
+
+        Await.until(
+                "the log is marked corrupt",
+                () -> cluster.node(1).partition.log().isLost());
+        cluster.lead(1, 6, 1);
+        fetch.send(fetchFrom(0).build());
+        assertThat(StubBatches.payloads(fetch.next().getBatchesList())).containsExactly("a");
+        fetch.send(fetchFrom(1).build());
+        assertThat(fetch.next().getError().getMessage())
+                .contains("corrupt from offset 1", "00.log", "restore the file");
     }
 
     private String refusal(ProduceRequest request) {

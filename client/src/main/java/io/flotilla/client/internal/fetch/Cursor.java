@@ -4,6 +4,8 @@ import io.flotilla.client.internal.fetch.FetchLinks.Flight;
 import io.flotilla.client.internal.routing.ClusterView;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.TopicId;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Where fetching one partition stands. Owned by the client's loop; the fetcher reads and writes it. */
@@ -43,8 +45,8 @@ final class Cursor {
 
     /** Refused and broken questions: whom to ask where nobody leads. */
     int refusals;
-    /** The application's log was told that the partition's records cannot be read. */
-    boolean unreadable;
+    /** Since the last successful fetch. */
+    final Set<String> storageErrorsLogged = new HashSet<>();
 
     /** The newest view in which the partition had a leader. */
     @Nullable

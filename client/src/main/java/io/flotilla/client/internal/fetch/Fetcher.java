@@ -337,7 +337,7 @@ public final class Fetcher implements FetchLinks.Reader {
         backoff.reset();
         misrouted = false;
         cursor.outOfRange = false;
-        cursor.unreadable = false;
+        cursor.storageErrorsLogged.clear();
         cursor.wasRead = true;
         cursor.caughtUp = !answer.batches().hasRemaining();
         cursor.checkedEpoch = Math.max(cursor.checkedEpoch, flight.where().leaderEpoch());

@@ -29,6 +29,7 @@ final class PositionCheck {
     private static final Logger LOG = LoggerFactory.getLogger(PositionCheck.class);
     private static final long ATTEMPT_TIMEOUT_MS = 5_000;
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final int STORAGE_ERRORS_LOGGED_MAX = 8;
     private static final long SEARCH_MS = Integer.MAX_VALUE;
 
     private final FetchSettings settings;
@@ -177,10 +178,11 @@ final class PositionCheck {
         reset(cursor, "offset " + cursor.offset + " is out of range");
     }
 
-    /** A broker cannot read the log there, which may last: said once, and tried again. */
+    /** Logs each distinct storage error once. The fetch is retried. */
     void unreadable(Cursor cursor, FlotillaError error) {
-        if (!cursor.unreadable) {
-            cursor.unreadable = true;
+        // The first error reports the failed read; only a later one says that no other replica has the records.
+        if (cursor.storageErrorsLogged.size() < STORAGE_ERRORS_LOGGED_MAX
+                && cursor.storageErrorsLogged.add(error.message())) {
             LOG.warn("Fetch of {} at offset {} failed: {}", cursor.partition, cursor.offset, error.message());
         }
     }
