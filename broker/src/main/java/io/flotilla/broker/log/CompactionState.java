@@ -4,6 +4,7 @@ import io.flotilla.broker.log.file.ChecksummedFile;
 import io.flotilla.broker.log.file.LogFileNames;
 import io.flotilla.broker.log.segment.LogSegment;
 import io.flotilla.broker.log.segment.LogView;
+import io.flotilla.broker.log.segment.SegmentSummary;
 import io.flotilla.broker.log.segment.SegmentSwap;
 import io.flotilla.model.disk.DiskException;
 import java.nio.ByteBuffer;
@@ -270,6 +271,22 @@ public final class CompactionState {
     }
 
     // ---- others ----
+
+    /** Writes a rolled segment's index, unless the segment may have changed since the view was published. */
+    synchronized boolean replaceIndex(LogView view, LogSegment segment, SegmentSummary summary) {
+        if (closed
+                || changing
+                || !view.isCurrent()
+                || segment.isReplaced()
+                || summary.nextOffset() <= deletedBelow
+                || storage.health().isOffline()) {
+            return false;
+        }
+        return storage.health().tryRun(() -> {
+            ChecksummedFile.replace(storage.disk(), segment.indexPath(), summary.encode());
+            storage.syncFolder();
+        });
+    }
 
     /** Closes replaced segments {@code file.delete.delay.ms} after the first call that sees them. Not on a loop. */
     public void release(long nowNanos) {

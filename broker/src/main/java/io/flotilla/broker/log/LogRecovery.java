@@ -269,6 +269,9 @@ public final class LogRecovery {
         if (summary != null && trusted(summary, segment, followedAt, start)) {
             segment.restore(summary, followedAt != ACTIVE);
         }
+        if (followedAt == ACTIVE && segment.isIndexFileInvalid()) {
+            segment.deleteIndexFile(); // written again when the segment rolls
+        }
         folderChanged |= summary == null && followedAt != ACTIVE; // a swap just before a crash may not be durable
         if (segment.sizeBytes() == segment.fileBytes()) {
             return null;

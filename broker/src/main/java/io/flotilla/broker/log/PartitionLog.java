@@ -183,6 +183,11 @@ public final class PartitionLog {
         return durable.end();
     }
 
+    /** No flush will write an index file for a rolled segment below this offset. Any thread. */
+    long indexFilesEnd() {
+        return Math.min(durable.end(), indexFiles.pendingFrom());
+    }
+
     /** Leader epoch of the last batch, {@link EpochEnd#NO_EPOCH} for an empty log. */
     public int lastEpoch() {
         return epochs.latest();

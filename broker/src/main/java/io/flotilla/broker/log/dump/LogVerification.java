@@ -225,7 +225,7 @@ public final class LogVerification {
                 summary.index()
                         .forEach((offset, position, newest) -> entries.add(new long[] {offset, position, newest}));
             } else if (content.bytes() != null || content.corruption() != null) {
-                findings.add(unreadable(name, content));
+                findings.add(unreadable(name, content) + "; the broker rebuilds it at the next scrub or restart");
             }
         }
 
@@ -245,7 +245,8 @@ public final class LogVerification {
                             || next < entries.size()
                             || summary.nextOffset() != nextOffset
                             || summary.maxTimestampMs() != newestMs)) {
-                findings.add(path(name) + " does not match the batches; the broker rebuilds it on read");
+                findings.add(path(name)
+                        + " does not match the batches; delete it and restart the broker, which rebuilds it");
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.flotilla.broker.log.scrub;
 
+import io.flotilla.broker.log.IndexRepair;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.directory.LogDirectory;
 import io.flotilla.broker.log.file.DirectoryHealth;
@@ -114,6 +115,7 @@ public final class LogScrubber {
                     corruption.description());
             view.reportCorruption(corruption);
         } else {
+            IndexRepair.check(log, from, check.nextOffset());
             pieceBytes += check.bytes();
             if (pieceBytes >= PIECE_BYTES || (over && pieceBytes > 0)) {
                 compare(id, check.nextOffset());

@@ -43,6 +43,9 @@ public final class LogSegment {
     /** Guarded by this: the index file is unusable, so the rebuilt index is never evicted. */
     private boolean indexRebuilt;
 
+    /** The index file was found unusable and has not been rewritten yet. */
+    private volatile boolean indexFileInvalid;
+
     /** Bytes of whole batches in the file. Written by the loop; readers bound themselves by the log's view. */
     private volatile int sizeBytes;
 
@@ -212,9 +215,9 @@ public final class LogSegment {
     private synchronized OffsetIndex loadIndex() {
         var loaded = index;
         if (loaded == null) {
-            var summary = storedSummary();
-            indexRebuilt = summary == null || summary.sizeBytes() != sizeBytes || summary.nextOffset() != nextOffset;
-            loaded = summary == null || indexRebuilt ? rebuildIndex() : summary.index();
+            var summary = checkIndexFile();
+            indexRebuilt = summary == null;
+            loaded = summary == null ? rebuildIndex() : summary.index();
             index = loaded;
         }
         return loaded;
@@ -223,12 +226,46 @@ public final class LogSegment {
     /** Reads the index file; null if it is missing or unreadable, in which case it is rebuilt. */
     public @Nullable SegmentSummary storedSummary() {
         try {
-            var bytes = ChecksummedFile.read(disk, indexPath()).bytes();
-            return bytes == null ? null : SegmentSummary.decode(bytes, indexIntervalBytes);
+            var content = ChecksummedFile.read(disk, indexPath());
+            var bytes = content.bytes();
+            var summary = bytes == null ? null : SegmentSummary.decode(bytes, indexIntervalBytes);
+            if (summary == null && (bytes != null || content.corruption() != null)) {
+                onInvalidIndexFile("is corrupt");
+            }
+            return summary;
         } catch (DiskException e) {
-            LOG.warn("Rebuilding unreadable index {}/{}; check the disk", disk.name(), indexPath(), e);
+            onInvalidIndexFile("cannot be read (" + e.getMessage() + ")");
             return null;
         }
+    }
+
+    private void onInvalidIndexFile(String defect) {
+        if (!indexFileInvalid) {
+            indexFileInvalid = true;
+            LOG.warn(
+                    "Index {}/{} {}; rebuilding it from its segment. No records are affected; check the disk",
+                    disk.name(),
+                    indexPath(),
+                    defect);
+        }
+    }
+
+    /** Reads the index file of a rolled segment; null, and due for a rewrite, unless it covers exactly the segment. */
+    public @Nullable SegmentSummary checkIndexFile() {
+        var summary = storedSummary();
+        boolean valid = summary != null && summary.sizeBytes() == sizeBytes && summary.nextOffset() == nextOffset;
+        indexFileInvalid = !valid;
+        return valid ? summary : null;
+    }
+
+    public boolean isIndexFileInvalid() {
+        return indexFileInvalid;
+    }
+
+    /** Ends an attempt to rewrite the index file. A failed one is repeated after the next check. */
+    public synchronized void onIndexRepairEnded(boolean rewritten) {
+        indexFileInvalid = false;
+        indexRebuilt &= !rewritten;
     }
 
     private OffsetIndex rebuildIndex() {
@@ -429,7 +466,7 @@ public final class LogSegment {
         replaced = true;
     }
 
-    boolean isReplaced() {
+    public boolean isReplaced() {
         return replaced;
     }
 
