@@ -2,13 +2,26 @@ package io.flotilla.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.client.Consumer;
+import io.flotilla.client.ElectionKind;
+import io.flotilla.client.LogDirDescription.ReplicaDescription;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicDescription.PartitionDescription;
+import io.flotilla.client.TopicPartition;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A leader's log goes bad on its disk while it runs, and whoever needs what is bad finds it (R19). */
 @Tag("process")
@@ -57,6 +70,82 @@ class DamagedLeaderTest {
             assertThat(load.judge()).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         }
         assertThat(CLUSTER.awaitEqualReplicas("needed")).hasSize(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"consumer", "http"})
+    void aCorruptPayloadIsNeverServed(String reader) throws IOException {
+        CLUSTER.createTopic(reader, 1, 3);
+        produce(reader);
+        PartitionDescription before = CLUSTER.led(reader, 0);
+        Path segment = segment(before, reader);
+        Segments.invertBit(segment, Segments.size(segment) - 1);
+
+        if (reader.equals("consumer")) {
+            assertThat(consume(reader)).containsExactly("first", "last");
+        } else {
+            var url = URI.create("http://" + CLUSTER.http(1) + "/v1/topics/http/records?offset=1")
+                    .toURL();
+            try (var body = url.openStream()) {
+                assertThat(body).asString(StandardCharsets.UTF_8).contains("\"last\"");
+            }
+        }
+
+        CLUSTER.awaitRepaired(reader, before);
+    }
+
+    @Test
+    void corruptDirectoryFilesAreRebuiltAndTheAdviceRestoresTheOnlyCopy() {
+        CLUSTER.createTopic("copied", 1, 3);
+        CLUSTER.createTopic("single", 1, 1);
+        produce("copied");
+        produce("single");
+        CLUSTER.admin().deleteRecords(Map.of(new TopicPartition("copied", 0), 1L));
+        int id = CLUSTER.leader("single", 0);
+        var node = CLUSTER.node(id);
+        node.stop();
+        List<String> files = List.of("catalogue", "offsets", "incarnations");
+        files.forEach(file -> Segments.invertBit(node.data().resolve(file), 9));
+
+        node.start();
+
+        CLUSTER.awaitReady(3);
+        files.forEach(file -> assertThat(node.output()).contains(file + " does not match its checksum"));
+        assertThat(node.output()).contains("leader-election --election-type unclean");
+        assertThat(CLUSTER.partition("single", 0).leader()).isNegative();
+        CLUSTER.admin().electLeaders(ElectionKind.UNCLEAN, List.of(new TopicPartition("single", 0)));
+        CLUSTER.awaitFullIsr();
+        CLUSTER.awaitVotersInSync();
+        assertThat(consume("single")).containsExactly("first", "last");
+        assertThat(CLUSTER.admin()
+                        .describeLogDirs(List.of(id), List.of("copied"))
+                        .get(0)
+                        .dirs()
+                        .get(0)
+                        .replicas())
+                .extracting(ReplicaDescription::logStart)
+                .containsExactly(1L);
+    }
+
+    private static void produce(String topic) {
+        try (Producer producer = new Producer(CLUSTER.config(Map.of()))) {
+            for (String value : List.of("first", "last")) {
+                producer.send(ProducerRecord.of(topic, "key", value)).join();
+            }
+        }
+    }
+
+    private static List<String> consume(String topic) {
+        List<String> values = new ArrayList<>();
+        try (Consumer consumer = new Consumer(CLUSTER.config(Map.of("auto.offset.reset", "earliest")))) {
+            consumer.assign(List.of(new TopicPartition(topic, 0)));
+            while (!values.contains("last")) {
+                var records = consumer.poll(Duration.ofSeconds(60));
+                assertThat(records).isNotEmpty();
+                records.forEach(record -> values.add(new String(record.value(), StandardCharsets.UTF_8)));
+            }
+        }
+        return values;
     }
 
     private static Path segment(PartitionDescription led, String topic) {

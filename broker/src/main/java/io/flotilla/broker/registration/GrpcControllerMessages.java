@@ -52,7 +52,8 @@ final class GrpcControllerMessages {
                 .forEach(lost -> message.addLostReplicas(LostReplica.newBuilder()
                         .setTopicId(Ids.bytes(lost.partition().topic()))
                         .setPartition(lost.partition().partition())
-                        .setLogRevision(lost.logRevision())));
+                        .setLogRevision(lost.logRevision())
+                        .setStillEmpty(lost.stillEmpty())));
         heartbeat.failedDirectories().forEach(dir -> message.addFailedLogDirs(Ids.bytes(dir)));
         return message.build();
     }

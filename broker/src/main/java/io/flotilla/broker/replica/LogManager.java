@@ -49,8 +49,6 @@ public final class LogManager {
     private final Map<PartitionId, LogDirectory> preferredDirectories = new ConcurrentHashMap<>();
 
     private volatile Map<PartitionId, LogDirectory> unfinishedMoves = Map.of();
-    /** Logs that had just switched directories when the previous incarnation stopped. */
-    private volatile Set<PartitionId> movedBeforeRestart = Set.of();
 
     public LogManager(List<LogDirectory> directories) {
         this.directories = List.copyOf(directories);
@@ -63,7 +61,6 @@ public final class LogManager {
      * @param threads the executor that recovers a directory's logs in parallel
      */
     public CompletionStage<Void> recover(Function<LogDirectory, Executor> threads) {
-        movedBeforeRestart = LogMoveRecovery.movedAway(directories);
         unfinishedMoves = LogMoveRecovery.recover(directories);
         StartupRecovery.quarantineDuplicates(directories);
         return CompletableFuture.allOf(directories.stream()
@@ -233,12 +230,13 @@ public final class LogManager {
         return Optional.ofNullable(openLogs.get(partition));
     }
 
-    /**
-     * Whether the log may be in a missing directory: no directory lists it, or it was switching directories when the
-     * previous incarnation stopped.
-     */
+    /** Whether the log may be in a missing directory: no directory lists it, or it was switching directories. */
     boolean mayBeInMissingDirectory(PartitionId partition) {
-        return isMissing(partition) || movedBeforeRestart.contains(partition);
+        return isMissing(partition) || directories.stream().anyMatch(directory -> directory.wasMoving(partition));
+    }
+
+    void onBrokerUnfenced() {
+        directories.forEach(LogDirectory::onBrokerUnfenced);
     }
 
     /** Whether no directory lists a log of the partition, healthy or lost. Never blocks on disk I/O. */

@@ -6,5 +6,10 @@ import io.flotilla.model.id.PartitionId;
  * A local log that is corrupt or missing.
  *
  * @param logRevision the metadata revision since which the cluster relied on it
+ * @param stillEmpty it was already lost before this incarnation, and nothing has been fetched since
  */
-public record LostLog(PartitionId partition, long logRevision) {}
+public record LostLog(PartitionId partition, long logRevision, boolean stillEmpty) {
+    public LostLog(PartitionId partition, long logRevision) {
+        this(partition, logRevision, false);
+    }
+}

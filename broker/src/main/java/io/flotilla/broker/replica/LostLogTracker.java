@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
  * Tracks the log revision of each local replica, and which logs are lost. A lost log may be replaced only after the
@@ -24,7 +25,11 @@ final class LostLogTracker {
     /** Logs of a missing directory, until the metadata shows a newer log revision. */
     private final Set<PartitionId> missing = ConcurrentHashMap.newKeySet();
 
+    /** Lost logs that this incarnation found empty, with their log revisions, until the metadata shows newer ones. */
+    private final Map<PartitionId, Long> stillEmpty = new ConcurrentSkipListMap<>();
+
     private long missingBefore;
+    private long emptyBefore;
 
     LostLogTracker(LogManager logManager, ReplicaRegistry registry) {
         this.logManager = logManager;
@@ -83,6 +88,35 @@ final class LostLogTracker {
         return lost;
     }
 
+    /** Lost logs with an older log revision are reported again if they are empty; 0 for none. */
+    void emptyBefore(long revision) {
+        emptyBefore = revision;
+    }
+
+    /**
+     * Whether the controller must first learn that a log lost by an earlier incarnation is still empty. It would
+     * otherwise take the restart for the return of that log, and prefer it in an automatic unclean election.
+     */
+    boolean checkStillEmpty(Role role, int broker) {
+        PartitionId id = role.id();
+        LocalPartition local = role.partition();
+        boolean empty = local.settings().uncleanLeaderElection()
+                && local.hasLostLog(broker)
+                && local.logRevision(broker) < emptyBefore
+                && registry.find(id).isEmpty()
+                && !isLost(id)
+                && logManager
+                        .log(id)
+                        .map(open -> open.log().view().logEnd() == 0)
+                        .orElse(true);
+        if (empty) {
+            stillEmpty.put(id, local.logRevision(broker));
+        } else {
+            stillEmpty.remove(id);
+        }
+        return empty;
+    }
+
     /** Whether the log is unreadable, so that its replica can neither lead nor follow. */
     private boolean isOffline(PartitionId id) {
         return (logManager.isLost(id) && !logManager.isReplaceable(id)) || registry.isOffline(id);
@@ -90,6 +124,7 @@ final class LostLogTracker {
 
     void remove(PartitionId id) {
         revisions.remove(id);
+        stillEmpty.remove(id);
         missing.remove(id);
     }
 
@@ -111,6 +146,7 @@ final class LostLogTracker {
                 known.add(new LostLog(id, revision));
             }
         }
+        stillEmpty.forEach((id, revision) -> known.add(new LostLog(id, revision, true)));
         return known;
     }
 

@@ -20,6 +20,7 @@ import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -146,6 +147,12 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
         ownBrokerEpoch = registration.map(BrokerRegistration::epoch).orElse(-1L);
         lostLogs.missingBefore(
                 registration.filter(BrokerRegistration::directoryMissing).isPresent() ? ownBrokerEpoch : 0);
+        boolean fenced = registration.map(BrokerRegistration::fenced).orElse(true);
+        lostLogs.emptyBefore(
+                fenced && change.after().featureLevel() >= FeatureRange.LEADER_FAILOVER ? ownBrokerEpoch : 0);
+        if (!fenced) {
+            context.logManager().onBrokerUnfenced();
+        }
         Set<PartitionId> changed = new LinkedHashSet<>();
         for (ReplicaChange localChange : changes.of(change)) {
             changed.add(localChange.id());
@@ -209,7 +216,8 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
             return;
         }
         LocalPartition local = role.partition();
-        if (lostLogs.checkMissing(role, context.ports().brokerId())) {
+        if (lostLogs.checkMissing(role, context.ports().brokerId())
+                || lostLogs.checkStillEmpty(role, context.ports().brokerId())) {
             return; // until the controller has recorded the loss
         }
         if (context.logManager().isMissing(id)) {

@@ -44,6 +44,9 @@ final class StartupRecovery {
         }
         holders.values().removeIf(copies -> copies.size() == 1);
         holders.forEach((partition, copies) -> {
+            if (quarantineRebuiltCopies(partition, copies)) {
+                return;
+            }
             LOG.error(
                     "Partition {} has duplicate logs in {}: none is used, all are kept with the suffix"
                             + " .duplicate-N, and the partition is re-replicated if another replica has the"
@@ -60,6 +63,33 @@ final class StartupRecovery {
                         e);
             }
         });
+    }
+
+    /**
+     * A rebuilt catalogue also lists the leftovers of moves, which must not displace the log that one intact catalogue
+     * lists. A rebuilt directory has no incarnations. Returns whether that resolved the duplicate.
+     */
+    private static boolean quarantineRebuiltCopies(PartitionId partition, List<LogDirectory> copies) {
+        List<LogDirectory> rebuilt = copies.stream()
+                .filter(directory -> directory.incarnations().isEmpty())
+                .toList();
+        if (rebuilt.size() != copies.size() - 1) {
+            return false;
+        }
+        try {
+            for (LogDirectory directory : rebuilt) {
+                LOG.warn(
+                        "Keeping the duplicate log of partition {} in {} with the suffix .duplicate-N",
+                        partition,
+                        directory.name());
+                directory.quarantine(partition);
+                directory.disown(partition);
+            }
+            return true;
+        } catch (DiskException e) {
+            LOG.error("Failed to rename a duplicate log of partition {}", partition, e);
+            return false;
+        }
     }
 
     /** Opens a directory's logs, as many at a time as the executor has threads. */

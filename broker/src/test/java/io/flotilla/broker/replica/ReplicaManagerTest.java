@@ -18,6 +18,8 @@ import io.flotilla.broker.log.LogConfig;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.directory.DirectorySettings;
 import io.flotilla.broker.log.directory.LogDirectory;
+import io.flotilla.broker.log.directory.LogMove;
+import io.flotilla.broker.log.directory.PausedLog;
 import io.flotilla.broker.log.segment.LogCorruption;
 import io.flotilla.broker.metadata.MetadataChange;
 import io.flotilla.broker.metadata.MetadataStage;
@@ -38,6 +40,7 @@ import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
 import io.flotilla.broker.partition.request.AppendResult;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
@@ -48,6 +51,7 @@ import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
@@ -63,12 +67,15 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicaManagerTest {
     private static final int SELF = 1;
@@ -650,6 +657,89 @@ class ReplicaManagerTest {
                 List.of(new Replica(1, 42), new Replica(2, 42)), List.of(2), List.of(), 2, 0, 0, 2, PartitionPlan.NONE);
         show(change(known, new PartitionSet(ORDERS, 1, given)).after());
         assertThat(held()).as("a replica that this run was given is new").contains(new PartitionId(ORDERS, 1));
+    }
+
+    /** The first disk says that the log moved to the second, whose copy belongs to a later move from a third. */
+    @Test
+    void aCopyThatMayBeStaleIsReportedByEveryStartUntilTheBrokerHasServed() {
+        LogDirectory first = node.directories.get(0);
+        LogDirectory second = node.directories.get(1);
+        LogDirectory third = node.open(new SimulatedDisk("disk-c"), 3);
+        first.create(Map.of(ORDERS_0, "orders"));
+        first.openLog(ORDERS_0).appendAsLeader(batch(), 0, 1_000);
+        move(first, second);
+        first.health().fail(new DiskException(DiskException.Kind.IO, "injected"));
+        move(second, third);
+        beginMove(third, second);
+        MetadataImage image = change(threeBrokers(), orders(led(2, 0, 0))).after();
+
+        for (long epoch = 40; epoch <= 42; epoch++) {
+            restart(epoch);
+            image = change(image, new BrokerSet(withDirectoryMissing(broker(1, epoch))))
+                    .after();
+            show(image);
+            assertThat(lost()).as("in epoch %d", epoch).containsExactly(ORDERS_0);
+        }
+
+        image = change(apply(image, withoutLogOf(1, 43, led(2, 0, 0))), new BrokerSet(broker(1, 42)))
+                .after();
+        show(image);
+        restart(50);
+        show(change(image, new BrokerSet(withDirectoryMissing(broker(1, 50)))).after());
+        assertThat(lost()).isEmpty();
+    }
+
+    @Test
+    void aCopyListedByARebuiltCatalogueDoesNotDisplaceTheLog() {
+        node.replicas.recordIncarnation(run(1));
+        node.directories.forEach(directory -> {
+            directory.create(Map.of(ORDERS_0, "orders"));
+            directory.openLog(ORDERS_0).appendAsLeader(batch(), 0, 1_000);
+            directory.close();
+        });
+        disk.flipBit("catalogue", 9, 0);
+
+        node = new Node(40);
+
+        assertThat(node.local.lostLogs()).isEmpty();
+        assertThat(node.local.directoryOf(ORDERS_0)).contains(node.directories.get(1));
+        assertThat(disk.list("")).anyMatch(name -> name.contains(".duplicate-"));
+    }
+
+    private static LogMove beginMove(LogDirectory from, LogDirectory to) {
+        return LogMove.begin(from, to, new LogMove.NamedPartition(ORDERS_0, "orders"), LogSettings.NONE);
+    }
+
+    private static void move(LogDirectory from, LogDirectory to) {
+        var paused = PausedLog.of(from.openLogs().get(ORDERS_0));
+        assertThat(beginMove(from, to).finish(paused, 1 << 20, 0, () -> true)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"absent,4,true", "empty,4,true", "written,4,false", "absent,3,false"})
+    void aLostReplicaThatIsStillEmptyIsReportedAgainAfterARestart(String log, int level, boolean reported) {
+        if (!log.equals("absent")) {
+            node.local.create(List.of(new NewLog(ORDERS_0, "orders")));
+        }
+        if (log.equals("written")) {
+            writeTo(ORDERS_0);
+        }
+        restart(40);
+        MetadataImage image = change(
+                        change(threeBrokers(), orders(withoutLogOf(1, 30, led(PartitionState.NO_LEADER, 1, 1))))
+                                .after(),
+                        new MetadataRecord.FeatureLevelSet(level),
+                        new MetadataRecord.TopicConfigSet(
+                                ORDERS, "unclean.leader.election.enable", Optional.of("true")),
+                        new BrokerSet(broker(1, 40).withFenced(true)))
+                .after();
+
+        show(image);
+
+        assertThat(node.replicas.lostLogs()).isEqualTo(reported ? List.of(new LostLog(ORDERS_0, 30, true)) : List.of());
+        apply(image, withoutLogOf(1, 40, led(2, 2, 2)));
+        assertThat(lost()).isEmpty();
+        assertThat(status(0).role()).isEqualTo(Role.FOLLOWER);
     }
 
     @Test

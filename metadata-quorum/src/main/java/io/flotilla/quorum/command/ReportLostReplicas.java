@@ -31,14 +31,17 @@ final class ReportLostReplicas {
                     .withId(id)
                     .ifPresent(topic -> topic.partition(lost.getPartition())
                             .filter(state -> state.countsOnLog(broker, lost.getLogRevision()))
-                            .ifPresent(state -> lose(draft, topic, lost.getPartition(), state, broker)));
+                            .ifPresent(state -> lose(draft, topic, lost, state, broker)));
         }
         return draft.accept();
     }
 
-    private static void lose(Draft draft, TopicImage topic, int number, PartitionState state, int broker) {
+    private static void lose(Draft draft, TopicImage topic, LostReplica lost, PartitionState state, int broker) {
+        // A log that was empty at registration counts as on a new disk, which is how UnfenceBroker ranks it.
+        long registered = draft.image().brokers().broker(broker).orElseThrow().epoch();
+        long revision = lost.getStillEmpty() && lost.getLogRevision() < registered ? registered : draft.nextRevision();
         PartitionChange change =
-                draft.changeOf(topic.settings(), state).gone(broker).losesLog(broker, draft.nextRevision());
-        draft.apply(topic, number, state.leader() == broker ? change.endsLeadership() : change);
+                draft.changeOf(topic.settings(), state).gone(broker).losesLog(broker, revision);
+        draft.apply(topic, lost.getPartition(), state.leader() == broker ? change.endsLeadership() : change);
     }
 }

@@ -6,10 +6,15 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.RegisterBrokerRequest;
 import io.flotilla.proto.internal.v1.RegisterBrokerResponse;
+import io.flotilla.proto.internal.v1.ReportLostReplicasCommand;
 import io.flotilla.proto.v1.ElectionType;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -309,6 +314,32 @@ class RegisterBrokerTest {
         assertThat(cluster.partition(topic).leader()).isEqualTo(1);
     }
 
+    @Test
+    void anEmptyDiskRanksLastAfterAnotherRestartToo() {
+        Map<String, String> unclean = Map.of("unclean.leader.election.enable", "true");
+        TopicId copied = cluster.topic("copied", unclean, 2, 1);
+        TopicId single = cluster.topic("single", unclean, 2);
+        comesBackWithANewDisk(1);
+        cluster.wipe(2);
+        cluster.fence(2);
+        cluster.restart(2, false);
+        long lostAt = cluster.epoch(2);
+
+        cluster.restart(2, false);
+        var report = ReportLostReplicasCommand.newBuilder().setBrokerId(2).setBrokerEpoch(cluster.epoch(2));
+        for (TopicId topic : List.of(copied, single)) {
+            report.addReplicasBuilder()
+                    .setTopicId(Ids.bytes(topic))
+                    .setLogRevision(lostAt)
+                    .setStillEmpty(true);
+        }
+        cluster.accepted(Command.newBuilder().setReportLostReplicas(report));
+        cluster.unfence(2);
+
+        assertThat(cluster.partition(copied).leader()).isEqualTo(1);
+        assertThat(cluster.partition(single).leader()).isEqualTo(2);
+    }
+
     private void comesBackWithANewDisk(int broker) {
         cluster.wipe(broker);
         cluster.fence(broker);
@@ -422,8 +453,9 @@ class RegisterBrokerTest {
                 TestCluster.register(cluster.newRun(4, false).setClusterId("c2")));
         cluster.refused(
                 ErrorCode.UNSUPPORTED_VERSION,
-                TestCluster.register(
-                        cluster.newRun(4, false).setFeatureLevelMin(4).setFeatureLevelMax(5)));
+                TestCluster.register(cluster.newRun(4, false)
+                        .setFeatureLevelMin(FeatureRange.CURRENT.max() + 1)
+                        .setFeatureLevelMax(Integer.MAX_VALUE)));
         cluster.refused(
                 ErrorCode.INVALID_REQUEST,
                 TestCluster.register(cluster.newRun(4, false).removeListeners("INTERNAL")));

@@ -4,6 +4,7 @@ import io.flotilla.broker.log.file.ChecksummedFile;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** A required file of a log directory, replaced atomically and durably. Reads fail if it is missing or corrupt. */
 public record DirectoryFile(Disk disk, String name, Ballast ballast) {
@@ -29,17 +30,25 @@ public record DirectoryFile(Disk disk, String name, Ballast ballast) {
         throw content.corruption() == null ? missing() : refused(content.corruption());
     }
 
+    /** Describes a missing or corrupt file; null if it matches its checksum. */
+    @Nullable
+    String defect() {
+        return disk.exists(name)
+                ? ChecksummedFile.read(disk, name).corruption()
+                : disk.name() + "/" + name + " is missing";
+    }
+
     InvalidLogDirectoryException missing() {
         return refused(disk.name() + "/" + name + " is missing");
     }
 
     InvalidLogDirectoryException unreadable() {
-        return refused(disk.name() + "/" + name + " matches its checksum but cannot be read by this version");
+        return new InvalidLogDirectoryException(disk.name() + "/" + name
+                + " matches its checksum but cannot be read by this version. Run the version that wrote it, or delete"
+                + " only this file, which the broker then rebuilds");
     }
 
-    private InvalidLogDirectoryException refused(String what) {
-        return new InvalidLogDirectoryException(
-                what + "; the log directory cannot be trusted without it. To discard the directory and re-replicate"
-                        + " its partitions, move it away and start the broker");
+    private static InvalidLogDirectoryException refused(String what) {
+        return new InvalidLogDirectoryException(what + "; the broker rebuilds it when it starts");
     }
 }

@@ -6,6 +6,7 @@ import io.flotilla.model.id.DirectoryId;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +18,16 @@ record DirectoryIdentity(String clusterId, int nodeId, DirectoryId directoryId) 
     private static final String VERSION = "1";
     private static final int BYTES_MAX = 64 << 10;
 
+    List<String> lines() {
+        return List.of(
+                "version=" + VERSION,
+                "cluster.id=" + clusterId,
+                "node.id=" + nodeId,
+                "directory.id=" + directoryId.value());
+    }
+
     void write(Disk disk) {
-        String text = "version=" + VERSION + "\ncluster.id=" + clusterId + "\nnode.id=" + nodeId + "\ndirectory.id="
-                + directoryId.value() + "\n";
+        String text = String.join("\n", lines()) + "\n";
         String temporary = FILE + LogFileNames.TEMPORARY;
         if (disk.exists(temporary)) {
             disk.delete(temporary);

@@ -8,10 +8,12 @@ import io.flotilla.model.disk.Disk;
 import io.flotilla.model.id.PartitionId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a locked log directory, loaded after formatting or validating it and completing interrupted operations.
@@ -30,40 +32,66 @@ record DirectoryMetadata(
         LogFolders folders,
         NavigableSet<PartitionId> missingLogs,
         List<String> strayFolders,
+        RecoveredMovesFile recoveredMoves,
         CleanShutdownFile cleanShutdown) {
     static final String LOCK = ".lock";
 
     private static final String SET_ASIDE = ".unknown-";
-    private static final Set<String> HARMLESS = Set.of(LOCK, "lost+found");
+    private static final Set<String> HARMLESS = Set.of(LOCK, "lost+found", "__metadata");
 
     static DirectoryMetadata load(Disk disk, DirectorySettings settings) {
         disk.syncDirectory(""); // after a crash, a rename may not be durable yet
-        var identity = DirectoryIdentity.read(disk);
+        var identity = readIdentity(disk, settings);
         var ballast = new Ballast(disk, settings.freeBytesMin());
         var mark = new DirectoryFile(disk, IncarnationsFile.FILE, ballast);
         var catalogue = new DirectoryFile(disk, LogCatalogue.FILE, ballast);
         var offsets = new DirectoryFile(disk, OffsetCheckpoint.FILE, ballast);
         if (identity == null) {
-            refuseForeign(disk);
             identity = new DirectoryIdentity(settings.clusterId(), settings.nodeId(), settings.idWhenNew());
             IncarnationsFile.create(mark);
-            LogCatalogue.create(catalogue);
-            OffsetCheckpoint.create(offsets);
+            LogCatalogue.create(catalogue, List.of());
+            OffsetCheckpoint.create(offsets, Map.of());
             identity.write(disk);
         }
-        identity.verifyOwner(disk, settings.clusterId(), settings.nodeId());
+        DirectoryRepair.run(mark, catalogue, offsets);
         var runs = IncarnationsFile.read(mark);
+        var logs = LogCatalogue.read(catalogue);
         var content = new DirectoryMetadata(
                 identity,
                 runs,
-                LogCatalogue.read(catalogue),
+                logs,
                 OffsetCheckpoint.read(offsets),
                 new LogFolders(disk),
                 new ConcurrentSkipListSet<>(),
                 new ArrayList<>(),
+                new RecoveredMovesFile(new DirectoryFile(disk, RecoveredMovesFile.FILE, ballast), logs),
                 CleanShutdownFile.consume(disk, runs));
         content.findFolders(disk);
         return content;
+    }
+
+    /**
+     * Null for a directory to format. The identity is never rebuilt, because only the operator knows whose logs these
+     * are. The advice has a new directory id, so that the controller does not trust them (R6).
+     */
+    private static @Nullable DirectoryIdentity readIdentity(Disk disk, DirectorySettings settings) {
+        try {
+            var identity = DirectoryIdentity.read(disk);
+            if (identity == null) {
+                refuseForeign(disk);
+            } else {
+                identity.verifyOwner(disk, settings.clusterId(), settings.nodeId());
+            }
+            return identity;
+        } catch (InvalidLogDirectoryException e) {
+            if (!disk.exists(LogCatalogue.FILE)) {
+                throw e;
+            }
+            var replacement = new DirectoryIdentity(settings.clusterId(), settings.nodeId(), settings.idWhenNew());
+            throw new InvalidLogDirectoryException(e.getMessage() + ". Only if this broker owns the directory and "
+                    + DirectoryIdentity.FILE + " is corrupt or lost, replace that file with these four lines: "
+                    + String.join(", ", replacement.lines()));
+        }
     }
 
     /** A directory without meta.properties may hold nothing but what an interrupted formatting left. */

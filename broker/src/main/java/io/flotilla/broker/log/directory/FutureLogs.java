@@ -10,6 +10,7 @@ import io.flotilla.model.id.PartitionId;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
 
@@ -64,6 +65,15 @@ final class FutureLogs {
     void syncCatalogue() {
         synchronized (directory) {
             directory.run(content.catalogue()::sync);
+        }
+    }
+
+    /** Durably records which of the moved logs this directory has, as a current or future log. */
+    void recordRecoveredMoves(Set<PartitionId> moved) {
+        synchronized (directory) {
+            var here =
+                    moved.stream().filter(log -> isUsed(log) || contains(log)).toList();
+            directory.run(() -> content.recoveredMoves().add(here));
         }
     }
 

@@ -83,11 +83,9 @@ public final class LogCatalogue {
         this.logs = logs;
     }
 
-    /** Creates an empty catalogue; durable on return. */
-    static LogCatalogue create(DirectoryFile file) {
-        var catalogue = new LogCatalogue(file, new ConcurrentSkipListMap<>());
-        catalogue.write();
-        return catalogue;
+    /** Writes a catalogue of logs that have folders; durable on return. */
+    static void create(DirectoryFile file, Collection<PartitionId> present) {
+        new LogCatalogue(file, new ConcurrentSkipListMap<>()).requireFolders(present);
     }
 
     public static LogCatalogue read(DirectoryFile file) {

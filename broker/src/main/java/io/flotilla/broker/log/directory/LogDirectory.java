@@ -1,6 +1,7 @@
 package io.flotilla.broker.log.directory;
 
 import io.flotilla.broker.log.Flusher;
+import io.flotilla.broker.log.IndexRepair;
 import io.flotilla.broker.log.LogConfig;
 import io.flotilla.broker.log.LogRecovery;
 import io.flotilla.broker.log.LogStorage;
@@ -174,6 +175,17 @@ public final class LogDirectory {
         return content.missingLogs().contains(partition) || (log != null && log.isLost());
     }
 
+    /** Whether any start since the broker last served found the log in the middle of a move. */
+    public boolean wasMoving(PartitionId partition) {
+        return content.recoveredMoves().contains(partition)
+                || content.catalogue().status(partition) == LogCatalogue.Status.LEFT;
+    }
+
+    /** The controller has recorded all that start-up found. No I/O. */
+    public void onBrokerUnfenced() {
+        content.recoveredMoves().markObsolete();
+    }
+
     /** Sums up the open logs without I/O. */
     public DirectoryUsage usage() {
         return DirectoryUsage.of(open.values());
@@ -306,7 +318,7 @@ public final class LogDirectory {
         }
         try {
             content.offsets().update(open);
-            requireMadeFolders();
+            updateDirectoryFiles();
         } catch (InvariantBroken e) {
             throw e;
         } catch (RuntimeException e) {
@@ -314,16 +326,20 @@ public final class LogDirectory {
         }
     }
 
-    private synchronized void requireMadeFolders() {
+    private synchronized void updateDirectoryFiles() {
         content.markCreatedFoldersPresent(disk);
+        content.recoveredMoves().deleteIfObsolete();
     }
 
-    /** Frees deleted and replaced segments and idle indexes. Call every few seconds, off the loops. Blocks. */
+    /**
+     * Frees unused segments and indexes, and rewrites corrupt indexes. Call every few seconds, off the loops. Blocks.
+     */
     public void releaseUnusedResources(long nowNanos) {
         for (var log : open.values()) {
             log.pendingDeletion().delete(nowNanos);
             log.compaction().release(nowNanos);
             log.view().dropIdleIndexes(nowNanos);
+            IndexRepair.repairKnown(log);
         }
     }
 

@@ -25,7 +25,7 @@ public final class LogMoveRecovery {
     }
 
     /** Logs whose move is committed but whose source entry remains. */
-    public static Set<PartitionId> movedAway(List<LogDirectory> directories) {
+    private static Set<PartitionId> movedAway(List<LogDirectory> directories) {
         return directories.stream()
                 .flatMap(directory -> directory.futureLogs.movedAway().stream())
                 .collect(Collectors.toUnmodifiableSet());
@@ -37,6 +37,8 @@ public final class LogMoveRecovery {
         var again = new TreeMap<PartitionId, LogDirectory>();
         if (directories.stream().anyMatch(directory -> !directory.futureLogs.isIdle())) {
             moves.eachOnline(directory -> directory.futureLogs.syncCatalogue());
+            var moved = movedAway(directories);
+            moves.eachOnline(directory -> directory.futureLogs.recordRecoveredMoves(moved));
         }
         moves.eachOnline(from -> from.futureLogs.movedAway().forEach(log -> moves.completeCommittedMove(from, log)));
         directories.forEach(from -> from.futureLogs.movedAway().forEach(log -> moves.finish(from, log)));

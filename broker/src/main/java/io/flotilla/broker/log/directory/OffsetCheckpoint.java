@@ -46,11 +46,15 @@ public final class OffsetCheckpoint {
         this.number = number;
     }
 
-    /** Writes a new directory's checkpoint; durable when this returns. */
-    static void create(DirectoryFile file) {
-        var checkpoint = new OffsetCheckpoint(file, RecoveryPointJournal.create(file.disk()), new TreeMap<>(), 0);
-        checkpoint.write(Map.of());
-        checkpoint.close();
+    /** Writes the first generation and an empty journal; durable on return. The journal is missing until the end. */
+    static void create(DirectoryFile file, Map<PartitionId, LogOffsets> offsets) {
+        var disk = file.disk();
+        if (disk.deleteIfExists(RecoveryPointJournal.FILE)) {
+            disk.syncDirectory(""); // its entries could match a new generation
+        }
+        file.replace(encode(1, offsets));
+        disk.create(RecoveryPointJournal.FILE).close();
+        disk.syncDirectory("");
     }
 
     /** Reads both files and, if space allows, folds the journal into the checkpoint. */
@@ -204,18 +208,23 @@ public final class OffsetCheckpoint {
 
     /** Replaces the file. A full disk leaves both disk and memory unchanged. */
     private void replaceAll(TreeMap<PartitionId, LogOffsets> next) {
-        var bytes = ByteBuffer.allocate(Long.BYTES + next.size() * ENTRY_BYTES).putLong(number + 1);
-        next.forEach((partition, checkpointed) -> {
+        file.replace(encode(number + 1, next));
+        number++;
+        offsets = next;
+        synced.clear();
+    }
+
+    private static ByteBuffer encode(long number, Map<PartitionId, LogOffsets> offsets) {
+        var bytes =
+                ByteBuffer.allocate(Long.BYTES + offsets.size() * ENTRY_BYTES).putLong(number);
+        offsets.forEach((partition, checkpointed) -> {
             partition.topic().writeTo(bytes);
             bytes.putInt(partition.partition())
                     .putLong(checkpointed.logStart())
                     .putLong(checkpointed.recoveryPoint())
                     .putLong(checkpointed.highWatermark());
         });
-        file.replace(bytes.flip());
-        number++;
-        offsets = next;
-        synced.clear();
+        return bytes.flip();
     }
 
     void close() {

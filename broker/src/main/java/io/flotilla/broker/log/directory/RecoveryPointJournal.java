@@ -45,11 +45,6 @@ public final class RecoveryPointJournal {
         this.unsynced = file.size() > 0; // after a crash, entries may be only in the page cache
     }
 
-    /** Opens or creates the file. The caller must call {@link Disk#syncDirectory}. */
-    static RecoveryPointJournal create(Disk disk) {
-        return new RecoveryPointJournal(disk, disk.exists(FILE) ? disk.open(FILE) : disk.create(FILE));
-    }
-
     public static RecoveryPointJournal open(DirectoryFile name) {
         if (!name.disk().exists(name.name())) {
             throw name.missing();

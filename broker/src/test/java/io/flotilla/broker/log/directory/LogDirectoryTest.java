@@ -113,21 +113,6 @@ class LogDirectoryTest {
     }
 
     @Test
-    void aDamagedOrMissingCatalogueIsRefusedNotCleanedUp() {
-        logWithOneBatch(open(), FIRST);
-        disk.kill();
-        disk.flipBit("catalogue", 9, 3);
-        assertThatThrownBy(this::open)
-                .isInstanceOf(InvalidLogDirectoryException.class)
-                .hasMessageContaining("catalogue does not match its checksum");
-        disk.delete("catalogue");
-        assertThatThrownBy(this::open)
-                .isInstanceOf(InvalidLogDirectoryException.class)
-                .hasMessageContaining("catalogue is missing");
-        assertThat(disk.exists(folderOf(FIRST))).isTrue();
-    }
-
-    @Test
     void folderNamesCarryTopicPartitionAndId() {
         assertThat(folderOf(SECOND)).isEqualTo("orders-1.112233445566778899aabbccddeeff00");
         assertThat(LogFolder.parse(folderOf(SECOND))).isEqualTo(SECOND);

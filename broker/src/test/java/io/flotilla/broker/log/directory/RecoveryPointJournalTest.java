@@ -316,16 +316,6 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void aDirectoryWithoutTheNotesIsRefused() {
-        appendSynced();
-        disk.kill();
-        disk.delete(RecoveryPointJournal.FILE);
-        assertThatThrownBy(this::open)
-                .isInstanceOf(InvalidLogDirectoryException.class)
-                .hasMessageContaining("/data/synced is missing");
-    }
-
-    @Test
     void noCrashLosesWhatWasSyncedAndNoFlippedBitOfItGoesUnseen() {
         for (int seed = 0; seed < 400; seed++) {
             startAnew();

@@ -7,11 +7,13 @@ import io.flotilla.broker.log.LogOnDisk;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.directory.DirectorySettings;
 import io.flotilla.broker.log.directory.LogDirectory;
+import io.flotilla.broker.log.dump.LogVerification;
 import io.flotilla.broker.log.file.LogFileNames;
 import io.flotilla.broker.log.file.LogFolder;
 import io.flotilla.broker.log.file.ScrubReport;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogCorruption;
+import io.flotilla.broker.log.segment.LogSegment;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
@@ -22,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Stored bytes are read again, and what went bad is found. */
 class LogScrubberTest {
@@ -142,5 +146,50 @@ class LogScrubberTest {
         pace.tick(atNanos + 10 * SECOND, 0);
         pace.tick(atNanos + 11 * SECOND, 0);
         assertThat(scrub.isDone()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"scrub", "read", "restart"})
+    void aCorruptIndexIsNamedAndRebuilt(String foundBy) {
+        var log = log(FIRST);
+        String index = segment(FIRST, 0).replace(".log", ".index");
+        byte[] intact = disk.contentOf(index);
+        disk.flipBit(index, 40, 1);
+        var findings = LogVerification.of(disk, log.folder()).findings();
+
+        switch (foundBy) {
+            case "scrub" -> pass(1_000);
+            case "read" -> {
+                directory.releaseUnusedResources(0);
+                directory.releaseUnusedResources(LogSegment.IDLE_NANOS);
+                assertThat(LogOnDisk.content(log.view(), 0, 1_000)).hasSize(BATCHES);
+                directory.releaseUnusedResources(LogSegment.IDLE_NANOS);
+            }
+            default -> {
+                directory.close();
+                var settings = new DirectorySettings("cluster", 3, directory.id(), LogOnDisk.SMALL);
+                var restarted = LogDirectory.open(disk, settings, Runnable::run, failures::add);
+                restarted.openLog(FIRST);
+                restarted.releaseUnusedResources(0);
+            }
+        }
+
+        assertThat(disk.contentOf(index)).isEqualTo(intact);
+        assertThat(findings).singleElement().asString().contains(index, "rebuilds");
+        assertThat(found).isEmpty();
+        assertThat(failures).isEmpty();
+    }
+
+    @Test
+    void anIndexIsNotRebuiltFromCorruptBatches() {
+        log(FIRST);
+        String index = segment(FIRST, 0).replace(".log", ".index");
+        disk.delete(index);
+        disk.flipBit(segment(FIRST, 0), 600, 1);
+
+        pass(1_000);
+
+        assertThat(disk.exists(index)).isFalse();
+        assertThat(found).isNotEmpty();
     }
 }

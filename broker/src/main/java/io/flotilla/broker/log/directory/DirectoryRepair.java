@@ -1,0 +1,98 @@
+package io.flotilla.broker.log.directory;
+
+import io.flotilla.broker.log.LogOffsets;
+import io.flotilla.broker.log.file.LogFileNames;
+import io.flotilla.broker.log.file.LogFolder;
+import io.flotilla.broker.log.segment.SegmentScan;
+import io.flotilla.model.disk.Disk;
+import io.flotilla.model.id.PartitionId;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rebuilds the corrupt or missing files of a log directory from its log folders, before they are loaded.
+ *
+ * <p>The folders cannot prove that a log is complete or current. So the repair first erases the directory's
+ * incarnations: the controller then treats the broker like one with a restored disk, and does not elect it cleanly
+ * until it has caught up with a leader (R6). No record is removed, and an interrupted repair is repeated.
+ */
+final class DirectoryRepair {
+    private static final Logger LOG = LoggerFactory.getLogger(DirectoryRepair.class);
+
+    private DirectoryRepair() {}
+
+    static void run(DirectoryFile incarnations, DirectoryFile catalogue, DirectoryFile offsets) {
+        var disk = catalogue.disk();
+        String catalogueDefect = catalogue.defect();
+        String offsetsDefect = offsets.defect();
+        String journalDefect = disk.exists(RecoveryPointJournal.FILE)
+                ? null
+                : disk.name() + "/" + RecoveryPointJournal.FILE + " is missing";
+        var defects = Stream.of(incarnations.defect(), catalogueDefect, offsetsDefect, journalDefect)
+                .filter(Objects::nonNull)
+                .toList();
+        if (defects.isEmpty()) {
+            return;
+        }
+        LOG.error(
+                "{}; rebuilding from the partition directories. Check the disk. All records are kept, but this"
+                        + " broker's replicas cannot lead until they have caught up with a leader. For a partition that"
+                        + " has no other replica, run: flotilla leader-election --election-type unclean{}",
+                String.join(", ", defects),
+                offsetsDefect == null
+                        ? ""
+                        : ". Then repeat any delete-records on it, since log start offsets were lost");
+        IncarnationsFile.create(incarnations);
+        var folders = logFolders(disk);
+        if (catalogueDefect != null) {
+            LogCatalogue.create(catalogue, folders.keySet());
+        }
+        if (offsetsDefect != null || journalDefect != null) {
+            var known = offsetsDefect == null
+                    ? OffsetCheckpoint.decode(offsets).offsets()
+                    : new TreeMap<PartitionId, LogOffsets>();
+            folders.forEach((partition, folder) -> known.put(partition, offsetsOf(disk, folder, known.get(partition))));
+            OffsetCheckpoint.create(offsets, known);
+        }
+    }
+
+    private static Map<PartitionId, String> logFolders(Disk disk) {
+        var folders = new TreeMap<PartitionId, String>();
+        for (String name : disk.list("")) {
+            var partition = disk.isDirectory(name) ? LogFolder.parse(name) : null;
+            if (partition != null) {
+                folders.putIfAbsent(partition, name);
+            }
+        }
+        return folders;
+    }
+
+    /** Any stored byte may have been acknowledged, so the recovery point covers even an invalid tail (R19). */
+    private static LogOffsets offsetsOf(Disk disk, String folder, @Nullable LogOffsets known) {
+        var segments = new TreeMap<Long, String>();
+        for (String name : disk.list(folder)) {
+            LogFileNames.parseOffset(name, LogFileNames.SEGMENT)
+                    .ifPresent(base -> segments.put(base, folder + "/" + name));
+        }
+        long end = 0;
+        for (var segment : segments.entrySet()) {
+            try (var file = disk.open(segment.getValue())) {
+                file.sync();
+                if (segment.getKey().equals(segments.lastKey())) {
+                    var scan = new SegmentScan(file, 0, segment.getKey(), 0);
+                    end = scan.run(batch -> {}) == null ? scan.nextOffset() : scan.nextOffset() + 1;
+                }
+            }
+        }
+        disk.syncDirectory(folder);
+        long start = segments.isEmpty() ? 0 : segments.firstKey();
+        return known == null
+                ? new LogOffsets(start, end, start)
+                : new LogOffsets(known.logStart(), Math.max(end, known.recoveryPoint()), known.highWatermark());
+    }
+}

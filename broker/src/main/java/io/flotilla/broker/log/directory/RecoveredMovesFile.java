@@ -1,0 +1,74 @@
+package io.flotilla.broker.log.directory;
+
+import io.flotilla.broker.log.file.ChecksummedFile;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The logs of a directory that a start found in the middle of a move. If another directory is missing, it may hold a
+ * newer log, so these must be reported as lost (R6). Recovering the move erases that evidence from the catalogues; this
+ * file keeps it until the broker has served. Modified under the directory's lock.
+ */
+final class RecoveredMovesFile {
+    static final String FILE = "recovered-moves";
+
+    private static final Logger LOG = LoggerFactory.getLogger(RecoveredMovesFile.class);
+    private static final int ID_BYTES = 16;
+    private static final int ENTRY_BYTES = ID_BYTES + Integer.BYTES;
+
+    private final DirectoryFile file;
+    private final Set<PartitionId> logs = new ConcurrentSkipListSet<>();
+    private volatile boolean obsolete;
+
+    /** Reads the file, if any. A corrupt one stands for every log in the catalogue. */
+    RecoveredMovesFile(DirectoryFile file, LogCatalogue catalogue) {
+        this.file = file;
+        var content = ChecksummedFile.read(file.disk(), file.name());
+        var bytes = content.bytes();
+        if (bytes != null && bytes.remaining() % ENTRY_BYTES == 0) {
+            while (bytes.hasRemaining()) {
+                var id = new byte[ID_BYTES];
+                bytes.get(id);
+                logs.add(new PartitionId(TopicId.of(id), bytes.getInt()));
+            }
+        } else if (bytes != null || content.corruption() != null) {
+            LOG.warn(
+                    "{}/{} is corrupt; assuming that all logs were moving. Check the disk",
+                    file.disk().name(),
+                    FILE);
+            catalogue.forEach((partition, status) -> logs.add(partition));
+        }
+    }
+
+    boolean contains(PartitionId partition) {
+        return logs.contains(partition);
+    }
+
+    /** Durable on return. */
+    void add(Collection<PartitionId> partitions) {
+        if (logs.addAll(partitions)) {
+            var bytes = ByteBuffer.allocate(logs.size() * ENTRY_BYTES);
+            logs.forEach(partition -> bytes.put(partition.topic().bytes()).putInt(partition.partition()));
+            file.replace(bytes.flip());
+        }
+    }
+
+    /** Any thread; no I/O. */
+    void markObsolete() {
+        obsolete = true;
+    }
+
+    void deleteIfObsolete() {
+        if (obsolete && !logs.isEmpty()) {
+            file.disk().deleteIfExists(FILE);
+            file.disk().syncDirectory("");
+            logs.clear();
+        }
+    }
+}
