@@ -76,6 +76,7 @@
               <groups>${test.process.tags}</groups>
               <excludedGroups combine.self="override"/>
               <skipTests>${skipProcessTests}</skipTests>
+              <systemPropertyVariables><maven.repo.local>${settings.localRepository}</maven.repo.local></systemPropertyVariables>
             </configuration>
           </execution>
           <execution>
@@ -111,6 +112,7 @@
       <dependencies>
         <!-- Built first, whatever is asked for: the rules of the house are about its classes, too. Nothing imports it. -->
         <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-bench</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+        <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-test-kit</artifactId><scope>test</scope></dependency>
         <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
         <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
       </dependencies>

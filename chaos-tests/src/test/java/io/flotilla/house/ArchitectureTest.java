@@ -54,6 +54,7 @@ class ArchitectureTest {
             "io.flotilla.server",
             "io.flotilla.server.http",
             "io.flotilla.server.metrics",
+            "io.flotilla.testkit",
             "io.flotilla.cli");
 
     @Test
@@ -85,6 +86,7 @@ class ArchitectureTest {
                         "client",
                         "gateway",
                         "server",
+                        "test-kit",
                         "cli",
                         "bench",
                         "examples",

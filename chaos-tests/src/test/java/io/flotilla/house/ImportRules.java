@@ -37,6 +37,7 @@ final class ImportRules {
                     "io.flotilla.client..",
                     "io.flotilla.gateway..",
                     "io.flotilla.server..",
+                    "io.flotilla.testkit..",
                     "io.flotilla.cli..",
                     "io.flotilla.chaos..",
                     "io.flotilla.example..",
@@ -61,6 +62,8 @@ final class ImportRules {
             .definedBy("io.flotilla.gateway..")
             .layer("server")
             .definedBy("io.flotilla.server..")
+            .layer("testkit")
+            .definedBy("io.flotilla.testkit..")
             .layer("cli")
             .definedBy("io.flotilla.cli..")
             .layer("tests")
@@ -79,6 +82,8 @@ final class ImportRules {
             .mayOnlyAccessLayers("proto", "model", "broker", "client")
             .whereLayer("server")
             .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "gateway")
+            .whereLayer("testkit")
+            .mayOnlyAccessLayers("model", "client", "server")
             .whereLayer("cli")
             .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "server")
             .whereLayer("tests")
@@ -127,6 +132,7 @@ final class ImportRules {
                     "io.flotilla.quorum.raft", // Ratis keeps its own files
                     "io.flotilla.server..", // reads server.properties, checks directories before start
                     "io.flotilla.cli..", // reads what the user names
+                    "io.flotilla.testkit..", // creates and deletes node directories
                     "io.flotilla.example..", // opens a database
                     "io.flotilla.sim.cli..", // reads mutants and seeds
                     "io.flotilla.chaos..", // starts nodes and reads what they leave
@@ -137,7 +143,7 @@ final class ImportRules {
 
     static final ArchRule THREADS_FROM_WIRING = noClasses()
             .that(describe(
-                    "are neither a process (server, cli, chaos, bench) nor wiring (a class named *Wiring)",
+                    "are neither a process (server, testkit, cli, chaos, bench) nor wiring (a class named *Wiring)",
                     type -> !isProcess(type) && !isWiring(type)))
             .should()
             .accessTargetWhere(described("start threads", ImportRules::startsThreads))
@@ -183,6 +189,7 @@ final class ImportRules {
     private static boolean facesTheWire(JavaClass type) {
         String home = type.getPackageName();
         boolean adapterPackage = Stream.of(
+                        "io.flotilla.chaos.workload",
                         "io.flotilla.broker.peer",
                         "io.flotilla.broker.fetcher",
                         "io.flotilla.broker.registration",
@@ -205,7 +212,7 @@ final class ImportRules {
     }
 
     private static boolean isProcess(JavaClass type) {
-        return Stream.of("server", "cli", "chaos", "bench", "example", "sim.cli")
+        return Stream.of("server", "testkit", "cli", "chaos", "bench", "example", "sim.cli")
                 .anyMatch(root -> isUnder("io.flotilla." + root, type.getPackageName()));
     }
 

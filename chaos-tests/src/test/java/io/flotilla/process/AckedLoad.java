@@ -8,6 +8,7 @@ import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.testkit.internal.Await;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

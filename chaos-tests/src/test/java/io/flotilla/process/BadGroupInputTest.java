@@ -21,6 +21,7 @@ import io.flotilla.proto.v1.GroupsServiceGrpc;
 import io.flotilla.proto.v1.GroupsServiceGrpc.GroupsServiceBlockingStub;
 import io.flotilla.proto.v1.OffsetToCommit;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusRuntimeException;

@@ -12,6 +12,7 @@ import io.flotilla.proto.v1.MetadataServiceGrpc;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.testkit.internal.Await;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.List;

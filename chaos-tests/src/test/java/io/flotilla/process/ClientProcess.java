@@ -2,6 +2,7 @@ package io.flotilla.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

@@ -10,6 +10,7 @@ import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.testkit.internal.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;

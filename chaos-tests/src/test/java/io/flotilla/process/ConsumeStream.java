@@ -10,6 +10,7 @@ import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.Subscribe;
+import io.flotilla.testkit.internal.Await;
 import io.grpc.Channel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.StreamObserver;

@@ -12,6 +12,7 @@ import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

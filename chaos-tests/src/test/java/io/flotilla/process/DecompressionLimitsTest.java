@@ -14,6 +14,7 @@ import io.flotilla.proto.v1.Record;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordSet;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

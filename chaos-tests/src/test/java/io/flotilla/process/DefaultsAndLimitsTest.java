@@ -9,6 +9,7 @@ import io.flotilla.client.ConfigEntry.Source;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.LogDirDescription.Scrub;
 import io.flotilla.client.TopicDescription.PartitionDescription;
+import io.flotilla.testkit.internal.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

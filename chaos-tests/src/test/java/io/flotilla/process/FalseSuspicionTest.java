@@ -6,6 +6,7 @@ import io.flotilla.client.ClusterDescription;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,6 +8,7 @@ import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.Subscribe;
+import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.stub.StreamObserver;

@@ -21,6 +21,7 @@ import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.RecordAck;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.Subscribe;
+import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;

@@ -8,6 +8,7 @@ import io.flotilla.client.OffsetAndMetadata;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

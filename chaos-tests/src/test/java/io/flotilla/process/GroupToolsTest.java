@@ -6,6 +6,7 @@ import io.flotilla.client.ConsumerGroupDescription;
 import io.flotilla.client.ConsumerGroupState;
 import io.flotilla.client.PartitionLag;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -15,6 +15,7 @@ import io.flotilla.proto.v1.FindCoordinatorsRequest;
 import io.flotilla.proto.v1.GroupCoordinator;
 import io.flotilla.proto.v1.GroupsServiceGrpc;
 import io.flotilla.proto.v1.GroupsServiceGrpc.GroupsServiceBlockingStub;
+import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusRuntimeException;

@@ -6,6 +6,7 @@ import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

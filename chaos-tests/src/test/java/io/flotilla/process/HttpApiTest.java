@@ -10,6 +10,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.HttpApiConfig;
 import io.flotilla.server.http.api.HttpApi;
+import io.flotilla.testkit.internal.Await;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;

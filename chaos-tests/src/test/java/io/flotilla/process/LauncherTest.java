@@ -2,6 +2,7 @@ package io.flotilla.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.testkit.internal.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;

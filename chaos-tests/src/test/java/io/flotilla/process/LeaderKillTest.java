@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;

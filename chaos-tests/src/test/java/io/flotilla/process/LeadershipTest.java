@@ -8,6 +8,7 @@ import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
 import io.flotilla.proto.v1.Outcome;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

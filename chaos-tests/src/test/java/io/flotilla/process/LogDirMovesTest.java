@@ -7,6 +7,7 @@ import io.flotilla.client.ConfigResource;
 import io.flotilla.client.LogDirDescription;
 import io.flotilla.client.OperationResult;
 import io.flotilla.client.TopicDescription.PartitionDescription;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -6,6 +6,7 @@ import io.flotilla.client.BrokerLogDirs;
 import io.flotilla.client.LogDirDescription;
 import io.flotilla.client.LogDirDescription.ReplicaDescription;
 import io.flotilla.client.TopicDescription;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -13,6 +13,7 @@ import io.flotilla.client.TopicResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

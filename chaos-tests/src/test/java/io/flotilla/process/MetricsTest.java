@@ -7,6 +7,7 @@ import io.flotilla.client.OffsetAndMetadata;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

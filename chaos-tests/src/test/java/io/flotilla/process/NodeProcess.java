@@ -1,5 +1,6 @@
 package io.flotilla.process;
 
+import io.flotilla.testkit.internal.ForkedNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -9,35 +10,23 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/**
- * One node as a process of the distribution, in a folder of its own. Owned by the test's thread; closed by its maker.
- */
-final class NodeProcess implements AutoCloseable {
-    private static final Duration DEATH = Duration.ofSeconds(30);
-    private static final int TAIL_LINES = 40;
+/** A node run from the packaged distribution, with the signals and probes that the process tests need. */
+final class NodeProcess extends ForkedNode {
+    private static final Duration SIGNAL_TIMEOUT = Duration.ofSeconds(30);
 
     /** More options for the nodes' JVMs, for measurements: as scripts/flotilla has them, for one. */
     private static final String JVM_OPTIONS = System.getProperty("flotilla.process.jvm", "");
 
-    private static final int UNSAFE_WARNINGS_FROM = 24;
-
-    private final Path folder;
-    private final Map<String, String> properties;
     private List<String> launcher = List.of();
     private final List<String> jvmOptions = new ArrayList<>();
-    private @Nullable Process process;
 
     NodeProcess(Path folder, Map<String, String> properties) {
-        this.folder = folder;
-        this.properties = new TreeMap<>(properties);
+        super(folder, properties);
     }
 
     /** The first of the node's log.dirs. */
@@ -49,27 +38,10 @@ final class NodeProcess implements AutoCloseable {
         return Stream.of(property("log.dirs").split(",")).map(Path::of).toList();
     }
 
-    String property(String name) {
-        String value = properties.get(name);
-        if (value == null) {
-            throw new IllegalStateException("no " + name + " in " + properties);
-        }
-        return value;
-    }
-
-    Map<String, String> properties() {
-        return new TreeMap<>(properties);
-    }
-
     /** Runs it under this {@code ulimit -n}, soft and hard, from its next start on. */
     NodeProcess withDescriptorLimit(int limit) {
         launcher = List.of("sh", "-c", "ulimit -n " + limit + " && exec \"$@\"", "sh");
         return this;
-    }
-
-    /** Changes a key of server.properties for the next start. */
-    void setProperty(String name, String value) {
-        properties.put(name, value);
     }
 
     /** Adds JVM options for the next start. */
@@ -78,42 +50,15 @@ final class NodeProcess implements AutoCloseable {
         return this;
     }
 
-    /** Starts it with its properties; returns at once. */
-    void start() {
-        if (isRunning()) {
-            throw new IllegalStateException(folder + " runs already");
-        }
-        try {
-            Files.createDirectories(folder);
-            Path config = folder.resolve("server.properties");
-            Files.writeString(
-                    config,
-                    properties.entrySet().stream()
-                            .map(entry -> entry.getKey() + "=" + entry.getValue() + "\n")
-                            .collect(Collectors.joining()));
-            ProcessBuilder builder = new ProcessBuilder(command(config))
-                    .redirectErrorStream(true)
-                    .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()));
-            builder.environment()
-                    .keySet()
-                    .removeIf(name -> name.startsWith("FLOTILLA_") && !name.endsWith("LOG_LEVEL"));
-            process = builder.start();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private List<String> command(Path config) {
+    @Override
+    protected List<String> command(Path config) {
         List<String> command = new ArrayList<>(launcher);
-        command.add(ProcessHandle.current().info().command().orElse("java"));
-        command.addAll(List.of("-Xms64m", "-Xmx512m", "-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError"));
+        command.addAll(javaCommand());
+        command.add("-XX:+UseG1GC");
         command.addAll(quickStart());
         command.addAll(jvmOptions);
         if (!JVM_OPTIONS.isBlank()) {
             command.addAll(List.of(JVM_OPTIONS.trim().split("\\s+")));
-        }
-        if (Runtime.version().feature() >= UNSAFE_WARNINGS_FROM) {
-            command.addAll(List.of("--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED"));
         }
         command.add("-Dlogback.configurationFile=logback-server.xml");
         command.addAll(List.of("-cp", distribution() + "/*", "io.flotilla.cli.Main", "server", config.toString()));
@@ -147,13 +92,9 @@ final class NodeProcess implements AutoCloseable {
         return lib.toAbsolutePath().normalize();
     }
 
-    boolean isRunning() {
-        return process != null && process.isAlive();
-    }
-
     /** Memory that the running process has in RAM, MiB. */
     long residentMib() {
-        Path status = Path.of("/proc", Long.toString(running().pid()), "status");
+        Path status = Path.of("/proc", Long.toString(handle().pid()), "status");
         try {
             return Files.readAllLines(status).stream()
                     .filter(line -> line.startsWith("VmRSS:"))
@@ -182,7 +123,7 @@ final class NodeProcess implements AutoCloseable {
             Process jcmd = new ProcessBuilder(
                             Path.of(System.getProperty("java.home"), "bin", "jcmd")
                                     .toString(),
-                            Long.toString(running().pid()),
+                            Long.toString(handle().pid()),
                             command)
                     .redirectErrorStream(true)
                     .start();
@@ -190,22 +131,6 @@ final class NodeProcess implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    /** The running process. */
-    ProcessHandle handle() {
-        return running().toHandle();
-    }
-
-    /** SIGKILL, without waiting for the end. */
-    void shoot() {
-        running().destroyForcibly();
-    }
-
-    /** SIGKILL; returns when the process is gone. */
-    void kill() {
-        shoot();
-        awaitExit(DEATH);
     }
 
     /** SIGSTOP: the process stays, holds its ports and connections, and does nothing. */
@@ -220,71 +145,15 @@ final class NodeProcess implements AutoCloseable {
 
     private void signal(String name) {
         try {
-            Process kill = new ProcessBuilder(
-                            "kill", "-" + name, Long.toString(running().pid()))
-                    .start();
-            if (!kill.waitFor(DEATH.toMillis(), TimeUnit.MILLISECONDS) || kill.exitValue() != 0) {
-                throw new AssertionError("could not send SIG" + name + " to " + folder);
+            Process kill = new ProcessBuilder("kill", "-" + name, Long.toString(handle().pid())).start();
+            if (!kill.waitFor(SIGNAL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS) || kill.exitValue() != 0) {
+                throw new AssertionError("could not send SIG" + name + " to " + handle());
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);
-        }
-    }
-
-    /** SIGTERM; returns the exit code. */
-    int stop() {
-        running().destroy();
-        return awaitExit(DEATH);
-    }
-
-    /** Waits until the process ends by itself; returns its exit code. */
-    int awaitExit(Duration within) {
-        Process ending = running();
-        try {
-            if (!ending.waitFor(within.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new AssertionError(folder + " still runs after " + within + ":\n" + tail());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
-        }
-        return ending.exitValue();
-    }
-
-    private Process running() {
-        if (process == null) {
-            throw new IllegalStateException(folder + " was never started");
-        }
-        return process;
-    }
-
-    private Path log() {
-        return folder.resolve("server.log");
-    }
-
-    /** Everything that the node has printed, in all its runs. */
-    String output() {
-        try {
-            return Files.exists(log()) ? Files.readString(log()) : "";
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    /** The last lines that it printed. */
-    String tail() {
-        List<String> lines = output().lines().toList();
-        return String.join("\n", lines.subList(Math.max(0, lines.size() - TAIL_LINES), lines.size()));
-    }
-
-    /** Kills the process if it runs; the folder stays. */
-    @Override
-    public void close() {
-        if (isRunning()) {
-            kill();
         }
     }
 }

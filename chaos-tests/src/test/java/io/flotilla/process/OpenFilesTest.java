@@ -11,6 +11,7 @@ import io.flotilla.client.OperationResult;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

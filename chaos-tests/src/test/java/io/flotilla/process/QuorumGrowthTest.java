@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.QuorumAdmin.Patience;
 import io.flotilla.client.QuorumDescription;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

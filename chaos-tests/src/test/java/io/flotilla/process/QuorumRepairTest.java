@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.QuorumAdmin.Patience;
 import io.flotilla.client.QuorumDescription;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -11,6 +11,7 @@ import io.flotilla.client.OperationResult;
 import io.flotilla.client.PartitionReassignment;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

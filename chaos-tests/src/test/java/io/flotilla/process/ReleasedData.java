@@ -9,6 +9,8 @@ import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.proto.v1.ProduceResponse;
+import io.flotilla.testkit.internal.Await;
+import io.flotilla.testkit.internal.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

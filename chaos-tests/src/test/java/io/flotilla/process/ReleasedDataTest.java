@@ -9,6 +9,7 @@ import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicResult;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

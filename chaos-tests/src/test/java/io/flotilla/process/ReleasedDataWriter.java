@@ -15,6 +15,7 @@ import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicResult;
 import io.flotilla.model.record.RecordHeader;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.TopicDescription.PartitionDescription;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;

@@ -1,5 +1,6 @@
 package io.flotilla.process;
 
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -11,6 +11,7 @@ import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.RecordSet;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

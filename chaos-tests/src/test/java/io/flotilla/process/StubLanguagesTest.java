@@ -8,6 +8,8 @@ import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.flotilla.testkit.internal.Await;
+import io.flotilla.testkit.internal.FreePorts;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import java.io.IOException;

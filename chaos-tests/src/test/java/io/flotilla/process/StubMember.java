@@ -17,6 +17,7 @@ import io.flotilla.proto.v1.OffsetToCommit;
 import io.flotilla.proto.v1.OwnedPartitions;
 import io.flotilla.proto.v1.Subscription;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusRuntimeException;

@@ -13,6 +13,7 @@ import io.flotilla.proto.v1.Outcome;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -10,6 +10,7 @@ import io.flotilla.client.PartitionReassignment;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.testkit.internal.Await;
 import java.io.File;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Halts the process when continuing could do harm: a broken invariant, a failed log, a superseded registration.
+ * Halts the node when continuing could do harm: a broken invariant, a failed log, a superseded registration.
  * Acknowledged records are safe on disk, and the next startup recovers. Thread-safe.
  */
 final class FatalFaultHandler implements FatalStop, Thread.UncaughtExceptionHandler {
@@ -15,6 +15,20 @@ final class FatalFaultHandler implements FatalStop, Thread.UncaughtExceptionHand
     private static final int EXIT_CODE = 3;
 
     private final AtomicBoolean leaving = new AtomicBoolean();
+    private final FatalStop halt;
+    private final Runnable shutDown;
+
+    /** For a node that owns its JVM. A graceful shutdown runs in the shutdown hook. */
+    FatalFaultHandler() {
+        this(
+                (reason, cause) -> Runtime.getRuntime().halt(EXIT_CODE),
+                () -> Runtime.getRuntime().exit(0));
+    }
+
+    FatalFaultHandler(FatalStop halt, Runnable shutDown) {
+        this.halt = halt;
+        this.shutDown = shutDown;
+    }
 
     @Override
     public void stop(String reason, Throwable cause) {
@@ -22,21 +36,20 @@ final class FatalFaultHandler implements FatalStop, Thread.UncaughtExceptionHand
                 "halting this node: {}",
                 DescriptorExhaustion.caused(cause) ? DescriptorExhaustion.ADVICE : reason,
                 cause);
-        Runtime.getRuntime().halt(EXIT_CODE);
+        halt.stop(reason, cause);
     }
 
     /** As {@link #stop(String, Throwable)}, where nothing was thrown. */
     void stop(String reason) {
         LOG.error("halting this node: {}", reason);
-        Runtime.getRuntime().halt(EXIT_CODE);
+        halt.stop(reason, new IllegalStateException(reason));
     }
 
-    /** In good order, by the hook that every stop of the process runs. */
     @Override
     public void removed(String reason) {
         if (leaving.compareAndSet(false, true)) {
             LOG.warn("shutting down this node: {}", reason);
-            new Thread(() -> Runtime.getRuntime().exit(0), "removed").start();
+            new Thread(shutDown, "removed").start();
         }
     }
 

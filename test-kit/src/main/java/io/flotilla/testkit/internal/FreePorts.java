@@ -1,4 +1,4 @@
-package io.flotilla.process;
+package io.flotilla.testkit.internal;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -8,19 +8,21 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Ports of this host that nobody listens on. They lie below the range from which the kernel takes the local ports of
- * outgoing connections: one of those could sit on the port of a killed node, or connect to itself, before its restart.
+ * Finds unused loopback ports. They lie below the ephemeral range, so that an outgoing connection cannot take the port
+ * of a stopped node.
  */
-final class FreePorts {
+public final class FreePorts {
     private static final int FIRST = 12_000;
     private static final int END = 32_000;
 
+    /** Only advances, so that clusters in one JVM never share a port that is not bound yet. */
+    private static int candidate = ThreadLocalRandom.current().nextInt(FIRST, END);
+
     private FreePorts() {}
 
-    /** So many different ports, all free a moment ago. */
-    static List<Integer> take(int count) {
+    /** Distinct ports that were free a moment ago. */
+    public static synchronized List<Integer> take(int count) {
         List<Integer> ports = new ArrayList<>();
-        int candidate = ThreadLocalRandom.current().nextInt(FIRST, END);
         for (int tried = 0; ports.size() < count; tried++) {
             if (tried > END - FIRST) {
                 throw new IllegalStateException("no " + count + " free ports from " + FIRST + " to " + END);

@@ -1,4 +1,4 @@
-package io.flotilla.process;
+package io.flotilla.testkit.internal;
 
 import io.flotilla.model.error.FlotillaException;
 import java.io.UncheckedIOException;
@@ -9,17 +9,17 @@ import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** Awaitility with the settings of the process tests. A timeout is an {@link AssertionError}. */
-final class Await {
+/** Awaitility for conditions that poll a cluster. A timeout is an {@link AssertionError}. */
+public final class Await {
     private Await() {}
 
     /** Fails with the name of the condition when it does not come true in time. */
-    static void until(String condition, Duration within, BooleanSupplier holds) {
+    public static void until(String condition, Duration within, BooleanSupplier holds) {
         nothingLacks(within, () -> holds.getAsBoolean() ? "" : condition);
     }
 
-    /** Fails with what is still lacking at the deadline; an empty text means nothing, a refusal means that. */
-    static void nothingLacks(Duration within, Supplier<String> lacking) {
+    /** Polls until the supplier returns an empty string, retrying failed requests; fails with the last result. */
+    public static void nothingLacks(Duration within, Supplier<String> lacking) {
         AtomicReference<String> last = new AtomicReference<>("never polled");
         try {
             Awaitility.await()
@@ -30,11 +30,11 @@ final class Await {
                     .atMost(within)
                     .until(() -> {
                         last.set(lackingNow(lacking));
-                        return last.get().isEmpty();
+                        return "".equals(last.get());
                     });
         } catch (ConditionTimeoutException e) {
             // A poll that blocks on a request may succeed after the deadline.
-            if (!last.get().isEmpty()) {
+            if (!"".equals(last.get())) {
                 throw new AssertionError("not within " + within + ": " + last.get(), e);
             }
         }
@@ -45,7 +45,7 @@ final class Await {
             return lacking.get();
         } catch (FlotillaException e) {
             return e.error().toString();
-        } catch (UncheckedIOException e) { // whoever is asked is not there yet
+        } catch (UncheckedIOException e) { // the node is not listening yet
             return e.toString();
         }
     }

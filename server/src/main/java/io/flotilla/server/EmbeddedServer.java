@@ -1,0 +1,59 @@
+package io.flotilla.server;
+
+import io.flotilla.server.config.NodeConfig;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one node in a JVM that it does not own, for the test kit. Unlike {@link ServerProcess} it leaves logging,
+ * shutdown hooks and the default exception handler alone. A fatal fault closes the node instead of halting the JVM;
+ * other threads keep running until then, so this is not for production. Thread-safe.
+ */
+public final class EmbeddedServer implements AutoCloseable {
+    private final Node node;
+    private final AtomicReference<@Nullable Throwable> fault = new AtomicReference<>();
+    private volatile boolean closed;
+
+    private EmbeddedServer(NodeConfig config) {
+        this.node = new Node(config);
+    }
+
+    /** Returns once the listeners are open; throws IllegalStateException, with nothing left running, on failure. */
+    public static EmbeddedServer start(NodeConfig config) {
+        EmbeddedServer server = new EmbeddedServer(config);
+        server.startNode();
+        return server;
+    }
+
+    /** Synchronized, so that a fault during startup closes the node afterwards. */
+    private synchronized void startNode() {
+        try {
+            node.start(new FatalFaultHandler(this::onFault, this::close));
+        } catch (StartupException e) {
+            throw new IllegalStateException("cannot start the node: " + e.getMessage(), e);
+        }
+    }
+
+    private void onFault(String reason, Throwable cause) {
+        if (fault.compareAndSet(null, new IllegalStateException(reason, cause))) {
+            // Closing joins the node's threads, including this one.
+            new Thread(this::close, "fatal-fault").start();
+        }
+    }
+
+    /** The first fatal fault, if any. */
+    public Optional<Throwable> fault() {
+        return Optional.ofNullable(fault.get());
+    }
+
+    public boolean isRunning() {
+        return !closed;
+    }
+
+    @Override
+    public synchronized void close() {
+        node.close();
+        closed = true;
+    }
+}

@@ -1,0 +1,47 @@
+package io.flotilla.testkit.internal;
+
+import com.google.common.base.Throwables;
+import io.flotilla.server.EmbeddedServer;
+import io.flotilla.server.config.NodeConfig;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** A node in the test's JVM. Not thread-safe. */
+public final class InProcessNode implements TestNode {
+    private final NodeConfig config;
+    private @Nullable EmbeddedServer server;
+
+    public InProcessNode(NodeConfig config) {
+        this.config = config;
+    }
+
+    @Override
+    public void start() {
+        server = EmbeddedServer.start(config);
+    }
+
+    @Override
+    public boolean isRunning() {
+        return server != null && server.isRunning();
+    }
+
+    @Override
+    public void shutDown() {
+        close();
+    }
+
+    @Override
+    public String tail() {
+        return Optional.ofNullable(server)
+                .flatMap(EmbeddedServer::fault)
+                .map(Throwables::getStackTraceAsString)
+                .orElse("(an in-process node logs through SLF4J, under io.flotilla)");
+    }
+
+    @Override
+    public void close() {
+        if (server != null) {
+            server.close();
+        }
+    }
+}
