@@ -36,6 +36,7 @@ import io.flotilla.server.config.NodeConfig;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 
 /** A broker's request layer, and its gRPC services by listener. */
 final class BrokerServices {
@@ -77,9 +78,12 @@ final class BrokerServices {
                 ? base.ports.loopback().apply(List.of(forwardedLogs, forwardedGroups))
                 : base.ports.channels().apply(endpoint));
         this.topics = new TopicResolver(applied::image, lookups.controllerRevision(), revisions::await);
+        long sessionNanos =
+                TimeUnit.MILLISECONDS.toNanos(base.config.replication().sessionTimeoutMs());
         GatewayContext gateway = new GatewayContext(
                 self,
                 applied::image, // base.image can lag behind revisions and watches
+                () -> base.run.controllerHeardAtNanos() < base.clock.nanos() - 2 * sessionNanos,
                 topics,
                 ids,
                 new GrpcTransports(self, gatewayChannels, metadata, base.image, coordinator.places),

@@ -238,6 +238,12 @@ final class CoordinatorShard implements LoopMember {
     /** A member was heard. */
     void heartbeat(Heartbeat heartbeat, MemberStream stream) {
         if (serving) { // else its stream has an end already
+            // Heartbeats write nothing, so they would keep succeeding while a new coordinator expires the member.
+            log.ifIsolated(error -> context.loop().execute(() -> {
+                if (streams.remove(heartbeat.stream().connection())) {
+                    stream.end(errors.unconfirmed(error));
+                }
+            }));
             enqueue(core.heartbeat(heartbeat, now()), new ResultCallback<>() {
                 @Override
                 public void onResult(Integer memberEpoch) {

@@ -23,6 +23,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** A shard's log as the partition that this broker leads in one epoch. Any thread. */
@@ -84,6 +85,11 @@ final class PartitionShardLog implements ShardLog {
         partition
                 .get()
                 .ifPresentOrElse(found -> found.fetch(question, new Reading(reply)), () -> reply.onFailure(notHere()));
+    }
+
+    @Override
+    public void ifIsolated(Consumer<FlotillaError> action) {
+        partition.get().ifPresent(found -> found.ifIsolated(action));
     }
 
     @Override

@@ -3,7 +3,9 @@ package io.flotilla.broker.coordinator;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.LogBounds;
 import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.model.error.FlotillaError;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
 
 /**
  * The log of a shard, in the one leader epoch in which the shard serves: whatever is asked in another epoch is refused.
@@ -18,6 +20,9 @@ public interface ShardLog {
      * leads (R15).
      */
     void confirmLeadership(ResultCallback<Long> reply);
+
+    /** Runs the action only if the leader has lost contact with the cluster (R13). Contacts no other node. */
+    void ifIsolated(Consumer<FlotillaError> action);
 
     /**
      * Committed batches from an offset on, as they are stored, unchecked; none when there were none within a moment.

@@ -311,6 +311,15 @@ public final class Partition implements FollowerPartition {
         submit(callback, () -> validations.afterQueued(() -> readBounds(leaderEpoch, callback)));
     }
 
+    /** Runs the action on the loop if this replica is a leader that has lost contact with the cluster (R13). */
+    public void ifIsolated(Consumer<FlotillaError> action) {
+        dispatch(current -> {
+            if (current instanceof LeaderReplica leader && leader.isIsolated()) {
+                action.accept(context.errors().isolated());
+            }
+        });
+    }
+
     private void readBounds(int leaderEpoch, ResultCallback<LogBounds> callback) {
         FlotillaError error = role instanceof LeaderReplica
                 ? context.errors().checkLeaderEpoch(leaderEpoch, role.leaderEpoch())

@@ -167,6 +167,17 @@ class CoordinatorShardTest {
     }
 
     @Test
+    void anIsolatedCoordinatorEndsAStreamAtItsNextHeartbeat() {
+        story.begun();
+        Member member = story.joins("m1");
+        story.after(1_000).wants(member, ".*");
+        assertThat(member.stream().ended()).isEmpty();
+        story.log.detectsIsolation();
+        story.wants(member, ".*").settle();
+        assertThat(member.stream().ended().map(FlotillaError::code)).contains(ErrorCode.NOT_COORDINATOR);
+    }
+
+    @Test
     void aMemberWhoseHeartbeatIsRefusedIsReplacedAfterItsGrace() {
         story.begun();
         Member first = story.joins("m1");

@@ -4,6 +4,7 @@ import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendResult;
 import io.flotilla.broker.partition.request.LogBounds;
 import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.record.BatchPatch;
@@ -15,6 +16,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** The log of a shard, whose commits and refusals the test decides. What was appended outlives those who read it. */
 public final class ScriptedLog implements ShardLog {
@@ -33,6 +35,7 @@ public final class ScriptedLog implements ShardLog {
     private final List<Long> suspected = new ArrayList<>();
     private boolean placesLate;
     private boolean isolated;
+    private boolean isolationDetected;
     private long end;
     private long highWatermark;
     private boolean held;
@@ -114,6 +117,10 @@ public final class ScriptedLog implements ShardLog {
         isolated = true;
     }
 
+    void detectsIsolation() {
+        isolationDetected = true;
+    }
+
     void isNotAloneAnyMore() {
         isolated = false;
         unconfirmed.forEach(reply -> reply.onResult(highWatermark));
@@ -172,6 +179,13 @@ public final class ScriptedLog implements ShardLog {
     @Override
     public void reportCorruption(long offset) {
         suspected.add(offset);
+    }
+
+    @Override
+    public void ifIsolated(Consumer<FlotillaError> action) {
+        if (isolationDetected) {
+            action.accept(FlotillaError.notApplied(ErrorCode.NOT_LEADER_OR_FOLLOWER, "isolated"));
+        }
     }
 
     @Override

@@ -195,6 +195,19 @@ class LeaderReplicaTest {
     }
 
     @Test
+    void r13IsolatedLeaderFailsFetchesThatWaitForNewRecords() {
+        var partition = PartitionFixture.synced().leads(1, 2);
+        partition.produce(Acks.ALL, 1);
+        partition.fetchedBy(2, 1, EPOCH);
+        var waiting = partition.consume(1, 5_000);
+        partition.after(3_100);
+        assertThat(partition.consume(1, 0).code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+        assertThat(waiting.code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+        assertThat(partition.controllerHeard().consume(1, 0).get().highWatermark())
+                .isEqualTo(1);
+    }
+
+    @Test
     void r14EndOfTheLeadershipFailsPendingAcksAsUnknown() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var ack = partition.produce(Acks.ALL, 1);

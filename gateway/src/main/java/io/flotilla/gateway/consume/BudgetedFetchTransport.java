@@ -2,6 +2,7 @@ package io.flotilla.gateway.consume;
 
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.routing.Location;
+import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.consume.MemoryPool.Lease;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -15,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +36,10 @@ final class BudgetedFetchTransport implements FetchTransport {
     private static final int RESPONSE_OVERHEAD_BYTES = 1 << 10;
     private static final int POLL_WAIT_MS = 5_000;
     private static final int TIMEOUT_MS = 5_000;
+    /** Longer than a long poll, which is all the progress that an idle stream makes. */
+    private static final long ISOLATED_NANOS = TimeUnit.MILLISECONDS.toNanos(POLL_WAIT_MS + 2_000);
+
+    private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final String NO_LEADER = "no leader is known";
 
     private final FetchTransport delegate;
@@ -96,11 +102,11 @@ final class BudgetedFetchTransport implements FetchTransport {
     }
 
     /**
-     * Throws if the stream has waited too long for any leader; returns nanoseconds until it would.
+     * Throws if the stream has waited too long for any leader; returns nanoseconds until the next check.
      *
      * @param starved whether it has partitions and no buffered records
      */
-    long checkProgress(long now, boolean starved) {
+    long checkProgress(long now, boolean starved, BooleanSupplier controllerLost) {
         if (!starved || !queued.isEmpty()) {
             progressNanos = Long.MAX_VALUE;
             return Long.MAX_VALUE;
@@ -109,7 +115,13 @@ final class BudgetedFetchTransport implements FetchTransport {
         if (now - progressNanos >= Limits.TIMEOUT_NANOS) {
             throw unavailable("any partition");
         }
-        return progressNanos + Limits.TIMEOUT_NANOS - now;
+        if (now - progressNanos < ISOLATED_NANOS) {
+            return progressNanos + ISOLATED_NANOS - now;
+        }
+        if (controllerLost.getAsBoolean()) {
+            throw GatewayContext.ISOLATED.exception();
+        }
+        return Math.min(RECHECK_NANOS, progressNanos + Limits.TIMEOUT_NANOS - now);
     }
 
     /** A dead broker loses its partitions long before the timeout, so this broker is the one that is cut off. */

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,7 @@ final class RecordFeed {
     private static final int BUFFERED_RESPONSES_MAX = 2;
 
     private final ConsumeMemory memory;
+    private final BooleanSupplier controllerLost;
     private final Runnable wake;
     private final Listener listener;
     private final BudgetedFetchTransport transport;
@@ -94,6 +96,7 @@ final class RecordFeed {
             ResetPolicy reset,
             Listener listener) {
         this.memory = memory;
+        this.controllerLost = context.controllerLost();
         this.wake = () -> loop.execute(() -> {});
         this.listener = listener;
         RandomGenerator random = context.newRandom();
@@ -182,7 +185,7 @@ final class RecordFeed {
         wait = Math.min(wait, fetcher.advance(now));
         takeEvents(null);
         wait = Math.min(wait, transport.advance(now, polled, bufferedBytes));
-        wait = Math.min(wait, transport.checkProgress(now, buffered.isEmpty() && !assigned.isEmpty()));
+        wait = Math.min(wait, transport.checkProgress(now, buffered.isEmpty() && !assigned.isEmpty(), controllerLost));
         wait = Math.min(wait, polled && outOfMemory ? OUT_OF_MEMORY_RETRY_NANOS : Long.MAX_VALUE);
         polled = false;
         return wait;

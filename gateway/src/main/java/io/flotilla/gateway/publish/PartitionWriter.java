@@ -91,8 +91,11 @@ final class PartitionWriter {
         long nowNanos = context.clock().nanos();
         attempts.forEach(attempt -> attempt.batches.forEach(batch -> batch.expire(nowNanos, delayReason)));
         queue.removeIf(batch -> batch.expire(nowNanos, delayReason));
-        if (nowNanos - progressNanos >= TimeUnit.MILLISECONDS.toNanos(STALL_MS)
-                && context.budget().waitingRequests() > 0) {
+        boolean stalled = nowNanos - progressNanos >= TimeUnit.MILLISECONDS.toNanos(STALL_MS);
+        if (stalled && context.controllerLost().getAsBoolean()) {
+            failAll(GatewayContext.ISOLATED);
+            progressNanos = nowNanos;
+        } else if (stalled && context.budget().waitingRequests() > 0) {
             // The first batch stays, so that the writer remembers the stall and sheds new batches without delay.
             while (queue.size() > 1) {
                 queue.removeLast().fail(SHED);

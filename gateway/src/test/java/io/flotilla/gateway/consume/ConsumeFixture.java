@@ -47,6 +47,7 @@ final class ConsumeFixture extends ManualLoop implements Transports {
 
     private final ConsumeApi api;
     private final List<StreamSession> sessions = new ArrayList<>();
+    boolean controllerLost;
     private MetadataImage image = MetadataImage.EMPTY;
 
     final class Sink<R> implements ResponseSink<R> {
@@ -102,6 +103,7 @@ final class ConsumeFixture extends ManualLoop implements Transports {
         api = new ConsumeApi(new GatewayContext(
                 BROKER,
                 () -> image,
+                () -> controllerLost,
                 topics,
                 CompletableFuture::new,
                 this,

@@ -179,6 +179,17 @@ class ReadSessionTest {
     }
 
     @Test
+    void aBrokerThatReachesNeitherControllerNorLeaderEndsTheReadEarly() {
+        var tail = gateway.read(ReadRequest.newBuilder(), ALWAYS_READY);
+        gateway.controllerLost = true;
+        gateway.pass(60_000);
+        assertThat(tail.status).isEqualTo("open");
+        leader.frozen = true;
+        gateway.pass(8_000);
+        assertThat(tail.status).startsWith("LEADER_NOT_AVAILABLE").contains("retry on another broker");
+    }
+
+    @Test
     void aLastingFetchErrorIsReported() {
         leader.append(0, 1, 1);
         leader.fetchError = FlotillaError.notApplied(ErrorCode.KAFKA_STORAGE_ERROR, "the disk failed");

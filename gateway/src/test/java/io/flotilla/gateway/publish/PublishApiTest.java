@@ -160,6 +160,18 @@ class PublishApiTest {
     }
 
     @Test
+    void aBrokerThatReachesNeitherControllerNorLeaderFailsEarly() {
+        gateway.controllerLost = true;
+        publish(request(1, 1));
+        gateway.pass(4_000);
+        sent.get(0).acknowledge(0);
+        publish(request(1, 1));
+        gateway.pass(6_000);
+        assertThat(response(0).hasError()).isFalse();
+        assertFailed(1, ErrorCode.LEADER_NOT_AVAILABLE, Outcome.UNKNOWN);
+    }
+
+    @Test
     void timeoutIsUnknownOnlyForWhatWasSent() {
         session = gateway.api.open(CALLER.until(TimeUnit.SECONDS.toNanos(1)));
         IntStream.range(0, 6).forEach(i -> publish(request(1, 1)));

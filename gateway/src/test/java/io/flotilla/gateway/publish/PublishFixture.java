@@ -51,6 +51,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
     long producerIds;
     ProducerIdSource controller = () -> CompletableFuture.completedFuture(++producerIds);
 
+    boolean controllerLost;
     private MetadataImage image = MetadataImage.EMPTY;
     private int leaderEpoch;
 
@@ -98,6 +99,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
         api = new PublishApi(new GatewayContext(
                 new Endpoint("localhost", 1),
                 () -> image,
+                () -> controllerLost,
                 topics,
                 () -> controller.next(),
                 this,

@@ -78,6 +78,11 @@ public final class LeaderReplica implements ReplicaRole {
         return state;
     }
 
+    /** Whether another broker may have become the leader without this one learning of it (R13). */
+    public boolean isIsolated() {
+        return state.mayWrite(context.nowNanos(), context.services().contacts()) == WriteStatus.ISOLATED;
+    }
+
     // ---- produce -------------------------------------------------------------------------------------------------
 
     /** Checks and appends the batches. Every rejection before the write has the outcome NOT_APPLIED. */
@@ -262,6 +267,9 @@ public final class LeaderReplica implements ReplicaRole {
         FlotillaError epoch = context.errors().checkLeaderEpoch(params.leaderEpoch(), state.leaderEpoch());
         if (epoch != null) {
             fetch.callback().onFailure(epoch);
+        } else if (params.offset() >= state.highWatermark() && isIsolated()) {
+            // An empty response would keep the consumer here while a new leader appends.
+            fetch.callback().onFailure(context.errors().isolated());
         } else if (fetches.isFull()) {
             fetch.callback()
                     .onFailure(context.errors()
@@ -550,6 +558,9 @@ public final class LeaderReplica implements ReplicaRole {
     @Override
     public boolean onTick(long nowNanos) {
         acks.expire(nowNanos);
+        if (!fetches.isEmpty() && isIsolated()) {
+            fetches.failFrom(state.highWatermark(), context.errors().isolated());
+        }
         fetches.expire(nowNanos, state.highWatermark(), state.leaderEpoch());
         endQueries.expire(nowNanos);
         deletions.complete();

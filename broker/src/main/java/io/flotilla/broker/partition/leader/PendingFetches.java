@@ -63,9 +63,16 @@ final class PendingFetches {
     }
 
     void fail(FlotillaError error) {
-        List<DelayedFetch> all = List.copyOf(delayed);
-        delayed.clear();
-        all.forEach(fetch -> fetch.callback().onFailure(error));
+        failFrom(Long.MIN_VALUE, error);
+    }
+
+    /** Fails the fetches at or above the offset. */
+    void failFrom(long offset, FlotillaError error) {
+        List<DelayedFetch> failed = delayed.stream()
+                .filter(fetch -> fetch.params().offset() >= offset)
+                .toList();
+        failed.forEach(delayed::remove);
+        failed.forEach(fetch -> fetch.callback().onFailure(error));
     }
 
     /** Completes the fetch and returns true, unless it has too few bytes and has not expired. */

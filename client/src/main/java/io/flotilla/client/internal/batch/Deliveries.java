@@ -89,7 +89,10 @@ final class Deliveries implements BrokerLinks.Returns {
         error.leader()
                 .ifPresent(
                         hint -> metadata.hint(lane.key().topicId(), lane.key().partition(), hint));
-        misrouted |= MetadataFollower.isOutdatedBy(error.code());
+        if (MetadataFollower.isOutdatedBy(error.code())) {
+            misrouted = true;
+            lane.markMisrouted();
+        }
         LOG.debug("{} of {} rejected by broker {}: {}", batch, lane.key(), flight.brokerId(), error);
         if (settings.idempotent() && isSequenceError(error.code())) {
             outOfSequence(lane, batch, error);

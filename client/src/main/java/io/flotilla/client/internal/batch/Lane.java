@@ -37,6 +37,8 @@ final class Lane {
     /** A pause that begins when the time is next told, nanoseconds. */
     private long pauseNanos;
 
+    private boolean misrouted;
+
     /** Why the identity leads nowhere any more, null while it does. */
     private @Nullable FlotillaError startOverReason;
     /** First batch that failed without ever having been appended: no log takes a later one of the same identity. */
@@ -154,8 +156,18 @@ final class Lane {
 
     /** An attempt was acknowledged: the log holds it, and so every earlier batch of the identity too. */
     void succeeded() {
+        misrouted = false;
         backoff.reset();
         startOverReason = null;
+    }
+
+    void markMisrouted() {
+        misrouted = true;
+    }
+
+    /** Whether a broker denied leading this partition since its last acknowledgement. */
+    boolean isMisrouted() {
+        return misrouted;
     }
 
     /** A batch failed for good and is no longer here. */

@@ -152,6 +152,7 @@ public final class Sender implements RecordRouter.Rejections {
         for (Lane lane : router.lanes()) {
             if (!lane.isEmpty()) {
                 next = Math.min(next, sendFrom(lane, now));
+                leaderMissing |= lane.isMisrouted();
             }
         }
         return next;

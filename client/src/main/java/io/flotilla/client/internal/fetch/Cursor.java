@@ -37,6 +37,9 @@ final class Cursor {
     /** The end of the log that is being looked up, kept so that a retry does not fall back to the reset policy. */
     FetchTransport.@Nullable OffsetSpec seeking;
 
+    /** The leader rejected the last fetch as misrouted, or has yet to validate the position. */
+    boolean leaderUnconfirmed;
+
     /** The application does not want more now. */
     boolean paused;
 

@@ -42,9 +42,6 @@ public final class Fetcher implements FetchLinks.Reader {
     private int turn;
 
     private boolean leaderMissing;
-    /** The last answer said that the partition is led elsewhere, or in another epoch. */
-    private boolean misrouted;
-
     private long committed;
 
     /** What the fetcher talks to. */
@@ -201,7 +198,9 @@ public final class Fetcher implements FetchLinks.Reader {
         Cursor[] all = cursors.values().toArray(Cursor[]::new);
         int first = all.length == 0 ? 0 : Math.floorMod(turn++, all.length);
         for (int i = 0; i < all.length; i++) {
-            wait = Math.min(wait, advance(all[(first + i) % all.length], now));
+            Cursor cursor = all[(first + i) % all.length];
+            wait = Math.min(wait, advance(cursor, now));
+            leaderMissing |= cursor.leaderUnconfirmed && !cursor.failed && !cursor.paused;
         }
         wait = Math.min(wait, lookup.advance(now));
         return Math.min(wait, doubt(now));
@@ -314,7 +313,7 @@ public final class Fetcher implements FetchLinks.Reader {
         long oldest = links.oldestSentNanos();
         long silentAfterNanos = patienceNanos(0) + DOUBT_AFTER_NANOS;
         boolean silent = oldest != NEVER && now - oldest >= silentAfterNanos;
-        if (silent || leaderMissing || misrouted || lookup.isStuck()) {
+        if (silent || leaderMissing || lookup.isStuck()) {
             metadata.doubt(now);
             return DOUBT_AFTER_NANOS;
         }
@@ -335,7 +334,7 @@ public final class Fetcher implements FetchLinks.Reader {
             return;
         }
         backoff.reset();
-        misrouted = false;
+        cursor.leaderUnconfirmed = false;
         cursor.outOfRange = false;
         cursor.storageErrorsLogged.clear();
         cursor.wasRead = true;
@@ -349,7 +348,7 @@ public final class Fetcher implements FetchLinks.Reader {
     private void refused(Cursor cursor, Flight flight, FlotillaError error) {
         Location where = flight.where();
         cursor.refusals++;
-        misrouted |= MetadataFollower.isOutdatedBy(error.code());
+        cursor.leaderUnconfirmed |= MetadataFollower.isOutdatedBy(error.code());
         error.leader().ifPresent(hint -> metadata.hint(where.topic(), where.partition(), hint));
         if (error.code() == ErrorCode.OFFSET_OUT_OF_RANGE) {
             positions.outOfRange(cursor, error);

@@ -26,6 +26,7 @@ public final class OffsetLookup {
     /** How long a partition that the cluster does not have is waited for. */
     static final long UNKNOWN_PARTITION_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long ATTEMPT_TIMEOUT_MS = 5_000;
     /** The questions of a call are answered together: so not too many wait for the slowest among them. */
     private static final int QUESTIONS_PER_CALL = 200;
@@ -61,6 +62,7 @@ public final class OffsetLookup {
         private long startedNanos;
         private boolean started;
         private boolean asked;
+        private boolean overdue;
         private int refusals;
         private long pauseNanos;
         private long notBeforeNanos = Long.MIN_VALUE;
@@ -114,6 +116,9 @@ public final class OffsetLookup {
         long next = NEVER;
         for (Inquiry inquiry : new ArrayList<>(open)) {
             next = Math.min(next, advance(inquiry, now));
+            long untilOverdue = inquiry.startedNanos + STUCK_NANOS - now;
+            inquiry.overdue = untilOverdue <= 0;
+            next = Math.min(next, inquiry.overdue ? NEVER : untilOverdue);
         }
         Map<Endpoint, List<FetchTransport.OffsetCall>> calls = new LinkedHashMap<>(due);
         due.clear();
@@ -126,9 +131,9 @@ public final class OffsetLookup {
         return next;
     }
 
-    /** True while some question has no leader to go to. */
+    /** Whether a lookup has no leader or is overdue, which suggests stale metadata. */
     public boolean isStuck() {
-        return open.stream().anyMatch(inquiry -> !inquiry.asked);
+        return open.stream().anyMatch(inquiry -> !inquiry.asked || inquiry.overdue);
     }
 
     private long advance(Inquiry inquiry, long now) {

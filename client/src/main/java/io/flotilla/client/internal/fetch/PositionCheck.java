@@ -127,10 +127,12 @@ final class PositionCheck {
 
     private void check(Cursor cursor, Location where) {
         cursor.asking = true;
+        cursor.leaderUnconfirmed = true;
         transport.endOfEpoch(where, cursor.lastEpoch, ATTEMPT_TIMEOUT_MS, new FetchTransport.EpochListener() {
             @Override
             public void ended(long endOffset) {
                 cursor.asking = false;
+                cursor.leaderUnconfirmed = false;
                 cursor.checkedEpoch = where.leaderEpoch();
                 if (endOffset >= 0 && endOffset < cursor.offset) {
                     truncated(cursor, endOffset);

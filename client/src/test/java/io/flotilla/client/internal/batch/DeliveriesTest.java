@@ -47,6 +47,22 @@ class DeliveriesTest {
     }
 
     @Test
+    void aWorkingPartitionDoesNotKeepTheWatchOnAStaleBroker() throws InterruptedException {
+        story.send(0, 1);
+        for (int i = 0; i < 40; i++) {
+            story.after(100).send(1, 1);
+            for (Attempt attempt : story.attempts()) {
+                if (attempt.command().destination().partition() == 0) {
+                    story.refuse(attempt, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+                } else {
+                    story.acknowledge(attempt, i);
+                }
+            }
+        }
+        assertThat(story.watchesOpened()).isEqualTo(2);
+    }
+
+    @Test
     void aGapInALaterEpochProvesNothingAboutAnEarlierOne() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(1);

@@ -25,7 +25,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** A sender of one partition's records whose broker is the test: it sees each attempt and gives each answer. */
+/** A sender whose broker is the test: it sees each attempt and gives each answer. */
 final class SenderStory {
     static final int DELIVERY_TIMEOUT_MS = 10_000;
     private static final long TICK_MS = 10;
@@ -90,6 +90,7 @@ final class SenderStory {
         private final List<Attempt> attempts = new ArrayList<>();
         private ProduceTransport.StreamListener stream;
         private WatchTransport.Listener watch;
+        private int watchesOpened;
         private long nextProducerId = 1;
 
         @Override
@@ -114,6 +115,7 @@ final class SenderStory {
         @Override
         public Watch open(Endpoint broker, Request request, Listener listener) {
             watch = listener;
+            watchesOpened++;
             return () -> {};
         }
 
@@ -141,11 +143,15 @@ final class SenderStory {
 
     /** Hands over so many records, each a batch of its own. */
     List<Sent> send(int count) throws InterruptedException {
+        return send(0, count);
+    }
+
+    List<Sent> send(int partition, int count) throws InterruptedException {
         List<Sent> sent = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             Sent listener = new Sent();
             PendingRecord record = new PendingRecord(
-                    new PendingRecord.Target("songs", 0, 0),
+                    new PendingRecord.Target("songs", partition, 0),
                     new PendingRecord.Content(null, new byte[8], List.of()),
                     listener);
             record.enqueuedAt(nowNanos);
@@ -185,7 +191,7 @@ final class SenderStory {
                 true,
                 new MetadataUpdate.Brokers(List.of(new BrokerNode(1, BROKER, "", false)), List.of()),
                 new MetadataUpdate.Topics(
-                        List.of(new TopicView("songs", TOPIC, List.of(partition), Map.of())), List.of())));
+                        List.of(new TopicView("songs", TOPIC, List.of(partition, partition), Map.of())), List.of())));
         advance();
         return this;
     }
@@ -195,6 +201,10 @@ final class SenderStory {
         List<Attempt> seen = List.copyOf(brokers.attempts);
         brokers.attempts.clear();
         return seen;
+    }
+
+    int watchesOpened() {
+        return brokers.watchesOpened;
     }
 
     SenderStory acknowledge(Attempt attempt, long offset) {

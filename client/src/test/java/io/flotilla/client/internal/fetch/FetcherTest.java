@@ -93,6 +93,43 @@ class FetcherTest {
         assertThat(leaders.reads()).hasSize(1);
     }
 
+    @Test
+    void aWorkingPartitionDoesNotKeepTheWatchOnAStaleBroker() {
+        fetcher.assign(SONGS_0, 1, 0);
+        fetcher.assign(new PartitionName("songs", 1), 1, 0);
+        after(0);
+        watches.tell("songs", ID, 2, 0);
+        FlotillaError notLeader = FlotillaError.notApplied(ErrorCode.NOT_LEADER_OR_FOLLOWER, "isolated");
+        for (int i = 0; i < 40; i++) {
+            after(100);
+            List.copyOf(leaders.reads())
+                    .forEach(read -> leaders.respond(read, read.where().partition() == 0 ? notLeader : null));
+        }
+        assertThat(watches.opened()).isEqualTo(2);
+    }
+
+    @Test
+    void aStalledPositionCheckMovesTheWatch() {
+        fetcher.await(SONGS_0, 1, null);
+        fetcher.place(SONGS_0, 1, 7, 0);
+        assertWatchMoves();
+    }
+
+    @Test
+    void aStalledOffsetLookupMovesTheWatch() {
+        fetcher.assign(SONGS_0, 1, OffsetSpec.LATEST);
+        assertWatchMoves();
+    }
+
+    private void assertWatchMoves() {
+        after(0);
+        led(1);
+        for (int i = 0; i < 50; i++) {
+            after(100);
+        }
+        assertThat(watches.opened()).isEqualTo(2);
+    }
+
     private static FlotillaError failure() {
         return FlotillaError.unknown(ErrorCode.UNKNOWN_SERVER_ERROR, "the call was cancelled");
     }

@@ -18,10 +18,12 @@ final class ScriptedWatch implements WatchTransport {
 
     private Listener listener;
     private int probes;
+    private int opened;
 
     @Override
     public Watch open(Endpoint broker, Request request, Listener heard) {
         listener = heard;
+        opened++;
         return () -> {};
     }
 
@@ -29,6 +31,10 @@ final class ScriptedWatch implements WatchTransport {
     public void probe(Endpoint broker, long timeoutMs, ProbeListener heard) {
         probes++;
         heard.alive();
+    }
+
+    int opened() {
+        return opened;
     }
 
     int probes() {

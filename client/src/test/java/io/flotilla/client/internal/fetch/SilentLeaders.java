@@ -1,7 +1,9 @@
 package io.flotilla.client.internal.fetch;
 
 import io.flotilla.client.internal.routing.Location;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -10,9 +12,11 @@ final class SilentLeaders implements FetchTransport {
     private final List<List<OffsetCall>> calls = new ArrayList<>();
     private final List<EpochListener> epochs = new ArrayList<>();
     private final List<FetchCommand> reads = new ArrayList<>();
+    private StreamListener stream;
 
     @Override
     public FetchStream open(Endpoint broker, StreamListener listener) {
+        stream = listener;
         return new FetchStream() {
             @Override
             public void send(FetchCommand command) {
@@ -46,6 +50,12 @@ final class SilentLeaders implements FetchTransport {
 
     List<EpochListener> epochs() {
         return epochs;
+    }
+
+    /** Responds without records; the error may be null. */
+    void respond(FetchCommand read, FlotillaError error) {
+        reads.remove(read);
+        stream.answered(new FetchAnswer(read.correlationId(), ByteBuffer.allocate(0), 0, error));
     }
 
     List<FetchCommand> reads() {
