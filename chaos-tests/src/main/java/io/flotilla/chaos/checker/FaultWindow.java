@@ -61,12 +61,13 @@ public record FaultWindow(Mop.Fault fault, Op start, Op injected, Op end) {
 
     /** For example "pause of node 2". */
     public String label() {
-        List<Integer> nodes = fault.nodes();
-        return nodes.isEmpty()
-                ? fault.name()
-                : nodes.stream()
-                        .map(String::valueOf)
-                        .collect(Collectors.joining(
-                                ", ", fault.name() + (nodes.size() == 1 ? " of node " : " of nodes "), ""));
+        return fault.nodes().isEmpty() ? fault.name() : fault.name() + " of " + nodes();
+    }
+
+    /** For example "nodes 1, 3". */
+    public String nodes() {
+        return fault.nodes().stream()
+                .map(String::valueOf)
+                .collect(Collectors.joining(", ", fault.nodes().size() == 1 ? "node " : "nodes ", ""));
     }
 }

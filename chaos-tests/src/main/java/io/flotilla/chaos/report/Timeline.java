@@ -46,12 +46,17 @@ final class Timeline {
         this.availability = availability;
         this.faults =
                 availability.faults().stream().limit(HtmlReport.FAULTS_MAX).toList();
-        // The cluster's startup and the final read carry no load, and would look like outages.
+        // Startup and the final read would look like outages. Leaders are watched once the load is under way.
         var load = ops.stream()
                 .filter(op -> op.f() == Act.SEND || op.f() == Act.FAULT_END)
                 .mapToLong(Op::tNanos)
                 .summaryStatistics();
-        this.startNanos = load.getCount() == 0 ? 0 : load.getMin();
+        this.startNanos = ops.stream()
+                .takeWhile(op -> op.f() != Act.FAULT && op.f() != Act.KILL)
+                .filter(op -> op.f() == Act.LEADER)
+                .mapToLong(Op::tNanos)
+                .findFirst()
+                .orElse(load.getCount() == 0 ? 0 : load.getMin());
         this.endNanos = Math.max(startNanos + SECOND, load.getMax());
     }
 
@@ -59,8 +64,8 @@ final class Timeline {
         html.add("<h2>Timeline</h2><p class=note>Faults are shaded orange.</p><figure>");
         drawFaults();
         drawWrites();
-        html.add("</figure><h2>Leaders and availability</h2><p class=note>Red marks over a second"
-                + " without progress. Grey marks a missing leader.</p><figure>");
+        html.add("</figure><h2>Leaders and availability</h2><p class=note>Red: over a second"
+                + " without progress. Grey: no leader.</p><figure>");
         html.add("<svg viewBox='0 0 1200 20' display=block>");
         drawTimeLabels(14);
         html.add("</svg>");
@@ -83,7 +88,7 @@ final class Timeline {
                     i + 1, window.label(), window.fault().detail());
             int from = x(window.start().tNanos());
             int to = x(window.end().tNanos());
-            String text = (i + 1) + ". " + window.label();
+            String text = (i + 1) + ". " + window.nodes();
             bar(
                     from,
                     to,
@@ -107,7 +112,7 @@ final class Timeline {
         for (Op op : ops) {
             if (op.f() == Act.SEND && op.type() == OpType.INVOKE) {
                 invoked.put(op.process(), op.tNanos());
-            } else if (op.f() == Act.SEND) {
+            } else if (op.f() == Act.SEND && op.tNanos() >= startNanos) {
                 int bucket = Math.min(buckets - 1, (int) ((op.tNanos() - startNanos) / bucketNanos));
                 for (Mop mop : op.mops()) {
                     double[] rates = ((Mop.Send) mop).fate() == Fate.ACKED ? acked : failed;

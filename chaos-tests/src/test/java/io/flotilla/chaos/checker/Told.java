@@ -21,7 +21,7 @@ final class Told {
     private long waitedNanos;
 
     Told waits(int seconds) {
-        waitedNanos += seconds * 1_000 * MS;
+        waitedNanos += seconds * 1_000L * MS;
         return this;
     }
 
