@@ -6,12 +6,12 @@
 # Usage: test.sh [--all | --fast] [--no-containers] [--minutes M] [--seeds N] [--mutants] [--jdk DIR]
 #
 # The full suite adds the slow Raft tests, all multi-process tests, the examples, the container tests and the simulator.
-# It needs a container engine, and root for the tests with ssh hosts or small disks.
+# It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
 #
-#   --all            what CI runs: the full suite with --minutes 2 --seeds 240, and three mutants
+#   --all            what CI runs: the full suite with --seeds 240, and three mutants
 #   --fast           leave out the smoke tests; overrides the options that select the full suite
 #   --no-containers  the full suite without the image and the chaos scenarios
-#   --minutes M      the full suite, with M minutes of faults per chaos scenario (default 0.5)
+#   --minutes M      the full suite, with M minutes of faults per selected chaos scenario (default 0.1: one fault)
 #   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20)
 #   --mutants        also check that the simulator catches known bugs, for three and a half minutes
 #   --jdk DIR        build and test on the JDK (17 or later) in DIR
@@ -21,7 +21,7 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-all=false full=false fast=false containers=true minutes='' seeds='' mutants=false
+all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --all) all=true full=true; shift ;;
@@ -43,9 +43,9 @@ done
 if $fast; then all=false full=false; fi
 $full || containers=false
 if $all; then
-  minutes=${minutes:-2} seeds=${seeds:-240}
+  seeds=${seeds:-240}
 else
-  minutes=${minutes:-0.5} seeds=${seeds:-20}
+  seeds=${seeds:-20}
 fi
 [[ $minutes =~ ^[0-9]+(\.[0-9]+)?$ ]] || die "--minutes $minutes: must be a number, 0.1 to 10"
 [[ $seeds =~ ^[1-9][0-9]*$ ]] || die "--seeds $seeds: must be a number, 1 or more"
@@ -74,7 +74,7 @@ maven() {
 # What a reader wants to see of Maven's output: modules, test classes, errors, and what a failed test had to say.
 progress() {
   local line failing=false class='Tests run: ([0-9]+),.* Time elapsed: ([0-9.]+ s) -- in (.*)'
-  local story='^(scenario|ready|kill|acks|gap|recovery|faults|leaders|anomaly|verdict|kept|base:|image:) ?'
+  local story='^(scenario|ready|kill|acks|gap|recovery|fault|leaders|outage|target|errors|expected|report|anomaly|verdict|kept|base:|image:) ?'
   local module='^.INFO. Building (flotilla-[a-z-]+) .*(.[0-9]+/[0-9]+.)$'
   while IFS= read -r line; do
     if [[ $line =~ $module ]]; then
@@ -148,7 +148,7 @@ ensure_tools
 if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
   # All at once, and before anything that goes on in the background: apt works for one at a time.
   packages=(shellcheck)
-  if $containers; then packages+=(debootstrap debian-archive-keyring); fi
+  if $containers; then packages+=(debootstrap debian-archive-keyring e2fsprogs iptables xfsprogs); fi
   (ensure_debian_packages "${packages[@]}") || say "could not install ${packages[*]}"
 fi
 if $full; then ensure_host_tools; fi

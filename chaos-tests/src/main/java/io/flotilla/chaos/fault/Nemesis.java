@@ -71,7 +71,7 @@ public final class Nemesis {
 
     interface Condition {
         /** Describes what is still missing; empty once the condition holds. */
-        String unmet() throws IOException;
+        String unmet() throws IOException, InterruptedException;
     }
 
     public Nemesis(Scene scene, Clock clock, long seed, PrintWriter out) {
