@@ -4,12 +4,15 @@ import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription;
+import io.flotilla.client.Consumer;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicDescription.PartitionDescription;
+import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.InternalTopics;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
@@ -22,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -204,12 +208,9 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
 
     /** The first coordinator lookup creates __consumer_offsets, which fails once too few brokers are running. */
     public void createOffsetsTopic() {
-        Await.until(
-                "the offsets topic is created",
-                READY,
-                () -> admin().groups()
-                        .listConsumerGroupOffsets("flotilla-test-kit")
-                        .isEmpty());
+        try (Consumer consumer = new Consumer(config(Map.of("group.id", "flotilla-test-kit")))) {
+            consumer.committed(Set.of(new TopicPartition(InternalTopics.CONSUMER_OFFSETS, 0)), READY);
+        }
         awaitFullIsr();
     }
 
