@@ -16,13 +16,7 @@ public record FullDisk(Target target, long freeMib) implements Fault {
                 victim.fault(freeMib == 0 ? "full disk" : "low disk space"),
                 () -> node.disk().fill(freeMib << 20),
                 nemesis::awaitFailover,
-                () -> {
-                    node.disk().free();
-                    // A node exits if it cannot write its metadata log.
-                    if (freeMib == 0 && !node.isRunning()) {
-                        nemesis.start(node);
-                    }
-                });
+                node.disk()::free);
     }
 
     @Override

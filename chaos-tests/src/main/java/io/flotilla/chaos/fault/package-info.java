@@ -1,4 +1,4 @@
-/** What is done to a cluster, and whether it has recovered. Writes it all into a history; judges nothing. */
+/** Fault injection: one class per fault, run and recorded by the Nemesis. Knows neither scenarios nor the checker. */
 @NullMarked
 package io.flotilla.chaos.fault;
 

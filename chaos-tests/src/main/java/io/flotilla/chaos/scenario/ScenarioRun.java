@@ -177,6 +177,9 @@ public final class ScenarioRun {
             } while (scenario.repeats()
                     && nemesis.outage().isEmpty()
                     && (clock.nanos() - endNanos < 0 || needsMore(nemesis)));
+            cluster.nodes().stream()
+                    .filter(node -> !node.isRunning())
+                    .forEach(node -> out.printf("dead        node %d exited unexpectedly%n", node.id()));
             return nemesis.outage();
         }
     }
