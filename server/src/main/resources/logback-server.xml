@@ -1,5 +1,5 @@
 <configuration>
-  <appender name="STDOUT" class="ch.qos.logback.core.ConsoleAppender">
+  <appender name="STDOUT" class="io.flotilla.server.StallTolerantAppender">
     <filter class="io.flotilla.server.ClosingRaft"/>
     <filter class="io.flotilla.server.ClosedStreamLogFilter"/>
     <encoder>

@@ -1,0 +1,73 @@
+package io.flotilla.server;
+
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import com.google.common.util.concurrent.Uninterruptibles;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * A console appender that lets a node fail over when its output goes to a hung disk. Callers normally wait for their
+ * line, so that a halt or a kill loses none, which Logback's AsyncAppender would. After a write times out they stop
+ * waiting until the queue has drained. Named in logback-server.xml.
+ */
+public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> {
+    static final int QUEUED_LINES_MAX = 10_000;
+    private static final long WAIT_MS = 250;
+
+    private final AtomicLong dropped = new AtomicLong();
+    private final ThreadPoolExecutor writer = new ThreadPoolExecutor(
+            0,
+            1,
+            1,
+            TimeUnit.MINUTES,
+            new LinkedBlockingQueue<>(QUEUED_LINES_MAX),
+            task -> {
+                Thread thread = new Thread(task, "log-writer");
+                thread.setDaemon(true);
+                return thread;
+            },
+            (task, executor) -> dropped.incrementAndGet());
+    private volatile boolean stalled;
+
+    @Override
+    protected void subAppend(ILoggingEvent event) {
+        byte[] line = getEncoder().encode(event);
+        CountDownLatch written = new CountDownLatch(1);
+        writer.execute(() -> {
+            write(line);
+            written.countDown();
+        });
+        if (!stalled && !Uninterruptibles.awaitUninterruptibly(written, WAIT_MS, TimeUnit.MILLISECONDS)) {
+            stalled = true;
+            writer.execute(() -> write(new byte[0])); // clears the flag if the line was written just now
+        }
+    }
+
+    private void write(byte[] line) {
+        try {
+            OutputStream out = getOutputStream();
+            if (out == null) {
+                return; // stopped
+            }
+            out.write(line);
+            out.flush();
+            if (writer.getQueue().isEmpty()) {
+                stalled = false;
+                long lost = dropped.getAndSet(0);
+                if (lost > 0) {
+                    out.write(("Dropped " + lost + " log lines while the output was stalled\n")
+                            .getBytes(StandardCharsets.UTF_8));
+                }
+            }
+        } catch (IOException e) {
+            addError("Writing a log line failed", e);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package io.flotilla.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.core.encoder.EchoEncoder;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+class StallTolerantAppenderTest {
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aHungOutputBlocksNoCallerAndGetsTheQueuedLinesLater() {
+        CompletableFuture<Boolean> thaw = new CompletableFuture<>();
+        CompletableFuture<String> output = new CompletableFuture<>();
+        StallTolerantAppender appender = new StallTolerantAppender();
+        appender.setContext(new LoggerContext());
+        appender.setEncoder(new EchoEncoder<>());
+        appender.start();
+        appender.setOutputStream(new ByteArrayOutputStream() {
+            @Override
+            public void write(byte[] line) {
+                thaw.join();
+                writeBytes(line);
+                if (new String(line, StandardCharsets.UTF_8).startsWith("Dropped")) {
+                    output.complete(toString(StandardCharsets.UTF_8));
+                }
+            }
+        });
+
+        for (int i = 0; i < 2 * StallTolerantAppender.QUEUED_LINES_MAX; i++) {
+            LoggingEvent event = new LoggingEvent();
+            event.setMessage("line " + i + ";");
+            appender.doAppend(event);
+        }
+        thaw.complete(true);
+
+        assertThat(output.join())
+                .containsSubsequence("line 0;", "line 9000;", "Dropped")
+                .doesNotContain("line 11000;");
+    }
+}
