@@ -163,6 +163,11 @@ public final class Broker {
 
     private record Feed(BrokerLifecycle lifecycle, Consumer<String> onFatal) implements FollowerEvents {
         @Override
+        public long controllerRevision() {
+            return lifecycle.controllerRevision();
+        }
+
+        @Override
         public void onActiveController(Endpoint controller) {
             lifecycle.onActiveController(controller);
         }

@@ -18,14 +18,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps this broker's metadata equal to a prefix of the controller's history: follows one quorum node, and resumes at
- * another where the stream breaks, falls silent or contradicts itself. Owned by its loop; the wiring starts and stops
- * it.
+ * another where the stream breaks, falls silent, goes stale or contradicts itself. Owned by its loop; the wiring starts
+ * and stops it.
  */
 public final class MetadataFollower {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataFollower.class);
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
     private static final long FIRST_REPORT_SECONDS = 10;
     private static final long REPORT_SECONDS = 60;
+
+    /** A healthy voter may send one at the end of an election. */
+    private static final int STALE_MESSAGES_MAX = 2;
 
     private final ControlLoop loop;
     private final MetadataFeed feed;
@@ -47,6 +50,9 @@ public final class MetadataFollower {
     private long generation;
     /** Whether the stream said anything since silence was last checked. */
     private boolean heard;
+
+    /** Progress messages in a row that named no controller and were behind the controller's revision. */
+    private int staleMessages;
 
     private boolean stopped;
 
@@ -86,6 +92,7 @@ public final class MetadataFollower {
         MetadataImage image = applied.image();
         assembly = new FeedAssembly(image);
         heard = false;
+        staleMessages = 0;
         timer = loop.after(settings.silenceNanosMax(), () -> checkSilence(mine));
         stream = feed.open(followed(), new ResumePoint(image.historyId(), image.revision()), new MetadataFeed.Sink() {
             @Override
@@ -141,6 +148,12 @@ public final class MetadataFollower {
         applied.controllerIs(progress.controllerId());
         if (!progress.controllerEndpoint().isEmpty()) {
             events.onActiveController(Endpoint.parse(progress.controllerEndpoint()));
+        }
+        // A voter that is cut off from the quorum, or whose disk hangs, still sends progress.
+        long current = events.controllerRevision();
+        staleMessages = progress.controllerId() < 0 && progress.revision() < current ? staleMessages + 1 : 0;
+        if (staleMessages >= STALE_MESSAGES_MAX) {
+            giveUp("that voter is not following the active controller, which is at revision " + current);
         }
     }
 

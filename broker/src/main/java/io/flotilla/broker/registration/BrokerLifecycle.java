@@ -56,6 +56,7 @@ public final class BrokerLifecycle {
     private long reportAtNanos;
     private @Nullable Registered consent;
     private volatile boolean fenced = true;
+    private volatile long controllerRevision;
     private boolean draining;
     private boolean wantShutdown;
     private boolean over;
@@ -111,6 +112,11 @@ public final class BrokerLifecycle {
     /** Completes when the broker is unfenced for the first time. */
     public CompletableFuture<Void> ready() {
         return ready.copy();
+    }
+
+    /** The revision in the latest heartbeat response, 0 before the first; any thread. */
+    public long controllerRevision() {
+        return controllerRevision;
     }
 
     /** Whether the broker may not serve, as the controller last said; any thread. */
@@ -295,6 +301,7 @@ public final class BrokerLifecycle {
             }
             return;
         }
+        controllerRevision = answer.revision();
         if (fenced != answer.fenced()) {
             fenced = answer.fenced();
             LOG.info("broker {} is {}", registration.brokerId(), fenced ? "fenced" : "serving");

@@ -37,12 +37,18 @@ class MetadataFollowerTest {
     private final List<FeedOutage> outages = new ArrayList<>();
     private final List<FlotillaError> refusals = new ArrayList<>();
     private final AppliedMetadata applied = new AppliedMetadata(loop, List.of(changes::add));
+    private long controllerRevision;
     private final MetadataFollower follower = new MetadataFollower(
             loop,
             feed,
             new FollowerSettings(List.of(node(1), node(2), node(3)), Backoff.fast(), SILENCE_MS * 1_000_000),
             applied,
             new FollowerEvents() {
+                @Override
+                public long controllerRevision() {
+                    return controllerRevision;
+                }
+
                 @Override
                 public void onActiveController(Endpoint controller) {
                     controllers.add(controller);
@@ -255,6 +261,29 @@ class MetadataFollowerTest {
         for (long passed = 0; passed < ms; passed += 100) {
             feed.latest().breaks(BROKEN);
             loop.pass(100);
+        }
+    }
+
+    @Test
+    void aVoterWithoutALeaderIsLeftOnlyOnceTheControllerIsAhead() {
+        followFrom(threeBrokers());
+        controllerRevision = 3;
+        leaderlessProgress(10);
+        assertThat(feed.opened).hasSize(1);
+
+        controllerRevision = 4;
+        leaderlessProgress(1);
+        assertThat(feed.opened).hasSize(1);
+
+        leaderlessProgress(1);
+        assertThat(feed.opened).hasSize(2);
+    }
+
+    private void leaderlessProgress(int messages) {
+        for (int i = 0; i < messages; i++) {
+            feed.latest().says(new Progress(3, -1, ""));
+            loop.run();
+            loop.pass(500);
         }
     }
 
