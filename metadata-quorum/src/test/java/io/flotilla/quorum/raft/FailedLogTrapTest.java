@@ -9,6 +9,8 @@ import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,13 +34,21 @@ class FailedLogTrapTest {
     @Test
     void inRatisTheLogStaysFailedWhenTheDiskIsWellAgain() throws Exception {
         RaftConfig config = Quorum.configOf(1, Quorum.freeVoters(1), directory);
-        try (RawRatis raw = RawRatis.start(config, new RawRatis.Journal())) {
+        AtomicBoolean failed = new AtomicBoolean();
+        RawRatis.Journal journal = new RawRatis.Journal() {
+            @Override
+            public void notifyLogFailed(Throwable cause, LogEntryProto entry) {
+                failed.set(true);
+            }
+        };
+        try (RawRatis raw = RawRatis.start(config, journal)) {
             raw.awaitLeader().submit("before").get(5, TimeUnit.SECONDS);
             refuseNewSegments(config);
             boolean accepted = true;
-            for (int i = 0; accepted && i < COMMANDS; i++) {
+            for (int i = 0; !failed.get() && i < COMMANDS; i++) { // a timeout alone may be a slow fsync
                 accepted = accepts(raw, MEGABYTE);
             }
+            Await.until("the log has failed", failed::get);
             assertThat(accepted).isFalse();
 
             Files.createDirectory(directory.resolve("missing"));
