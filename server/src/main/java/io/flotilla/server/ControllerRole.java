@@ -70,6 +70,11 @@ final class ControllerRole implements AutoCloseable {
     private static final int TICK_MS = 20;
     private static final int FEED_TICK_MS = 500;
 
+    /**
+     * Longer than a leader takes to resign: a brief stall of shared storage must not take every node out of service.
+     */
+    private static final long NOT_READY_STALL_MS = 5_000;
+
     private final int nodeId;
     private final MetadataRaft raft;
     private final ActiveController active;
@@ -82,7 +87,11 @@ final class ControllerRole implements AutoCloseable {
         List<MetricGroup> metrics(MetadataRaft raft, ActiveController active) {
             ClusterMetrics cluster = new ClusterMetrics(
                     new ClusterMetrics.Sources(raft::isLeader, raft::status, metadata::image, active::appliedByAll));
-            return List.of(cluster, elections);
+            MetricGroup disk = readings -> readings.gauge(
+                    "quorum_disk_stalled",
+                    "1 while the metadata disk of this controller is stalled.",
+                    raft.diskStalledMs() > 0 ? 1 : 0);
+            return List.of(cluster, elections, disk);
         }
     }
 
@@ -119,7 +128,8 @@ final class ControllerRole implements AutoCloseable {
         TopicDefaults topicDefaults = topicDefaults(config.topicDefaults());
         GrpcProber prober = new GrpcProber(Channels::open);
         ActiveController active = new ActiveController(
-                new ActiveController.Ports(controllerLoop, clock, commands, prober, metadata, hints, UUID::randomUUID),
+                new ActiveController.Ports(
+                        controllerLoop, clock, commands, prober, metadata, hints, UUID::randomUUID, commands::resign),
                 settings(config));
         // Brokers repeat what the feed says to whoever asks whether the cluster is ready: a node that is still applying
         // what others have committed, or has lost its leader, names no controller.
@@ -344,7 +354,7 @@ final class ControllerRole implements AutoCloseable {
         return metrics;
     }
 
-    /** Ready once it knows a leader and has applied what is committed. */
+    /** Ready once it knows a leader and has applied what is committed, unless its disk hangs. */
     Health.Role health() {
         QuorumStatus status = raft.status();
         String lacking = raft.isReady()
@@ -353,6 +363,10 @@ final class ControllerRole implements AutoCloseable {
                         ? "no active controller is known: a majority of the voters must be running and able to"
                                 + " reach each other"
                         : "applying committed metadata log entries";
+        long stalledMs = raft.diskStalledMs();
+        if (stalledMs >= NOT_READY_STALL_MS) {
+            lacking = "the disk of metadata.log.dir is stalled: an fsync has been pending for " + stalledMs + " ms";
+        }
         Map<String, Long> facts = new LinkedHashMap<>();
         facts.put("activeController", (long) status.leader().orElse(-1));
         facts.put("term", status.term());

@@ -18,6 +18,12 @@ public interface CommandLog {
     boolean isLeader();
 
     /**
+     * Starts handing the leadership to another voter, without blocking. Returns false if none responds, or a handover
+     * is already in progress.
+     */
+    boolean resign();
+
+    /**
      * What this node's disk lacks, in a sentence for operators; empty while there is room. While it is short, nothing
      * should be submitted that can wait: the first write that finds no room ends this node.
      */

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Whether the disk of the metadata directory has room. After the first write that finds none, Ratis's log stays failed
  * until the process starts again, and without room it does not start: whoever can do without must stop writing before.
- * The timer's thread looks, any thread asks.
+ * One thread at a time looks, any thread asks.
  */
 final class FreeSpace {
 

@@ -29,16 +29,18 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
     private final Submissions submissions;
     private final RaftRuntime runtime;
     private final FreeSpace space;
+    private final DiskMonitor disk;
     private final Watchdog watchdog;
     private final AtomicBoolean closed = new AtomicBoolean();
 
     private MetadataRaft(
-            RaftNode node, FreeSpace space, Submissions submissions, RaftRuntime runtime, RaftTuning tuning) {
+            RaftNode node, FreeSpace space, Submissions submissions, RaftRuntime runtime, RaftConfig config) {
         this.node = node;
         this.space = space;
         this.submissions = submissions;
         this.runtime = runtime;
-        this.watchdog = new Watchdog(node, space, this::commitNoOp, runtime, tuning);
+        this.disk = new DiskMonitor(config.directory(), node, space, runtime);
+        this.watchdog = new Watchdog(node, space, disk, this::commitNoOp, runtime, config.tuning());
     }
 
     /**
@@ -58,7 +60,7 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
         Submissions submissions = new Submissions(runtime.pool());
         FreeSpace space = new FreeSpace(config.directory(), config.tuning().freeBytesMin());
         RaftNode node = new RaftStart(config, space, submissions, runtime, clearance).start(core);
-        MetadataRaft raft = new MetadataRaft(node, space, submissions, runtime, config.tuning());
+        MetadataRaft raft = new MetadataRaft(node, space, submissions, runtime, config);
         raft.watchdog.start();
         return raft;
     }
@@ -121,10 +123,20 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
 
     /**
      * Whether this node serves: a leader is known, the group runs, and what is applied is close to what is committed.
-     * Never derived from "the process is up".
+     * With a stalled disk, any lag counts.
      */
     public boolean isReady() {
-        return node.isReady();
+        return node.isReady() && !(disk.stalledMs() > 0 && node.isBehind());
+    }
+
+    /** How long the metadata disk has been stalled; 0 if it is not. */
+    public long diskStalledMs() {
+        return disk.stalledMs();
+    }
+
+    @Override
+    public boolean resign() {
+        return node.resign();
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.quorum.liveness.ElectionBackoff;
 import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServices;
@@ -8,10 +10,12 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys.Rpc;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +45,17 @@ public final class QuorumRpc implements RpcType {
         return new GrpcFactory(parameters) {
             @Override
             public GrpcServices newRaftServerRpc(RaftServer server) {
-                return super.newRaftServerRpc(OrderedAppends.wrap(server));
+                // A vote request must outlast the longest election timeout. The transport reads its deadline here, from
+                // the setting that appenders read later.
+                RaftProperties properties = server.getProperties();
+                TimeDuration appendTimeout = Rpc.requestTimeout(properties);
+                TimeDuration voteTimeout = Rpc.timeoutMax(properties).multiply(ElectionBackoff.FACTOR_MAX);
+                Rpc.setRequestTimeout(properties, TimeDuration.max(appendTimeout, voteTimeout));
+                try {
+                    return super.newRaftServerRpc(OrderedAppends.wrap(server));
+                } finally {
+                    Rpc.setRequestTimeout(properties, appendTimeout);
+                }
             }
 
             @Override

@@ -1,5 +1,6 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.quorum.liveness.DiskFailover;
 import io.flotilla.quorum.raft.QuorumChange.Verdict;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
 import io.flotilla.quorum.raft.SubmitOutcome.Reason;
@@ -16,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -39,6 +41,7 @@ final class RaftNode {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
     private static final long SNAPSHOT_TIMEOUT_MS = 60_000;
+    private static final Duration RESIGN_TIMEOUT = Duration.ofSeconds(1);
 
     /** A node that has applied up to this many entries less than are committed counts as caught up. */
     private static final long APPLY_LAG_MAX = 1_000;
@@ -57,6 +60,8 @@ final class RaftNode {
 
     private final AtomicLong adminCalls = new AtomicLong();
     private final Membership membership;
+    private final ElectionTimeouts timeouts;
+    private final AtomicBoolean resigning = new AtomicBoolean();
 
     RaftNode(Parts parts, Submissions submissions, RaftRuntime runtime) {
         this.server = parts.server();
@@ -65,6 +70,7 @@ final class RaftNode {
         this.snapshots = parts.snapshots();
         this.leadership = parts.leadership();
         this.lock = parts.lock();
+        this.timeouts = parts.timeouts();
         this.submissions = submissions;
         this.runtime = runtime;
         this.membership = new Membership(server, division, adminClient);
@@ -77,7 +83,8 @@ final class RaftNode {
             CoreStateMachine machine,
             Snapshots snapshots,
             LeadershipEvents leadership,
-            DirectoryLock lock) {}
+            DirectoryLock lock,
+            ElectionTimeouts timeouts) {}
 
     /** Hands the command to Raft from the pool: Ratis blocks its caller until the entry is appended. */
     void submit(Submission submission, byte[] command, Duration timeout) {
@@ -138,6 +145,10 @@ final class RaftNode {
         }
     }
 
+    boolean hasPreparedSnapshot() {
+        return snapshots.isPrepared();
+    }
+
     /** Asks for a snapshot if anything was applied since the last one. */
     void requestSnapshotIfNews() {
         if (snapshots.hasNews()) {
@@ -172,6 +183,73 @@ final class RaftNode {
                             + membership.answering());
         }
         return handOver(toNode, timeout);
+    }
+
+    /** See {@link CommandLog#resign}. Needs no write to the local disk. */
+    boolean resign() {
+        OptionalInt successor = successor();
+        if (successor.isEmpty() || !resigning.compareAndSet(false, true)) {
+            return false;
+        }
+        long term = division.getInfo().getCurrentTerm();
+        runtime.pool().execute(() -> {
+            try {
+                if (!handOver(successor.getAsInt(), RESIGN_TIMEOUT).holds()
+                        && division.getInfo().getCurrentTerm() == term) {
+                    stepDown();
+                }
+            } finally {
+                resigning.set(false);
+            }
+        });
+        return true;
+    }
+
+    /** Leaves the successor to an election. Unlike a transfer, this works before the leader is ready. */
+    private void stepDown() {
+        try {
+            server.transferLeadership(new TransferLeadershipRequest(
+                    adminClient,
+                    server.getId(),
+                    division.getMemberId().getGroupId(),
+                    adminCalls.getAndIncrement(),
+                    null,
+                    RESIGN_TIMEOUT.toMillis()));
+        } catch (IOException | CompletionException e) {
+            LOG.warn("Stepping down as the Raft leader failed: {}", e.getMessage());
+        }
+    }
+
+    /** Replication progress, if this node has won the current term. */
+    Optional<DiskFailover.Leader> asLeader() {
+        DivisionInfo info = division.getInfo();
+        if (!info.isLeader() || !info.isAlive()) {
+            return Optional.empty();
+        }
+        List<Long> matches = status().voters().stream()
+                .filter(member -> member.voter().id() != id())
+                .map(MemberProgress::matchIndex)
+                .toList();
+        return Optional.of(new DiskFailover.Leader(
+                info.getCurrentTerm(),
+                info.isLeaderReady(),
+                division.getRaftLog().getNextIndex() - 1,
+                matches));
+    }
+
+    /** Lets callers retry elsewhere, when the local log cannot tell them the outcome. */
+    void abandonSubmissions(String why) {
+        submissions.giveUpAll(Reason.NOT_LEADER, why);
+    }
+
+    /** Whether any voter is known to have committed an entry that this one has not applied. */
+    boolean isBehind() {
+        long applied = division.getInfo().getLastAppliedIndex();
+        return division.getCommitInfos().stream().anyMatch(voter -> voter.getCommitIndex() > applied);
+    }
+
+    void adjustElectionTimeout() {
+        timeouts.tick(runtime.clock().nanos());
     }
 
     private QuorumChange handOver(int toNode, Duration timeout) {

@@ -1,5 +1,7 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.time.SystemClock;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -13,4 +15,16 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param leadership is told when this node begins and ceases to lead
  */
 public record RaftRuntime(
-        ExecutorService pool, ScheduledExecutorService timer, FatalStop fatal, LeadershipListener leadership) {}
+        ExecutorService pool,
+        ScheduledExecutorService timer,
+        FatalStop fatal,
+        LeadershipListener leadership,
+        Clock clock,
+        ProbeWriter probeWriter) {
+
+    /** With the machine's clock and disk. */
+    public RaftRuntime(
+            ExecutorService pool, ScheduledExecutorService timer, FatalStop fatal, LeadershipListener leadership) {
+        this(pool, timer, fatal, leadership, new SystemClock(), ProbeWriter.FSYNC);
+    }
+}

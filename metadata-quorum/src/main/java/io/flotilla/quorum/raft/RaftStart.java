@@ -68,10 +68,11 @@ final class RaftStart {
                 .build();
         try {
             RaftServer.Division division = server.getDivision(group);
+            ElectionTimeouts timeouts = ElectionTimeouts.install(division);
             clearance.await();
             probePort();
             server.start();
-            RaftNode.Parts parts = new RaftNode.Parts(server, division, machine, snapshots, leadership, lock);
+            RaftNode.Parts parts = new RaftNode.Parts(server, division, machine, snapshots, leadership, lock, timeouts);
             RaftNode node = new RaftNode(parts, submissions, runtime);
             snapshots.whenPrepared(node::requestSnapshot);
             return node;

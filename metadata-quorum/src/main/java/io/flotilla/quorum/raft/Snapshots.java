@@ -110,6 +110,11 @@ final class Snapshots {
                         || (entriesSince.get() >= policy.firstAfterEntries() && storage.getLatestSnapshot() == null));
     }
 
+    /** Whether a written snapshot awaits publication. */
+    boolean isPrepared() {
+        return prepared.get() != null;
+    }
+
     /** Whether a snapshot by time has anything to record. */
     boolean hasNews() {
         return entriesSince.get() > 0;

@@ -83,8 +83,13 @@ final class Submissions {
     /** Settles everything that is open and refuses what comes later. */
     void close(String why) {
         closed.set(true);
+        giveUpAll(Reason.CLOSED, why);
+    }
+
+    /** Settles everything that is open: as refused if it has not reached the log, otherwise as unknown. */
+    void giveUpAll(Reason reason, String why) {
         for (Submission submission : List.copyOf(pending.values())) {
-            submission.giveUp(Reason.CLOSED, why);
+            submission.giveUp(reason, why);
         }
     }
 }

@@ -33,6 +33,7 @@ final class Watchdog implements AutoCloseable {
 
     private final RaftNode node;
     private final FreeSpace space;
+    private final DiskMonitor disk;
     private final Consumer<Duration> commitNoOp;
     private final RaftRuntime runtime;
     private final RaftTuning tuning;
@@ -51,9 +52,16 @@ final class Watchdog implements AutoCloseable {
     /** Checks since space became short. Timer only. */
     private int shortChecks;
 
-    Watchdog(RaftNode node, FreeSpace space, Consumer<Duration> commitNoOp, RaftRuntime runtime, RaftTuning tuning) {
+    Watchdog(
+            RaftNode node,
+            FreeSpace space,
+            DiskMonitor disk,
+            Consumer<Duration> commitNoOp,
+            RaftRuntime runtime,
+            RaftTuning tuning) {
         this.node = node;
         this.space = space;
+        this.disk = disk;
         this.commitNoOp = commitNoOp;
         this.runtime = runtime;
         this.tuning = tuning;
@@ -63,15 +71,24 @@ final class Watchdog implements AutoCloseable {
         long intervalMs = tuning.snapshots().intervalMs();
         checks = runtime.timer().scheduleWithFixedDelay(this::check, PERIOD_MS, PERIOD_MS, TimeUnit.MILLISECONDS);
         snapshots = runtime.timer()
-                .scheduleWithFixedDelay(node::requestSnapshotIfNews, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
+                .scheduleWithFixedDelay(
+                        () -> requestSnapshot(node::requestSnapshotIfNews),
+                        intervalMs,
+                        intervalMs,
+                        TimeUnit.MILLISECONDS);
     }
 
     private void check() {
         try {
             stopIfDivisionDied();
             node.verifyLeadership();
+            node.adjustElectionTimeout();
+            disk.tick(() -> commitNoOp.accept(NO_OP_TIMEOUT));
             wakeReturnedFollowers();
             saveSpace();
+            if (node.hasPreparedSnapshot()) { // Ratis drops a request that arrives while it handles the previous one
+                requestSnapshot(node::requestSnapshot);
+            }
         } catch (RuntimeException e) {
             LOG.warn("Raft group health check failed and will be retried", e);
         }
@@ -116,13 +133,19 @@ final class Watchdog implements AutoCloseable {
     }
 
     private void saveSpace() {
-        space.look();
         if (!space.isShort()) {
             shortChecks = 0;
             return;
         }
         if (shortChecks++ % SAVING_CHECKS == 0) {
-            node.requestSnapshotIfItSaves(space); // after it, Ratis deletes the log before it
+            requestSnapshot(() -> node.requestSnapshotIfItSaves(space)); // after it, Ratis deletes the log before it
+        }
+    }
+
+    /** The request takes Ratis's lock, which a thread that is blocked on the disk may hold. */
+    private void requestSnapshot(Runnable request) {
+        if (disk.stalledMs() == 0) {
+            runtime.pool().execute(request);
         }
     }
 

@@ -11,6 +11,7 @@ import io.flotilla.quorum.command.Elections;
 import io.flotilla.quorum.command.ImageDigest;
 import io.flotilla.quorum.command.RiskyElection;
 import io.flotilla.quorum.feed.CommittedMetadata;
+import io.flotilla.quorum.liveness.ControllerReachability;
 import io.flotilla.quorum.raft.LeadershipListener;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +38,7 @@ public final class ActiveController implements LeadershipListener, DeltaListener
 
     private final Ports ports;
     private final ControllerSettings settings;
+    private final ControllerReachability reachability;
     /** As of the last tick. */
     private volatile long appliedByAll = Long.MAX_VALUE;
 
@@ -48,6 +51,7 @@ public final class ActiveController implements LeadershipListener, DeltaListener
      *
      * @param loop runs one task at a time, in order, and never blocks for long
      * @param ids makes fresh random ids
+     * @param resign starts handing over to another voter; false if there is none
      */
     public record Ports(
             Executor loop,
@@ -56,11 +60,13 @@ public final class ActiveController implements LeadershipListener, DeltaListener
             Prober prober,
             CommittedMetadata metadata,
             ControllerHints hints,
-            Supplier<UUID> ids) {}
+            Supplier<UUID> ids,
+            BooleanSupplier resign) {}
 
     public ActiveController(Ports ports, ControllerSettings settings) {
         this.ports = ports;
         this.settings = settings;
+        this.reachability = new ControllerReachability(settings.liveness());
     }
 
     @Override
@@ -72,7 +78,7 @@ public final class ActiveController implements LeadershipListener, DeltaListener
                         "this node is the active controller of term {}, at revision {}",
                         newTerm,
                         ports.metadata().image().revision());
-                term = new ControllerTerm(ports, settings, newTerm);
+                term = new ControllerTerm(ports, settings, newTerm, reachability);
                 term.tick();
             }
         });

@@ -17,6 +17,7 @@ import io.flotilla.quorum.command.BalanceLeaders;
 import io.flotilla.quorum.command.DegradedBrokers;
 import io.flotilla.quorum.command.ImageDigest;
 import io.flotilla.quorum.liveness.BrokerSessions;
+import io.flotilla.quorum.liveness.ControllerReachability;
 import io.flotilla.quorum.liveness.LivenessAction;
 import io.flotilla.quorum.liveness.LivenessAction.Fence;
 import io.flotilla.quorum.liveness.LivenessAction.Probe;
@@ -45,6 +46,7 @@ final class ControllerTerm {
     private final long term;
     private final BrokerSessions sessions;
     private final BrokerStreams streams;
+    private final ControllerReachability reachability;
     /** Commands without an outcome yet, by what they are for, so that none is sent twice at a time. */
     private final Set<String> underWay = new TreeSet<>();
 
@@ -55,7 +57,8 @@ final class ControllerTerm {
     private long healthCheckAtNanos;
     private boolean ended;
 
-    ControllerTerm(ActiveController.Ports ports, ControllerSettings settings, long term) {
+    ControllerTerm(
+            ActiveController.Ports ports, ControllerSettings settings, long term, ControllerReachability reachability) {
         this.ports = ports;
         this.settings = settings;
         this.term = term;
@@ -67,6 +70,9 @@ final class ControllerTerm {
         this.tickedAtNanos = bootstrapAtNanos;
         this.healthCheckAtNanos = bootstrapAtNanos;
         this.balanceAtNanos = bootstrapAtNanos + balanceNanos();
+        this.reachability = reachability;
+        reachability.brokers(image().brokers().byId().keySet(), tickedAtNanos);
+        reachability.reset(tickedAtNanos);
     }
 
     private long balanceNanos() {
@@ -84,6 +90,9 @@ final class ControllerTerm {
         if (settings.balancing().enabled() && now - balanceAtNanos >= 0) {
             balanceAtNanos = now + balanceNanos();
             balance();
+        }
+        if (!checkReachability(now)) {
+            return;
         }
         FenceBrokersCommand.Builder fence = FenceBrokersCommand.newBuilder();
         if (now - healthCheckAtNanos >= 0) {
@@ -111,6 +120,26 @@ final class ControllerTerm {
         if (submit("the failover from broker " + broker, Command.newBuilder().setReplaceLeaders(command))) {
             LOG.warn("Electing new leaders for {} partitions: {}", command.getReplacementsCount(), command.getReason());
         }
+    }
+
+    /** Resigns if brokers cannot reach this controller. Returns whether silent brokers may be fenced now. */
+    private boolean checkReachability(long nowNanos) {
+        for (int id : reachability.dueProbes(nowNanos)) {
+            image().brokers()
+                    .broker(id)
+                    .ifPresent(broker -> ports.prober()
+                            .probe(broker)
+                            .thenAccept(answer -> ports.loop()
+                                    .execute(() -> reachability.probed(
+                                            id, answer, ports.clock().nanos()))));
+        }
+        ControllerReachability.Verdict verdict = reachability.decide(nowNanos);
+        if (verdict == ControllerReachability.Verdict.RESIGN && ports.resign().getAsBoolean()) {
+            reachability.resignationStarted();
+            LOG.warn("Stepping down as the active controller: most live brokers answer probes but send no heartbeats."
+                    + " Check that they can connect to this node's INTERNAL listener");
+        }
+        return verdict == ControllerReachability.Verdict.FENCE;
     }
 
     private void fence(FenceBrokersCommand.Builder fence) {
@@ -156,6 +185,7 @@ final class ControllerTerm {
                     "this controller was paused for {} ms; extending broker sessions by that time",
                     excess / NANOS_PER_MS);
             sessions.forgive(excess, nowNanos);
+            reachability.forgive(excess, nowNanos);
         }
     }
 
@@ -232,6 +262,7 @@ final class ControllerTerm {
     /** The committed metadata moved on. */
     void changed() {
         sessions.brokers(image().brokers().all(), ports.clock().nanos());
+        reachability.brokers(image().brokers().byId().keySet(), ports.clock().nanos());
         streams.changed();
     }
 
@@ -246,6 +277,7 @@ final class ControllerTerm {
     }
 
     void heartbeat(HeartbeatCall call, HeartbeatRequest request) {
+        reachability.heartbeat(request.getBrokerId(), ports.clock().nanos());
         boolean known = sessions.heartbeat(
                 request.getBrokerId(),
                 request.getBrokerEpoch(),

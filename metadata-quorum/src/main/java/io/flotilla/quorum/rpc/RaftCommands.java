@@ -40,6 +40,12 @@ public final class RaftCommands implements Commands {
         raft = member;
     }
 
+    /** See {@link CommandLog#resign}. */
+    public boolean resign() {
+        CommandLog attached = raft;
+        return attached != null && attached.resign();
+    }
+
     @Override
     public CompletableFuture<CommandResult> submit(Command command) {
         CommandLog member = raft;

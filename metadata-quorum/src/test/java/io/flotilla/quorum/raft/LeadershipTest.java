@@ -193,7 +193,8 @@ class LeadershipTest {
             FreeSpace space = new FreeSpace(config.directory(), 0);
             RaftNode node = new RaftStart(config, space, submissions, lent.runtime(), Clearance.GRANTED)
                     .start(new JournalCore());
-            try (Watchdog watchdog = new Watchdog(node, space, timeout -> {}, lent.runtime(), config.tuning())) {
+            DiskMonitor disk = new DiskMonitor(config.directory(), node, space, lent.runtime());
+            try (Watchdog watchdog = new Watchdog(node, space, disk, timeout -> {}, lent.runtime(), config.tuning())) {
                 watchdog.start();
                 node.close(false); // as after a very long pause of the JVM: nobody asked for it
 

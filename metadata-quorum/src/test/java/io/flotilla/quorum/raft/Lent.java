@@ -1,6 +1,8 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.model.time.SystemClock;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -14,6 +16,13 @@ final class Lent implements AutoCloseable {
     private final ExecutorService pool = Executors.newCachedThreadPool();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
+    private volatile CompletableFuture<Boolean> disk = CompletableFuture.completedFuture(true);
+
+    /** Blocks disk probes until {@code thaw} completes. */
+    void hangDiskUntil(CompletableFuture<Boolean> thaw) {
+        disk = thaw;
+    }
+
     RaftRuntime runtime() {
         LeadershipListener leadership = new LeadershipListener() {
             @Override
@@ -26,7 +35,11 @@ final class Lent implements AutoCloseable {
                 events.add("lost");
             }
         };
-        return new RaftRuntime(pool, timer, (reason, cause) -> stops.add(reason), leadership);
+        return new RaftRuntime(
+                pool, timer, (reason, cause) -> stops.add(reason), leadership, new SystemClock(), file -> {
+                    disk.join();
+                    ProbeWriter.FSYNC.write(file);
+                });
     }
 
     /** Leadership events, in order: {@code ready TERM} and {@code lost}. */

@@ -3,6 +3,7 @@ package io.flotilla.quorum.raft;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** One running node with everything that a process would lend it. */
 final class Member implements AutoCloseable {
@@ -40,6 +41,10 @@ final class Member implements AutoCloseable {
 
     JournalCore core() {
         return core;
+    }
+
+    void hangDiskUntil(CompletableFuture<Boolean> thaw) {
+        lent.hangDiskUntil(thaw);
     }
 
     List<String> events() {

@@ -114,6 +114,73 @@ class ActiveControllerTest {
     }
 
     @Test
+    void aControllerThatMostLiveBrokersCannotReachResignsInsteadOfFencingThem() {
+        beatFor(onlyOneOfThreeReaches(ProbeAnswer.ALIVE), 4000);
+
+        assertThat(controller.image().brokers().eligible()).hasSize(3);
+        assertThat(controller.resignations).isEqualTo(1);
+    }
+
+    @Test
+    void ifResigningFailsItFencesAndTriesAgainLater() {
+        List<TestBroker> local = onlyOneOfThreeReaches(ProbeAnswer.ALIVE);
+
+        beatFor(local, 30_000);
+        assertThat(controller.image().brokers().eligible()).hasSize(1);
+        assertThat(controller.resignations).isEqualTo(1);
+
+        beatFor(local, 5000);
+        assertThat(controller.resignations).isEqualTo(2);
+    }
+
+    @Test
+    void aNewTermDoesNotResignAgainBeforeBrokersHaveReachedIt() {
+        beatFor(onlyOneOfThreeReaches(ProbeAnswer.ALIVE), 4000);
+        controller.deposed();
+
+        controller.elected().after(3100);
+
+        assertThat(controller.resignations).isEqualTo(1);
+        assertThat(controller.image().brokers().eligible()).isEmpty();
+    }
+
+    @Test
+    void brokersThatDoNotAnswerProbesAreFencedOnTime() {
+        beatFor(onlyOneOfThreeReaches(ProbeAnswer.NO_ANSWER), 3100);
+
+        assertThat(controller.image().brokers().eligible()).hasSize(1);
+        assertThat(controller.resignations).isZero();
+    }
+
+    @Test
+    void aMinorityThatCannotReachTheControllerIsFenced() {
+        controller.hasSuccessor = true;
+        controller.probes.put(3, ProbeAnswer.ALIVE);
+
+        beatFor(serving(3).subList(0, 2), 3100);
+
+        assertThat(controller.broker(3).fenced()).isTrue();
+        assertThat(controller.resignations).isZero();
+    }
+
+    @Test
+    void aPausedControllerDoesNotResign() {
+        onlyOneOfThreeReaches(ProbeAnswer.ALIVE);
+
+        controller.standsStill(60_000);
+        controller.after(2000);
+
+        assertThat(controller.resignations).isZero();
+    }
+
+    private List<TestBroker> onlyOneOfThreeReaches(ProbeAnswer others) {
+        controller.hasSuccessor = true;
+        controller.probes.put(2, others);
+        controller.probes.put(3, others);
+        return serving(3).subList(0, 1);
+    }
+
+    @Test
     void whileTheControllerItselfStandsStillNobodyIsFenced() {
         List<TestBroker> brokers = serving(3);
 

@@ -46,6 +46,11 @@ final class ControllerNode implements AutoCloseable {
     /** Answers to the probes of a broker; NO_ANSWER where the test says nothing. */
     final Map<Integer, ProbeAnswer> probes = new TreeMap<>();
 
+    /** Whether another voter could take over. */
+    boolean hasSuccessor;
+
+    int resignations;
+
     final List<Integer> probed = new ArrayList<>();
     final CommittedMetadata metadata = new CommittedMetadata();
     final ActiveController active;
@@ -66,7 +71,8 @@ final class ControllerNode implements AutoCloseable {
         Clock clock = clock();
         TopicDefaults defaults = TopicDefaults.newBuilder().setPartitions(2).build();
         active = new ActiveController(
-                new ActiveController.Ports(loop, clock, this::submit, this::probe, metadata, hints, this::id),
+                new ActiveController.Ports(
+                        loop, clock, this::submit, this::probe, metadata, hints, this::id, this::resign),
                 new ControllerSettings(
                         "c1", LivenessConfig.ofSessionMs(3000), Map.of(), new LeaderBalancing(true, 1, 10)));
         feed = new MetadataFeed(FeedConfig.DEFAULT, loop, hints);
@@ -151,6 +157,11 @@ final class ControllerNode implements AutoCloseable {
                 return 1_700_000_000_000L + nowNanos / MS;
             }
         };
+    }
+
+    private boolean resign() {
+        resignations++;
+        return hasSuccessor;
     }
 
     private UUID id() {

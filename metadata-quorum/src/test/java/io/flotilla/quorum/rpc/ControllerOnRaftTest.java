@@ -155,7 +155,8 @@ class ControllerOnRaftTest {
             SystemClock clock = new SystemClock();
             Prober prober = broker -> CompletableFuture.completedFuture(ProbeAnswer.NO_ANSWER);
             ActiveController active = new ActiveController(
-                    new ActiveController.Ports(loop, clock, commands, prober, metadata, hints, UUID::randomUUID),
+                    new ActiveController.Ports(
+                            loop, clock, commands, prober, metadata, hints, UUID::randomUUID, commands::resign),
                     new ControllerSettings("", LivenessConfig.ofSessionMs(3000), Map.of()));
             metadata.follow(active);
             metadata.follow(new DeltaListener() {

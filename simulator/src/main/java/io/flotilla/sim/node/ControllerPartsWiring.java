@@ -65,7 +65,8 @@ final class ControllerPartsWiring {
                         new GrpcProber(endpoint -> around.network().wire().channel(process, endpoint)),
                         metadata,
                         hints,
-                        ids),
+                        ids,
+                        commands::resign),
                 new ControllerSettings(NodeSettings.CLUSTER_ID, LivenessConfig.ofSessionMs(SESSION_MS), Map.of()));
         MetadataFeed feed = new MetadataFeed(
                 new FeedConfig(20 + random.nextInt(200), 1 << 20, 1 + random.nextInt(20), 1 << 16),

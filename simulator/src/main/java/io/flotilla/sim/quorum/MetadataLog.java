@@ -11,7 +11,9 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +46,8 @@ public final class MetadataLog {
     private final TreeMap<Integer, Snapshot> snapshots = new TreeMap<>();
     /** Commands that the leader has taken and not committed. */
     private final ArrayDeque<Pending> pending = new ArrayDeque<>();
+
+    private final Set<Integer> hungDisks = new TreeSet<>();
 
     private long purged;
     private long term;
@@ -114,6 +118,43 @@ public final class MetadataLog {
         }
     }
 
+    /**
+     * Hangs or thaws a voter's metadata disk. As in Ratis, a hung voter neither votes, acknowledges nor commits, but
+     * still exchanges heartbeats, so a hung leader stays until it resigns.
+     */
+    public void hangDisk(int node, boolean hung) {
+        if (hung) {
+            hungDisks.add(node);
+        } else {
+            hungDisks.remove(node);
+        }
+    }
+
+    /** How long an fsync that a voter starts now takes, unless its disk hangs. */
+    long syncNanos(int node) {
+        Voter voter = running.get(node);
+        return voter == null ? 0 : voter.process().delays().syncNanos();
+    }
+
+    boolean isHung(int node) {
+        return hungDisks.contains(node);
+    }
+
+    /** Whether {@code to} would fsync and acknowledge a request of {@code from} now. */
+    boolean acknowledges(int from, int to) {
+        return reaches(from, to) && !isHung(to);
+    }
+
+    private boolean reaches(int from, int to) {
+        Voter voter = running.get(to);
+        return voter != null && works(voter) && connects(from, to);
+    }
+
+    /** A voter that drops inbound connections can still campaign and lead, but not follow. */
+    private boolean connects(int from, int to) {
+        return links.isOpenBothWays(from, to) && !links.drops(from, to);
+    }
+
     void keepSnapshot(Voter voter) {
         snapshots.put(voter.node(), new Snapshot(voter.applied(), voter.capture()));
         if (voter.node() == leader) {
@@ -156,7 +197,7 @@ public final class MetadataLog {
     }
 
     private void commitReady() {
-        while (!pending.isEmpty() && pending.peek().readyNanos() <= world.nowNanos() && isHealthy(leader)) {
+        while (!pending.isEmpty() && pending.peek().readyNanos() <= world.nowNanos() && canCommit(leader)) {
             commit(pending.remove());
         }
     }
@@ -178,7 +219,7 @@ public final class MetadataLog {
         int by = leader;
         source.process().at(0, () -> source.learn(known, by, now));
         for (Voter voter : running.values()) {
-            if (voter.node() != leader && links.isOpenBothWays(leader, voter.node())) {
+            if (voter.node() != leader && connects(leader, voter.node())) {
                 voter.process().at(links.delayNanos(leader, voter.node()), () -> voter.learn(known, by, now));
             }
         }
@@ -200,16 +241,24 @@ public final class MetadataLog {
     /** Makes another voter the leader, as a transfer or a flapping network does; answers whether one could be. */
     public boolean electSomebody() {
         List<Voter> candidates = running.values().stream()
-                .filter(voter -> voter.node() != leader && isHealthy(voter.node()))
+                .filter(voter -> voter.node() != leader && canCommit(voter.node()))
                 .toList();
         if (!candidates.isEmpty()) {
             elect(candidates.get(random.nextInt(candidates.size())));
             return true;
-        } else if (leader != NOBODY && running.containsKey(leader) && isHealthy(leader)) {
+        } else if (leader != NOBODY && running.containsKey(leader) && canCommit(leader)) {
             elect(running.get(leader));
             return true;
         }
         return false;
+    }
+
+    /** Transfers the leadership at the leader's request; false if no other voter can win. */
+    boolean resign(Voter from) {
+        return from.node() == leader
+                && from.term() == term
+                && voters.stream().anyMatch(other -> other != leader && canCommit(other))
+                && electSomebody();
     }
 
     private void elect(@Nullable Voter winner) {
@@ -255,9 +304,15 @@ public final class MetadataLog {
             return false;
         }
         long reached = running.values().stream()
-                .filter(other -> works(other) && links.isOpenBothWays(node, other.node()))
+                .filter(other -> reaches(node, other.node()))
                 .count();
         return reached > voters.size() / 2;
+    }
+
+    /** Whether a voter and a majority that it reaches can fsync, as both commits and elections require. */
+    private boolean canCommit(int node) {
+        return acknowledges(node, node)
+                && voters.stream().filter(other -> acknowledges(node, other)).count() > voters.size() / 2;
     }
 
     private static boolean works(Voter voter) {

@@ -1,5 +1,7 @@
 package io.flotilla.sim.quorum;
 
+import io.flotilla.quorum.liveness.DiskFailover;
+import io.flotilla.quorum.liveness.DiskStall;
 import io.flotilla.quorum.log.ReplicatedCore;
 import io.flotilla.quorum.raft.CommandLog;
 import io.flotilla.quorum.raft.LeadershipListener;
@@ -14,8 +16,10 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -24,12 +28,26 @@ import java.util.concurrent.CompletableFuture;
 public final class Voter implements CommandLog {
     private static final int ENTRIES_AT_ONCE_MAX = 50;
     private static final int COPY_MS_MAX = 2_000;
+    private static final long TICK_NANOS = 250 * World.MS;
+    private static final long ELECTION_TIMEOUT_NANOS = World.SECOND;
 
     private final MetadataLog log;
     private final OsProcess process;
     private final ReplicatedCore core;
     private final LeadershipListener listener;
     private final List<Submission> waiting = new ArrayList<>();
+    private final DiskStall disk;
+    private final DiskFailover failover = new DiskFailover();
+    /** How many of this voter's no-ops each other voter has acknowledged. No-ops are not kept in the log. */
+    private final Map<Integer, Long> acknowledged = new TreeMap<>();
+
+    /** When each other voter will have fsynced the latest no-op. */
+    private final Map<Integer, Long> syncedAtNanos = new TreeMap<>();
+
+    private long noOps;
+    private long probedAtNanos;
+    private boolean probing;
+    private long heardAtNanos;
     private long applied;
     private long snapshotAt;
     /** Entries known to be committed. */
@@ -51,11 +69,53 @@ public final class Voter implements CommandLog {
         this.process = process;
         this.core = core;
         this.listener = listener;
+        this.disk = new DiskStall(process.clock().nanos());
     }
 
     /** Begins to work, with what its disk holds. */
     public void start() {
         log.started(this);
+        process.every(TICK_NANOS, this::tick);
+    }
+
+    /** Stands in for Ratis's election timeout and the server's disk monitor. */
+    private void tick() {
+        long now = process.clock().nanos();
+        probing &= log.isHung(node()) || now - probedAtNanos < 0;
+        if (disk.tick(probing, now)) {
+            probing = true;
+            probedAtNanos = now + log.syncNanos(node());
+        }
+        if (elected) {
+            checkDisk(now);
+        } else if (now - heardAtNanos > ELECTION_TIMEOUT_NANOS) {
+            leader = MetadataLog.NOBODY;
+        }
+        if (applied < known) {
+            plan();
+        }
+    }
+
+    private void checkDisk(long nowNanos) {
+        for (int other : log.voters()) {
+            if (other != node()) {
+                boolean synced = nowNanos - syncedAtNanos.getOrDefault(other, nowNanos) >= 0;
+                acknowledged.merge(other, synced && log.acknowledges(node(), other) ? noOps : -1, Math::max);
+            }
+        }
+        DiskFailover.Leader view = new DiskFailover.Leader(term, ready, noOps, List.copyOf(acknowledged.values()));
+        DiskFailover.Action action = failover.tick(disk, view, nowNanos);
+        if (action == DiskFailover.Action.APPEND_NO_OP) {
+            noOps++;
+            log.voters().forEach(other -> syncedAtNanos.put(other, nowNanos + log.syncNanos(other)));
+        } else if (action == DiskFailover.Action.RESIGN) {
+            resign();
+        }
+    }
+
+    @Override
+    public boolean resign() {
+        return log.resign(this);
     }
 
     int node() {
@@ -86,7 +146,8 @@ public final class Voter implements CommandLog {
 
     /** Whether it knows a leader and has applied what it knows to be committed. */
     public boolean isReady() {
-        return leader != MetadataLog.NOBODY && applied >= known;
+        boolean hangUndetected = log.isHung(node()) && !disk.isStalled();
+        return leader != MetadataLog.NOBODY && (applied >= known || hangUndetected);
     }
 
     @Override
@@ -176,6 +237,7 @@ public final class Voter implements CommandLog {
             term = inTerm;
             endLeadership();
         }
+        heardAtNanos = process.clock().nanos();
         if (by != node() || elected) {
             leader = by;
         }
@@ -200,6 +262,9 @@ public final class Voter implements CommandLog {
     }
 
     private void apply() {
+        if (log.isHung(node())) {
+            return;
+        }
         for (int i = 0; i < ENTRIES_AT_ONCE_MAX && applied < known; i++) {
             MetadataLog.Entry entry = log.entry(applied);
             if (entry == null) {

@@ -83,6 +83,7 @@ final class DegradedNode {
                 // A frozen file system blocks writes too; a hung device only fsyncs, until the page cache is full.
                 node.blockPartitionLoops(active && random.nextBoolean());
                 node.drives().forEach(drive -> drive.stallFlushes(active));
+                cluster.around().metadata().log().hangDisk(node.id(), active);
             }
             case UNREACHABLE_LEADER ->
                 cluster.machines().stream()
@@ -132,7 +133,12 @@ final class DegradedNode {
 
     private void checkLeadersStay() {
         List<Integer> before = leaderEpochs();
+        long term = cluster.around().metadata().log().term();
         runFor(2 * FAULT_NANOS);
+        if (cluster.around().metadata().log().term() != term) {
+            throw new Violation(
+                    "NoFlapping", "all disks are slow, yet the controller of term " + term + " was replaced");
+        }
         if (!leaderEpochs().equals(before)) {
             throw new Violation(
                     "NoFlapping",

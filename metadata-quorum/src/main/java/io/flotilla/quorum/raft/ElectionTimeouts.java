@@ -1,0 +1,90 @@
+package io.flotilla.quorum.raft;
+
+import io.flotilla.quorum.liveness.ElectionBackoff;
+import io.flotilla.quorum.liveness.ElectionBackoff.State;
+import java.lang.reflect.Field;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.DivisionProperties;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.util.TimeDuration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies {@link ElectionBackoff} to a Ratis division. The upper bound limits how long a candidate waits for votes and
+ * a leader for its majority. The lower bound stays fixed, because it sets the heartbeat interval.
+ */
+final class ElectionTimeouts implements DivisionProperties {
+    private static final Logger LOG = LoggerFactory.getLogger(ElectionTimeouts.class);
+
+    private final RaftServer.Division division;
+    private final DivisionProperties configured;
+    private @Nullable ElectionBackoff backoff;
+    private volatile int factor = 1;
+
+    private ElectionTimeouts(RaftServer.Division division) {
+        this.division = division;
+        this.configured = division.properties();
+    }
+
+    /** Call before the division starts. Ratis has no API to change its timeouts, so this replaces a private field. */
+    static ElectionTimeouts install(RaftServer.Division division) {
+        ElectionTimeouts timeouts = new ElectionTimeouts(division);
+        try {
+            Field field = division.getClass().getDeclaredField("divisionProperties");
+            field.setAccessible(true);
+            field.set(division, timeouts);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("Unsupported Ratis version: cannot install the election backoff", e);
+        }
+        return timeouts;
+    }
+
+    /** Timer thread only. */
+    void tick(long nowNanos) {
+        DivisionInfo info = division.getInfo();
+        if (backoff == null) {
+            backoff =
+                    new ElectionBackoff(configured.maxRpcTimeout().toLong(TimeUnit.NANOSECONDS), info.getCurrentTerm());
+        }
+        State state =
+                info.isCandidate() ? State.CANDIDATE : info.getLeaderId() == null ? State.NO_LEADER : State.HAS_LEADER;
+        int before = factor;
+        factor = backoff.tick(info.getCurrentTerm(), state, nowNanos);
+        if (factor != before) {
+            // Ratis reads this one instead until its first election ends.
+            RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+                    division.getRaftServer().getProperties(), maxRpcTimeout());
+            LOG.info(
+                    "Election timeout is now {} to {} ms: {} in term {}",
+                    minRpcTimeoutMs(),
+                    maxRpcTimeoutMs(),
+                    factor > before ? "no stable leader" : "the leader is stable",
+                    info.getCurrentTerm());
+        }
+    }
+
+    @Override
+    public TimeDuration minRpcTimeout() {
+        return configured.minRpcTimeout();
+    }
+
+    @Override
+    public TimeDuration maxRpcTimeout() {
+        long ms = Math.min((long) configured.maxRpcTimeoutMs() * factor, Integer.MAX_VALUE);
+        return TimeDuration.valueOf(ms, TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public TimeDuration rpcSleepTime() {
+        return configured.rpcSleepTime();
+    }
+
+    @Override
+    public TimeDuration rpcSlownessTimeout() {
+        return configured.rpcSlownessTimeout();
+    }
+}
