@@ -2,6 +2,7 @@ package io.flotilla.quorum.raft;
 
 import java.io.IOException;
 import java.io.Reader;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -40,8 +41,6 @@ record MetaProperties(NodeIdentity identity, UUID directoryId, boolean formatted
         Properties properties = new Properties();
         try (Reader reader = Files.newBufferedReader(file)) {
             properties.load(reader);
-        }
-        try {
             String version = required(properties, "version");
             if (!version.equals(VERSION)) {
                 throw new StorageRefusedException(file + " has version " + version + "; this release reads version "
@@ -49,9 +48,12 @@ record MetaProperties(NodeIdentity identity, UUID directoryId, boolean formatted
             }
             NodeIdentity identity = identity(properties);
             UUID directoryId = UUID.fromString(required(properties, "directory.id"));
-            return Optional.of(
-                    new MetaProperties(identity, directoryId, Boolean.parseBoolean(required(properties, "formatted"))));
-        } catch (IllegalArgumentException e) {
+            String formatted = required(properties, "formatted");
+            if (!formatted.equals("true") && !formatted.equals("false")) { // false deletes the Raft storage
+                throw new IllegalArgumentException("formatted is neither true nor false");
+            }
+            return Optional.of(new MetaProperties(identity, directoryId, Boolean.parseBoolean(formatted)));
+        } catch (IllegalArgumentException | CharacterCodingException e) {
             throw new StorageRefusedException(file + " is corrupt (" + e.getMessage()
                     + "). Restore it from a backup, or rebuild this node: " + SnapshotFiles.WAY_OUT);
         }

@@ -28,7 +28,7 @@ final class StoragePreflight {
     }
 
     /**
-     * Checks identity and storage, repairs a torn tail, and says how Ratis is to open the storage.
+     * Checks identity and storage, repairs what is safe to repair, and says how Ratis is to open the storage.
      *
      * @throws StorageRefusedException when starting would endanger the cluster
      */
@@ -56,6 +56,7 @@ final class StoragePreflight {
         }
         refuseLostStorage();
         int open = OpenSegment.repairTail(config.groupDirectory().resolve("current"));
+        StorageRepair.run(config.groupDirectory(), config.directory().resolve("corrupt"));
         StoredLog.dropBehindSnapshot(config.groupDirectory(), open);
         return StartupOption.RECOVER;
     }

@@ -18,6 +18,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
@@ -38,7 +39,7 @@ final class StoredLog {
     private static final Logger LOG = LoggerFactory.getLogger(StoredLog.class);
     private static final Pattern SNAPSHOT = Pattern.compile("snapshot\\.(\\d+)_(\\d+)");
     private static final Pattern SEGMENT = Pattern.compile("log_(inprogress_)?(\\d+)(-\\d+)?");
-    private static final SizeInBytes ENTRY_BYTES_MAX = SizeInBytes.valueOf(2L * RaftSettings.APPENDER_BYTES_MAX);
+    static final SizeInBytes ENTRY_BYTES_MAX = SizeInBytes.valueOf(2L * RaftSettings.APPENDER_BYTES_MAX);
     private static final long NONE = -1;
 
     private final ReplicatedCore core;
@@ -76,10 +77,15 @@ final class StoredLog {
 
     /** Oldest first. Empty ones are left alone: Ratis would delete them where it looks at their names. */
     private static List<Path> segments(Path current) throws IOException {
+        return allSegments(current).stream()
+                .filter(file -> file.toFile().length() > 0)
+                .toList();
+    }
+
+    static List<Path> allSegments(Path current) throws IOException {
         try (Stream<Path> files = Files.list(current)) {
             return files.filter(file ->
                             SEGMENT.matcher(String.valueOf(file.getFileName())).matches())
-                    .filter(file -> file.toFile().length() > 0)
                     .sorted(Comparator.comparingLong(StoredLog::firstIndex))
                     .toList();
         }
@@ -108,13 +114,13 @@ final class StoredLog {
         DurableFiles.syncDirectory(current);
     }
 
-    private static long lastIndex(Path segment, int open) {
+    static long lastIndex(Path segment, int open) {
         Matcher name = SEGMENT.matcher(String.valueOf(segment.getFileName()));
         boolean closed = name.matches() && name.group(3) != null;
         return closed ? Long.parseLong(name.group(3).substring(1)) : firstIndex(segment) + open - 1;
     }
 
-    private static long firstIndex(Path segment) {
+    static long firstIndex(Path segment) {
         Matcher name = SEGMENT.matcher(String.valueOf(segment.getFileName()));
         return name.matches() ? Long.parseLong(name.group(2)) : NONE;
     }
@@ -136,25 +142,46 @@ final class StoredLog {
     }
 
     /** The state after all entries up to the index. */
-    private record Snapshot(Path file, long term, long index) {
+    record Snapshot(Path file, long term, long index) {
         boolean isSound() throws IOException {
-            return MD5FileUtil.computeMd5ForFile(file.toFile()).equals(MD5FileUtil.readStoredMd5ForFile(file.toFile()));
+            if (!isFinished()) {
+                return false;
+            }
+            MD5Hash actual = MD5FileUtil.computeMd5ForFile(file.toFile());
+            try {
+                return actual.equals(MD5FileUtil.readStoredMd5ForFile(file.toFile()));
+            } catch (IOException malformedDigest) {
+                return false;
+            }
+        }
+
+        /** The digest is written last. */
+        boolean isFinished() {
+            return Files.exists(digestFile());
+        }
+
+        Path digestFile() {
+            return MD5FileUtil.getDigestFileForFile(file.toFile()).toPath();
         }
     }
 
     /** The newest snapshot that was finished. */
     private static Optional<Snapshot> newestSnapshot(Path group) throws IOException {
+        return snapshots(group).stream().filter(Snapshot::isFinished).max(Comparator.comparingLong(Snapshot::index));
+    }
+
+    static List<Snapshot> snapshots(Path group) throws IOException {
         Path directory = group.resolve("sm");
         List<Snapshot> snapshots = new ArrayList<>();
         try (Stream<Path> files = Files.exists(directory) ? Files.list(directory) : Stream.empty()) {
             for (Path file : files.toList()) {
                 Matcher name = SNAPSHOT.matcher(String.valueOf(file.getFileName()));
-                if (name.matches() && MD5FileUtil.readStoredMd5ForFile(file.toFile()) != null) {
+                if (name.matches()) {
                     snapshots.add(new Snapshot(file, Long.parseLong(name.group(1)), Long.parseLong(name.group(2))));
                 }
             }
         }
-        return snapshots.stream().max(Comparator.comparingLong(Snapshot::index));
+        return snapshots;
     }
 
     private void loadSnapshot(Path group) throws IOException {

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.apache.ratis.thirdparty.com.google.common.util.concurrent.MoreExecutors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -81,6 +82,27 @@ class SnapshotsTest {
         }
     }
 
+    /** A same-thread pool finishes the write while Ratis is still handling the request that started it. */
+    @Test
+    void oneThatIsWrittenAtOnceIsStillPublished() throws Exception {
+        SnapshotPolicy everyInstant = new SnapshotPolicy(1_000_000, Long.MAX_VALUE, 200, 0);
+        RaftConfig config = Quorum.configOf(1, Quorum.freeVoters(1), directory, Quorum.tuning(1, everyInstant));
+        try (Lent lent = new Lent()) {
+            RaftRuntime usual = lent.runtime();
+            RaftRuntime direct = new RaftRuntime(
+                    MoreExecutors.newDirectExecutorService(), usual.timer(), usual.fatal(), usual.leadership());
+            try (MetadataRaft raft = MetadataRaft.start(config, new JournalCore(), direct)) {
+                Await.until("a leader", raft::isLeader);
+                SubmitOutcome.Applied applied =
+                        (SubmitOutcome.Applied) raft.barrier(Quorum.TIMEOUT).join();
+
+                Path snapshot =
+                        config.groupDirectory().resolve("sm/snapshot." + applied.term() + "_" + applied.index());
+                Await.until("a snapshot", () -> Files.exists(snapshot));
+            }
+        }
+    }
+
     @Test
     void aFollowerThatIsTooFarBehindGetsASnapshotAndThenTheLog() throws Exception {
         SnapshotPolicy everyEightMegabytes = new SnapshotPolicy(1_000_000, 8L << 20, 3_600_000, 0);
@@ -107,7 +129,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void aDamagedSnapshotIsRefused() throws Exception {
+    void aDamagedSnapshotIsRefusedOnceItsLogIsGone() throws Exception {
         SnapshotPolicy atOnce = new SnapshotPolicy(1, Long.MAX_VALUE, 3_600_000, 0);
         try (Quorum quorum = Quorum.of(1, directory, Quorum.tuning(1, atOnce))) {
             quorum.leader().apply("a");
@@ -117,6 +139,7 @@ class SnapshotsTest {
             byte[] bytes = Files.readAllBytes(snapshot);
             bytes[bytes.length - 1] ^= 1;
             Files.write(snapshot, bytes);
+            Files.delete(quorum.config(1).groupDirectory().resolve("current/log_inprogress_0"));
 
             assertThatThrownBy(() -> quorum.start(1))
                     .isInstanceOf(IOException.class)
