@@ -158,7 +158,7 @@ public final class Availability {
                 .orElse(0);
     }
 
-    /** The stall that outlasted a survivable fault although there was time to fail over. */
+    /** The longest stall that outlasted a survivable fault although there was time to fail over. */
     public Optional<Stall> neverResumed(FaultWindow window, Lane lane) {
         long end = window.end().tNanos();
         long since = end - TARGET_NANOS - (lane.workload().isGroup() ? SESSION_TIMEOUT_NANOS : 0);
@@ -168,7 +168,7 @@ public final class Availability {
         }
         return stalls(lane)
                 .filter(stall -> stall.from().tNanos() <= since && stall.to().tNanos() >= end)
-                .findFirst();
+                .max(Comparator.comparingLong(Stall::nanos));
     }
 
     void check(Facts facts, Findings findings) {
