@@ -30,7 +30,8 @@ class DamagedLeaderTest {
 
     /** Nobody reads the logs but those who need them. */
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.ofNodes(3, Map.of("log.scrub.bytes.per.second", "0"));
+    static final TestCluster CLUSTER =
+            TestCluster.ofNodes(3, Map.of("log.scrub.bytes.per.second", "0", "http.api.enable", "true"));
 
     @Test
     void theReaderThatMeetsTheDamageIsServedByAnotherReplicaAndTheLeaderIsRepaired() {

@@ -11,6 +11,9 @@ import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,8 +35,15 @@ class OnlyCopyTest {
     private static final Duration FOUND = Duration.ofSeconds(60);
 
     @RegisterExtension
-    static final TestCluster CLUSTER =
-            TestCluster.ofNodes(1, Map.of("log.scrub.interval.ms", "1000", "log.scrub.bytes.per.second", "20000000"));
+    static final TestCluster CLUSTER = TestCluster.ofNodes(
+            1,
+            Map.of(
+                    "log.scrub.interval.ms",
+                    "1000",
+                    "log.scrub.bytes.per.second",
+                    "20000000",
+                    "http.api.enable",
+                    "true"));
 
     @Test
     void itIsReadBelowTheDamageAndNeitherWrittenNorTouched() throws IOException {
@@ -51,6 +61,7 @@ class OnlyCopyTest {
             long damagedFrom = damagedFrom(segment);
             assertReadBelow(damagedFrom);
             assertNotWritten(damagedFrom, segment);
+            assertHttpReadFails(damagedFrom);
 
             node.kill();
             node.start();
@@ -107,6 +118,16 @@ class OnlyCopyTest {
                     .hasMessageContaining("corrupt from offset " + damagedFrom)
                     .hasMessageContaining(segment.getFileName().toString())
                     .hasMessageContaining("restore the file");
+        }
+    }
+
+    private static void assertHttpReadFails(long damagedFrom) throws IOException {
+        var url = URI.create("http://" + CLUSTER.http(1) + "/v1/topics/only/records")
+                .toURL();
+        var connection = (HttpURLConnection) url.openConnection();
+        assertThat(connection.getResponseCode()).isEqualTo(503);
+        try (var body = connection.getErrorStream()) {
+            assertThat(body).asString(StandardCharsets.UTF_8).contains("corrupt from offset " + damagedFrom);
         }
     }
 

@@ -61,6 +61,8 @@ final class BudgetedFetchTransport implements FetchTransport {
 
     private String lastError = NO_LEADER;
 
+    private @Nullable FlotillaError corruptOnlyCopy;
+
     private record Outage(long firstNanos, long lastNanos) {}
 
     private record Key(TopicId topic, int partition) {}
@@ -206,7 +208,35 @@ final class BudgetedFetchTransport implements FetchTransport {
 
     @Override
     public void findOffsets(Endpoint leader, List<OffsetCall> queries, long timeoutMs) {
-        delegate.findOffsets(leader, queries, timeoutMs);
+        delegate.findOffsets(
+                leader, queries.stream().map(this::checkingCorruption).toList(), timeoutMs);
+    }
+
+    private OffsetCall checkingCorruption(OffsetCall call) {
+        return new OffsetCall(call.where(), call.question(), new OffsetListener() {
+            @Override
+            public void found(FoundOffset offset) {
+                call.listener().found(offset);
+            }
+
+            @Override
+            public void failed(FlotillaError error) {
+                checkCorruption(error);
+                call.listener().failed(error);
+            }
+        });
+    }
+
+    /** Of a read's storage errors, only that of a corrupt replica without a successor has a retry delay. */
+    private void checkCorruption(@Nullable FlotillaError error) {
+        if (error != null && error.code() == ErrorCode.KAFKA_STORAGE_ERROR && error.retryAfterMs() > 0) {
+            corruptOnlyCopy = error;
+        }
+    }
+
+    @Nullable
+    FlotillaError corruptOnlyCopy() {
+        return corruptOnlyCopy;
     }
 
     @Override
@@ -258,6 +288,7 @@ final class BudgetedFetchTransport implements FetchTransport {
                 } else {
                     progressNanos = error == null ? clock.nanos() : progressNanos;
                     lastError = error == null ? NO_LEADER : error.message();
+                    checkCorruption(error);
                     listener.answered(response);
                 }
             } finally {

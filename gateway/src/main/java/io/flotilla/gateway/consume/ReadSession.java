@@ -180,6 +180,11 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
             close(failure);
             return NEVER;
         }
+        FlotillaError corrupt = records.corruptOnlyCopy();
+        if (corrupt != null) {
+            close(corrupt);
+            return NEVER;
+        }
         return records.advance(now, !canDeliver());
     }
 

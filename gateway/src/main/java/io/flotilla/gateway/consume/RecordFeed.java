@@ -104,7 +104,7 @@ final class RecordFeed {
                 context.transports().watch(caller, loop), List.of(context.self()), Limits.RETRY_BACKOFF, random);
         FetchTransport direct = context.transports().fetch(caller, loop);
         this.transport = new BudgetedFetchTransport(direct, memory, context.clock(), wake, this::takeEvents);
-        this.lookup = new OffsetLookup(metadata, direct, Limits.RETRY_BACKOFF, random);
+        this.lookup = new OffsetLookup(metadata, transport, Limits.RETRY_BACKOFF, random);
         // The transport bounds the buffer, the wait and the timeout.
         FetchSettings settings = new FetchSettings(
                 new FetchSettings.Sizes(1, BudgetedFetchTransport.FETCH_BYTES, Long.MAX_VALUE),
@@ -117,6 +117,12 @@ final class RecordFeed {
 
     OffsetLookup lookup() {
         return lookup;
+    }
+
+    /** The error of a partition that has no intact replica online, once the buffered records are delivered. */
+    @Nullable
+    FlotillaError corruptOnlyCopy() {
+        return buffered.isEmpty() ? transport.corruptOnlyCopy() : null;
     }
 
     /** Starts fetching at the partition's position, or by the reset policy if that is unknown. */

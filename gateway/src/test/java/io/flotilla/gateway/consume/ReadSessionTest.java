@@ -190,6 +190,22 @@ class ReadSessionTest {
     }
 
     @Test
+    void aCorruptOnlyCopyFailsTheReadAfterItsBufferedRecords() {
+        leader.append(0, 2, 10);
+        var sink = gateway.read(ReadRequest.newBuilder().setPartition(0), 1);
+        leader.append(0, 2, 10);
+        leader.fetchError = FlotillaError.notApplied(ErrorCode.KAFKA_STORAGE_ERROR, "corrupt")
+                .withRetryAfterMs(1_000);
+        gateway.pass(1_000);
+
+        gateway.resume(sink);
+        gateway.pass(2_000);
+
+        assertThat(offsets(sink)).startsWith(0L, 1L);
+        assertThat(sink.status).isEqualTo("KAFKA_STORAGE_ERROR: corrupt");
+    }
+
+    @Test
     void aLastingFetchErrorIsReported() {
         leader.append(0, 1, 1);
         leader.fetchError = FlotillaError.notApplied(ErrorCode.KAFKA_STORAGE_ERROR, "the disk failed");
