@@ -16,7 +16,6 @@
     <module>simulated-disk</module>
     <module>metadata-quorum</module>
     <module>broker</module>
-    <module>test-kit</module>
     <module>client</module>
     <module>gateway</module>
     <module>server</module>
@@ -97,7 +96,6 @@
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-model</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-metadata-quorum</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-broker</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-test-kit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-gateway</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
