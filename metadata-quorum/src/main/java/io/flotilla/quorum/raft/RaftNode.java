@@ -248,6 +248,12 @@ final class RaftNode {
         return division.getCommitInfos().stream().anyMatch(voter -> voter.getCommitIndex() > applied);
     }
 
+    /** Blocks until the old connections are closed. */
+    void reconnect(Voter voter) {
+        LOG.info("Voter {} is reachable again at {}; reconnecting", voter.id(), voter.address());
+        server.getServerRpc().handleException(Peers.id(voter.id()), new IOException("stale connection"), true);
+    }
+
     void adjustElectionTimeout() {
         timeouts.tick(runtime.clock().nanos());
     }

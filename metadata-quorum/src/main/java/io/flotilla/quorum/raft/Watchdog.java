@@ -31,7 +31,11 @@ final class Watchdog implements AutoCloseable {
     /** While space is short, a snapshot is thought of after so many checks. */
     private static final int SAVING_CHECKS = 20;
 
+    /** Silent voters are probed once in so many checks. */
+    private static final int RECONNECT_CHECKS = 4;
+
     private final RaftNode node;
+    private final PeerReconnects reconnects;
     private final FreeSpace space;
     private final DiskMonitor disk;
     private final Consumer<Duration> commitNoOp;
@@ -52,6 +56,8 @@ final class Watchdog implements AutoCloseable {
     /** Checks since space became short. Timer only. */
     private int shortChecks;
 
+    private int connectionChecks;
+
     Watchdog(
             RaftNode node,
             FreeSpace space,
@@ -62,6 +68,7 @@ final class Watchdog implements AutoCloseable {
         this.node = node;
         this.space = space;
         this.disk = disk;
+        this.reconnects = new PeerReconnects(runtime.pool(), PeerReconnects::isReachable, node::reconnect);
         this.commitNoOp = commitNoOp;
         this.runtime = runtime;
         this.tuning = tuning;
@@ -85,6 +92,7 @@ final class Watchdog implements AutoCloseable {
             node.adjustElectionTimeout();
             disk.tick(() -> commitNoOp.accept(NO_OP_TIMEOUT));
             wakeReturnedFollowers();
+            checkConnections();
             saveSpace();
             if (node.hasPreparedSnapshot()) { // Ratis drops a request that arrives while it handles the previous one
                 requestSnapshot(node::requestSnapshot);
@@ -129,6 +137,20 @@ final class Watchdog implements AutoCloseable {
         }
         if (returned) {
             commitNoOp.accept(NO_OP_TIMEOUT);
+        }
+    }
+
+    private void checkConnections() {
+        if (++connectionChecks % RECONNECT_CHECKS != 0) {
+            return;
+        }
+        QuorumStatus status = node.status();
+        for (MemberProgress member : status.voters()) {
+            if (member.voter().id() != node.id()) {
+                boolean silent = status.leader().isEmpty()
+                        || member.lastContactMs() > tuning.election().timeoutMsMax();
+                reconnects.check(member.voter(), silent);
+            }
         }
     }
 
