@@ -52,11 +52,24 @@ public final class TopicResolver {
         }
         return controllerRevision
                 .get()
-                .thenCompose(revision -> awaitRevision.apply(Math.max(1, revision), caller))
-                .thenApply(current -> require(current, name, partition));
+                .thenCompose(revision -> awaitRevision
+                        .apply(Math.max(1, revision), caller)
+                        .thenApply(current -> require(current, revision >= 0, name, partition)));
     }
 
-    private static TopicImage require(MetadataImage image, String name, int partition) {
+    /** @param upToDate false if no controller confirmed the image, which after a restart may lack even old topics */
+    private static TopicImage require(MetadataImage image, boolean upToDate, String name, int partition) {
+        if (!upToDate
+                && partition >= 0
+                && image.topics()
+                        .named(name)
+                        .filter(known -> has(known, partition))
+                        .isEmpty()) {
+            throw error(
+                    ErrorCode.LEADER_NOT_AVAILABLE,
+                    "this broker does not know partition " + partition + " of topic '" + name
+                            + "' and cannot reach the controller; retry later or on another broker");
+        }
         TopicImage topic = image.topics()
                 .named(name)
                 .orElseThrow(() -> error(

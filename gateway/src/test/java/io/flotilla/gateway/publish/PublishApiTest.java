@@ -23,6 +23,7 @@ import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.PublishResult;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -274,6 +275,20 @@ class PublishApiTest {
         gateway.pass(0);
 
         assertThat(sent).flatMap(Sent::batches).map(BatchView::recordCount).containsExactly(1, 3);
+    }
+
+    @Test
+    void withoutAControllerAnUnknownTopicIsUnavailableRatherThanMissing() {
+        gateway.deleteTopic();
+        gateway.controllerRevision.complete(-1L);
+        assertThat(gateway.api.createToken(
+                        CreateProducerTokenRequest.newBuilder()
+                                .setTopic(PublishFixture.TOPIC)
+                                .build(),
+                        CALLER))
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withMessageContaining("LEADER_NOT_AVAILABLE");
     }
 
     @Test
