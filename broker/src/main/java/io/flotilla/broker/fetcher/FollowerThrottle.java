@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps what replicas of a reassignment fetch, all those of this broker together, within
@@ -53,6 +54,9 @@ public final class FollowerThrottle implements ReplicaRequestSender {
     private final Map<PartitionId, Committed> committed = new TreeMap<>();
     /** What was let through and the rate has not paid for; 0 or more. */
     private double owedBytes;
+
+    /** A fetch is released only when nothing is owed, so only the latest reservation can be unpaid. */
+    private @Nullable PartitionId lastReserved;
 
     private long paidAtNanos;
     /** A timer will look at what is held, at lookAtNanos. */
@@ -92,12 +96,12 @@ public final class FollowerThrottle implements ReplicaRequestSender {
         }
         synchronized (this) {
             if (request.type() instanceof ReplicaRequestType.Fetch fetch) {
-                releaseReservation(partition, 0); // whoever asks again has lost the answer with its stream
+                cancelReservation(partition); // a repeated fetch means that the previous one was lost
                 fetch(leaderId, partition, request, fetch);
             } else {
                 if (request.type() instanceof ReplicaRequestType.Stop) {
                     held.computeIfPresent(partition, (id, turn) -> turn.leaderId() == leaderId ? null : turn);
-                    releaseReservation(partition, 0);
+                    cancelReservation(partition);
                     committed.remove(partition);
                 }
                 fetcher.enqueue(leaderId, partition, request);
@@ -151,6 +155,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
             waiting.remove();
             if (rate != Long.MAX_VALUE) {
                 reserved.put(next.getKey(), next.getValue().bytes());
+                lastReserved = next.getKey();
                 owedBytes += next.getValue().bytes();
             }
             send(next.getKey(), next.getValue());
@@ -189,6 +194,18 @@ public final class FollowerThrottle implements ReplicaRequestSender {
 
     private void send(PartitionId partition, ThrottledFetch turn) {
         fetcher.enqueue(turn.leaderId(), partition, turn.question());
+    }
+
+    /**
+     * Drops a lost or stopped fetch. Refunding paid reservations would release one fetch per partition at once after a
+     * reconnect.
+     */
+    private void cancelReservation(PartitionId partition) {
+        if (partition.equals(lastReserved)) {
+            releaseReservation(partition, 0);
+        } else {
+            reserved.remove(partition);
+        }
     }
 
     /** The fetch under way brought so much: what was kept for it beyond that is free again. */

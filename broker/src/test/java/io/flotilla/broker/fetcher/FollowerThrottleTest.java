@@ -26,6 +26,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicas that come with a reassignment fetch within the rate; everybody else fetches as always. */
 class FollowerThrottleTest {
@@ -119,6 +121,32 @@ class FollowerThrottleTest {
         fetch(0, 0);
 
         assertThat(partitionsAsked()).containsExactly(0, 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void fetchesLostWhileDisconnectedAreNotResentInABurst(boolean stopFirst) {
+        PartitionState[] many = new PartitionState[MANY_PARTITIONS];
+        Arrays.fill(many, coming(List.of(1, 2)));
+        image = change(threeBrokers(), orders(many)).after();
+        limit(RATE);
+        for (int partition = 0; partition < MANY_PARTITIONS; partition++) {
+            fetch(partition, 0);
+        }
+        loop.pass(MANY_PARTITIONS * 2_000);
+        asked.clear();
+
+        for (int partition = 0; partition < MANY_PARTITIONS; partition++) {
+            if (stopFirst) {
+                ask(partition, new ReplicaRequestType.Stop());
+            }
+            fetch(partition, 0);
+        }
+        asked.removeIf(sent -> sent.question().type() instanceof ReplicaRequestType.Stop);
+
+        assertThat(partitionsAsked()).containsExactly(0);
+        loop.pass(2_010);
+        assertThat(partitionsAsked()).containsExactly(0, 1, 2);
     }
 
     @Test
