@@ -7,6 +7,7 @@ import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OperationResult;
 import io.flotilla.client.PartitionReassignment;
+import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
@@ -48,6 +49,7 @@ class ThrottledReassignmentTest {
     /** When the present run of the new node began to fetch, what it had, and what there was to fetch. */
     private long beganNanos;
 
+    private long rate;
     private long beganWith;
     private long filledBytes;
     private final List<String> excesses = new ArrayList<>();
@@ -74,16 +76,14 @@ class ThrottledReassignmentTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, TOPIC)) {
             load.valuesOf(FILL_CHARS).awaitMore(FILL_RECORDS);
             load.valuesOf(1).atMost(500).awaitMore(100);
-            limit();
-            begin();
+            limit(RATE);
+            begin(RATE);
             CLUSTER.admin().alterPartitionReassignments(targets).forEach(OperationResult::orThrow);
 
             awaitCopied(filledBytes / 4);
             CLUSTER.node(NEW).kill();
             load.awaitMore(200);
-            CLUSTER.node(NEW).start();
-            CLUSTER.awaitReady(NODES);
-            begin();
+            restartNewNode();
             awaitCopied(filledBytes / 2);
             int leader = leaderOfMoving();
             CLUSTER.node(leader).kill();
@@ -101,15 +101,34 @@ class ThrottledReassignmentTest {
         assertThat(CLUSTER.awaitEqualReplicas(TOPIC)).hasSize(PARTITIONS * 3);
     }
 
-    private static void limit() {
-        CLUSTER.admin()
-                .alterConfigs(Map.of(
-                        ConfigResource.broker(NEW),
-                        List.of(ConfigChange.set("follower.replication.throttled.rate", Long.toString(RATE)))))
-                .forEach(OperationResult::orThrow);
+    /**
+     * A broker fetches before it is unfenced. A measurement that began with fetches in flight would count their bytes
+     * but not the time that paid for them, so the node starts at one byte per second.
+     */
+    private void restartNewNode() {
+        limit(1);
+        begin(1);
+        CLUSTER.node(NEW).start();
+        CLUSTER.awaitNodeReady(NEW);
+        CLUSTER.awaitReady(NODES);
+        look();
+        begin(RATE);
+        limit(RATE);
     }
 
-    private void begin() {
+    /** Retries, since the killed node may have been the active controller. */
+    private static void limit(long bytesPerSecond) {
+        ConfigChange change = ConfigChange.set("follower.replication.throttled.rate", Long.toString(bytesPerSecond));
+        Await.until("the throttle is set", MOVED, () -> {
+            CLUSTER.admin()
+                    .alterConfigs(Map.of(ConfigResource.broker(NEW), List.of(change)))
+                    .forEach(OperationResult::orThrow);
+            return true;
+        });
+    }
+
+    private void begin(long bytesPerSecond) {
+        rate = bytesPerSecond;
         filledBytes = largestBytes();
         beganNanos = clock.nanos();
         beganWith = bytes(NEW);
@@ -141,7 +160,7 @@ class ThrottledReassignmentTest {
         long copied = bytes(NEW);
         long came = copied - beganWith;
         long written = largestBytes() - filledBytes;
-        long allowed = RATE * (clock.nanos() - beganNanos) / 1_000_000_000L + written + SLACK_BYTES;
+        long allowed = rate * (clock.nanos() - beganNanos) / 1_000_000_000L + written + SLACK_BYTES;
         looks++;
         if (came > allowed) {
             excesses.add(came + " bytes came to node " + NEW + ", where " + allowed + " are allowed");
@@ -149,13 +168,19 @@ class ThrottledReassignmentTest {
         return copied;
     }
 
-    /** A broker from before the move that leads a partition on its way. */
+    /** The leader of a moving partition. Leaders are read first, since a move that completes may change its leader. */
     private static int leaderOfMoving() {
-        PartitionReassignment moving =
-                CLUSTER.admin().listPartitionReassignments().get(0);
-        int leader = CLUSTER.leader(TOPIC, moving.partition().partition());
-        assertThat(moving.adding()).doesNotContain(leader);
-        return leader;
+        int[] leader = {0};
+        Await.until("a moving partition has a leader", MOVED, () -> {
+            TopicDescription topic =
+                    CLUSTER.admin().describeTopics(List.of(TOPIC)).get(TOPIC);
+            PartitionReassignment moving =
+                    CLUSTER.admin().listPartitionReassignments().get(0);
+            leader[0] = topic.partitions().get(moving.partition().partition()).leader();
+            assertThat(moving.adding()).doesNotContain(leader[0]);
+            return leader[0] > 0;
+        });
+        return leader[0];
     }
 
     private static Map<TopicPartition, List<Integer>> replicas() {
