@@ -40,7 +40,7 @@ class ThrottledReassignmentTest {
     /** What a node lets through before it first waits, and a large batch at its end. */
     private static final long SLACK_BYTES = 256 << 10;
 
-    private static final Duration MOVED = Duration.ofSeconds(120);
+    private static final Duration MOVED = Duration.ofMinutes(2);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(NODES);

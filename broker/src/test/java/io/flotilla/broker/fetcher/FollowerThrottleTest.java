@@ -207,7 +207,7 @@ class FollowerThrottleTest {
                     fetch(partition, ++logEnds[partition]);
                 }
             }
-            assertThat(brought).isBetween(second * 4 * RATE / 2, second * 4 * RATE + FollowerThrottle.FETCH_BYTES_MAX);
+            assertThat(brought).isBetween(RATE * 4 * second / 2, RATE * 4 * second + FollowerThrottle.FETCH_BYTES_MAX);
         }
         assertThat(logEnds).doesNotContain(0);
     }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The nodes of a cluster on this host, their files, and waits on the cluster's state. Not thread-safe. */
 public class LocalCluster<N extends TestNode> implements AutoCloseable {
-    protected static final Duration READY = Duration.ofSeconds(120);
+    protected static final Duration READY = Duration.ofMinutes(2);
     private static final int PROBE_TIMEOUT_MS = 5_000;
 
     protected final ClusterLayout layout;
