@@ -5,12 +5,17 @@ import io.flotilla.quorum.raft.FatalStop;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
+import org.slf4j.MarkerFactory;
 
 /**
  * Halts the node when continuing could do harm: a broken invariant, a failed log, a superseded registration.
  * Acknowledged records are safe on disk, and the next startup recovers. Thread-safe.
  */
 final class FatalFaultHandler implements FatalStop, Thread.UncaughtExceptionHandler {
+    /** Marks the line that says why the process exits. The appender waits for it even if the output is stalled. */
+    static final Marker FATAL = MarkerFactory.getMarker("FATAL");
+
     private static final Logger LOG = LoggerFactory.getLogger(FatalFaultHandler.class);
     private static final int EXIT_CODE = 3;
 
@@ -33,6 +38,7 @@ final class FatalFaultHandler implements FatalStop, Thread.UncaughtExceptionHand
     @Override
     public void stop(String reason, Throwable cause) {
         LOG.error(
+                FATAL,
                 "halting this node: {}",
                 DescriptorExhaustion.caused(cause) ? DescriptorExhaustion.ADVICE : reason,
                 cause);
@@ -41,7 +47,7 @@ final class FatalFaultHandler implements FatalStop, Thread.UncaughtExceptionHand
 
     /** As {@link #stop(String, Throwable)}, where nothing was thrown. */
     void stop(String reason) {
-        LOG.error("halting this node: {}", reason);
+        LOG.error(FATAL, "halting this node: {}", reason);
         halt.stop(reason, new IllegalStateException(reason));
     }
 

@@ -60,7 +60,7 @@ public final class ServerProcess {
                             "shutdown"));
             node.start(faultHandler);
         } catch (ConfigException | StartupException e) {
-            LOG.error("cannot start: {}", e.getMessage());
+            LOG.error(FatalFaultHandler.FATAL, "cannot start: {}", e.getMessage());
             LOG.debug("cause of the startup failure", e);
             return 1;
         }

@@ -20,12 +20,13 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> {
     static final int QUEUED_LINES_MAX = 10_000;
     private static final long WAIT_MS = 250;
+    private static final long FATAL_WAIT_MS = 5_000;
 
     private final AtomicLong dropped = new AtomicLong();
     private final ThreadPoolExecutor writer = new ThreadPoolExecutor(
+            1, // never times out: a node that cannot create threads must still log why it halts
+            1,
             0,
-            1,
-            1,
             TimeUnit.MINUTES,
             new LinkedBlockingQueue<>(QUEUED_LINES_MAX),
             task -> {
@@ -44,7 +45,9 @@ public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> 
             write(line);
             written.countDown();
         });
-        if (!stalled && !Uninterruptibles.awaitUninterruptibly(written, WAIT_MS, TimeUnit.MILLISECONDS)) {
+        boolean fatal = event.getMarkerList() != null && event.getMarkerList().contains(FatalFaultHandler.FATAL);
+        long waitMs = fatal ? FATAL_WAIT_MS : WAIT_MS;
+        if ((fatal || !stalled) && !Uninterruptibles.awaitUninterruptibly(written, waitMs, TimeUnit.MILLISECONDS)) {
             stalled = true;
             writer.execute(() -> write(new byte[0])); // clears the flag if the line was written just now
         }

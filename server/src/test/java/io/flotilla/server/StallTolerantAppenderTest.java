@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.encoder.EchoEncoder;
@@ -10,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 
 class StallTolerantAppenderTest {
     @Test
@@ -42,5 +44,42 @@ class StallTolerantAppenderTest {
         assertThat(output.join())
                 .containsSubsequence("line 0;", "line 9000;", "Dropped")
                 .doesNotContain("line 11000;");
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aFatalFaultWaitsForItsQueuedLine() {
+        CompletableFuture<Boolean> thaw = new CompletableFuture<>();
+        ByteArrayOutputStream output = new ByteArrayOutputStream() {
+            @Override
+            public void write(byte[] line) {
+                thaw.join();
+                writeBytes(line);
+            }
+        };
+        Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+        StallTolerantAppender appender = new StallTolerantAppender();
+        appender.setContext(root.getLoggerContext());
+        appender.setEncoder(new EchoEncoder<>());
+        appender.start();
+        appender.setOutputStream(output);
+        CompletableFuture<String> atHalt = new CompletableFuture<>();
+        FatalFaultHandler handler = new FatalFaultHandler(
+                (reason, cause) -> atHalt.complete(output.toString(StandardCharsets.UTF_8)), () -> {});
+        Thread failing = new Thread(() -> handler.stop("the log failed"));
+
+        root.addAppender(appender);
+        try {
+            root.error("This line stalls the output");
+            failing.start();
+            while (failing.isAlive() && failing.getState() != Thread.State.TIMED_WAITING) {
+                Thread.onSpinWait();
+            }
+            thaw.complete(true);
+
+            assertThat(atHalt.join()).contains("the log failed");
+        } finally {
+            root.detachAppender(appender);
+        }
     }
 }
