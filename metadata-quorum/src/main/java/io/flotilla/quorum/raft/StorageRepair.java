@@ -145,11 +145,12 @@ final class StorageRepair {
         List<LogEntryProto> logged = log.stream()
                 .flatMap(segment -> segment.configurations().stream())
                 .toList();
-        if (!Files.exists(file) || isIntact(Files.readAllBytes(file), logged)) {
+        boolean exists = Files.exists(file); // an interrupted repair leaves it missing
+        if (exists && isIntact(Files.readAllBytes(file), logged)) {
             return;
         }
         boolean committedOneIsLogged = !logged.isEmpty() && logged.get(0).getIndex() <= Math.max(snapshotIndex, 0);
-        if (!committedOneIsLogged) {
+        if (exists && !committedOneIsLogged) {
             throw refusal(file + " is corrupt, and the log no longer records the voters");
         }
         unusable.put(file, file + " is corrupt; the log records the voters");

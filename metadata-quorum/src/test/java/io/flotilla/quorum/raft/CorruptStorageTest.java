@@ -127,6 +127,17 @@ class CorruptStorageTest {
     }
 
     @Test
+    void anInterruptedRepairOfTheVotersIsCompleted() throws IOException {
+        Path configuration = file("current/raft-meta.conf");
+        byte[] original = Files.readAllBytes(configuration);
+        Files.delete(configuration);
+
+        StorageRepair.run(config.groupDirectory(), directory.resolve("corrupt"));
+
+        assertThat(configuration).hasBinaryContent(original);
+    }
+
+    @Test
     void aTermBelowThatOfTheLogIsRefused() throws IOException {
         Path meta = file("current/raft-meta");
         Files.writeString(meta, Files.readString(meta).replace("term=3", "term=2"));
