@@ -68,6 +68,13 @@ class RepetitionTest {
         }
     }
 
+    private Command.Builder unfence() {
+        cluster.fence(1);
+        Command.Builder unfence = Command.newBuilder();
+        unfence.getUnfenceBrokerBuilder().setBrokerId(1).setBrokerEpoch(cluster.epoch(1));
+        return unfence;
+    }
+
     private Command.Builder command(CommandCase kind) {
         return switch (kind) {
             case BOOTSTRAP ->
@@ -83,12 +90,7 @@ class RepetitionTest {
                                 .addBrokers(BrokerToFence.newBuilder()
                                         .setBrokerId(1)
                                         .setBrokerEpoch(cluster.epoch(1))));
-            case UNFENCE_BROKER -> {
-                cluster.fence(1);
-                Command.Builder unfence = Command.newBuilder();
-                unfence.getUnfenceBrokerBuilder().setBrokerId(1).setBrokerEpoch(cluster.epoch(1));
-                yield unfence;
-            }
+            case UNFENCE_BROKER -> unfence();
             case BEGIN_SHUTDOWN -> {
                 Command.Builder shutdown = Command.newBuilder();
                 shutdown.getBeginShutdownBuilder().setBrokerId(1).setBrokerEpoch(cluster.epoch(1));

@@ -61,6 +61,9 @@ public final class StaleCoordinator {
                 .leader();
         load.world().trace().say("fault", "isolates coordinator %d", coordinator);
         cluster.nodes().forEach(node -> disconnect(coordinator, node.id()));
+        cluster.nodes().stream()
+                .filter(node -> node.id() != coordinator)
+                .forEach(node -> disconnect(FIRST.host(), node.id()));
         disconnect(coordinator, SECOND.host());
 
         Member second = new GroupMember(load, judge, SECOND);
