@@ -2,17 +2,32 @@
 # Benchmarks Flotilla against Apache Kafka on this host, with the same pregenerated records.
 #
 # Usage: bench.sh list
-#        bench.sh NAME... [--rounds N] [--base-port PORT]
+#        bench.sh NAME... [OPTION]...
+#        bench.sh machine [--duration S] [--output FILE]
 #        bench.sh failover [NAME...] [--rounds N] [--system flotilla|kafka] [--base-port PORT]
 #        bench.sh gateway [--nodes N] [--rounds N] [--base-port PORT]
 #
-#   list              list the benchmarks; "groups" selects group-join and group-replace
+#   list              list the benchmarks; "groups" selects group-join and group-replace, "headline" the main
+#                     throughput and latency workloads
+#   machine           measure raw disk and loopback rates
 #   failover          measure failover under load against its targets (default: every NAME, 20 rounds each, Flotilla)
 #   gateway           compare PublishStream and Consume through a generated stub with the Java client
 #   --rounds N        rounds per system, run alternately (default 5); the medians are compared
 #   --base-port PORT  first of 200 ports used by the nodes (default 29000)
+#   --variants LIST   any of synced,replicated,kafka,kafka-fsync (default: all for produce-*, ack-* and e2e-*, otherwise
+#                     replicated,kafka)
+#   --jvm-option=OPT  JVM option for the nodes and clients of both systems; repeatable
+#   --output FILE     append one JSON object per round
 #
-# Prints one line per round and, for every NAME,
+# For produce-*, consume-*, ack-* and e2e-*:
+#   --warm-up S       seconds of load before measuring (default 60, at most 3600)
+#   --duration S      seconds to measure (default 20, at most 3600)
+#   --partitions N    override the partition count (at most 10000)
+#   --connections N   producers, each with its own connections (default 1, at most 1000); not for consume-*
+#   --rate N          override the records per second of ack-* and e2e-* (at most 1000000)
+#   --flame-graph DIR write a CPU flame graph per process and round; Maven downloads async-profiler
+#
+# Prints one line per round, the medians of each variant and, for replicated against kafka,
 #   result NAME flotilla=MEDIAN kafka=MEDIAN ratio=R unit=U
 # where a ratio above 1 means that Flotilla is better. Maven downloads Kafka's jars to bench/target/kafka.
 # Run it on an idle machine. Each round uses a fresh cluster with its data in bench/target/work.
@@ -23,8 +38,6 @@ set -euo pipefail
 case "${1:-}" in
   '' | -h | --help) usage_of "$0"; exit 0 ;;
 esac
-# Options of the caller would reach one of the two only.
-unset FLOTILLA_HEAP FLOTILLA_OPTS
 ensure_tools
 target=$FLOTILLA_ROOT/bench/target
 [ -d "$target/flotilla/lib" ] || "$FLOTILLA_SCRIPTS/build.sh" --bench >&2
@@ -37,7 +50,7 @@ if [ "$1" = list ]; then
   exit 0
 fi
 with_kafka=true
-[ "$1" != gateway ] || with_kafka=false
+case $1 in gateway | machine) with_kafka=false ;; esac
 if [ "$1" = failover ] && [[ " $* " != *[\ =]kafka\ * ]]; then with_kafka=false; fi
 if $with_kafka && ! [ -f "$target/kafka/complete" ]; then
   say "fetching Kafka's jars into $target/kafka"
@@ -45,6 +58,17 @@ if $with_kafka && ! [ -f "$target/kafka/complete" ]; then
   cp "$FLOTILLA_ROOT/bench/kafka/log4j2.properties" "$target/kafka/"
   touch "$target/kafka/complete"
 fi
-[ "$1" = failover ] || [ "$1" = gateway ] || set -- run "$@"
-bench "$@" --scripts "$FLOTILLA_SCRIPTS" --flotilla-lib "$FLOTILLA_LIB" --bench-lib "$target/flotilla/lib" \
+if [[ " $* " == *" --flame-graph"[\ =]* ]]; then
+  library=linux-x64/libasyncProfiler.so
+  [ "$(uname -m)" != aarch64 ] || library=linux-arm64/libasyncProfiler.so
+  if ! [ -f "$target/profiler/$library" ]; then
+    say "fetching async-profiler into $target/profiler"
+    mvn -B -ntp -q -Dstyle.color=never -f "$FLOTILLA_ROOT/bench/kafka/pom.xml" dependency:copy \
+      -Dartifact=tools.profiler:async-profiler:4.6 -Dmdep.stripVersion -DoutputDirectory="$target/profiler"
+    (cd "$target/profiler" && "$JAVA_HOME/bin/jar" xf async-profiler.jar "$library")
+  fi
+  set -- "$@" --profiler "$target/profiler/$library"
+fi
+case $1 in failover | gateway | machine) ;; *) set -- run "$@" ;; esac
+bench "$@" --flotilla-lib "$FLOTILLA_LIB" --bench-lib "$target/flotilla/lib" \
   --kafka "$target/kafka" --work "$target/work"

@@ -4,12 +4,14 @@ import io.flotilla.bench.drive.DriveCommand;
 import io.flotilla.bench.workload.FailoverCommand;
 import io.flotilla.bench.workload.GatewayCommand;
 import io.flotilla.bench.workload.ListCommand;
+import io.flotilla.bench.workload.MachineCommand;
 import io.flotilla.bench.workload.RunCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ParameterException;
 
 /** Entry of the bench command, which scripts/bench.sh runs. */
 @Command(
@@ -20,6 +22,7 @@ import picocli.CommandLine.Command;
             RunCommand.class,
             FailoverCommand.class,
             GatewayCommand.class,
+            MachineCommand.class,
             DriveCommand.class,
             CommandLine.HelpCommand.class
         },

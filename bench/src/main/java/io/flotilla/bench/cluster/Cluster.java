@@ -23,7 +23,7 @@ public final class Cluster implements AutoCloseable {
     private final Path folder;
     private final Ports ports;
     private final int size;
-    private final String driverClassPath;
+    private final Home home;
     private final Map<Integer, Process> processes = new TreeMap<>();
     private double killedCpuSeconds;
     private boolean failed = true;
@@ -31,10 +31,10 @@ public final class Cluster implements AutoCloseable {
     /** Prepares the folders of so many nodes; none is started. */
     public Cluster(Nodes nodes, Home home, Ports ports, int size) throws IOException {
         this.nodes = nodes;
-        this.folder = home.work().resolve(nodes.system().name().toLowerCase(Locale.ROOT));
+        this.folder = home.work().resolve(nodes.variant().system().name().toLowerCase(Locale.ROOT));
         this.ports = ports;
         this.size = size;
-        this.driverClassPath = nodes.driverClassPath();
+        this.home = home;
         delete(folder);
         for (int node = 1; node <= size; node++) {
             Path of = folder(node);
@@ -111,6 +111,11 @@ public final class Cluster implements AutoCloseable {
         return process;
     }
 
+    /** The process IDs, in node order. */
+    public List<Long> pids() {
+        return processes.keySet().stream().map(node -> running(node).pid()).toList();
+    }
+
     public int size() {
         return size;
     }
@@ -133,15 +138,16 @@ public final class Cluster implements AutoCloseable {
         List<String> arguments = new ArrayList<>(List.of(
                 command,
                 "--system",
-                nodes.system().name(),
+                nodes.variant().system().name(),
                 "--bootstrap-server",
                 IntStream.rangeClosed(1, size)
                         .mapToObj(node -> nodes.client(node, ports))
                         .collect(Collectors.joining(",")),
+                "--synced=" + (nodes.variant() == Variant.SYNCED),
                 "--topic",
                 topic));
         arguments.addAll(List.of(more));
-        return Driver.start(driverClassPath, arguments, folder.resolve("driver.log"));
+        return Driver.start(home, nodes.driverClassPath(), arguments, folder.resolve("driver.log"));
     }
 
     /** The round was measured: nobody needs what the nodes leave. */

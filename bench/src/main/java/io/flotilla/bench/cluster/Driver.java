@@ -21,17 +21,8 @@ public final class Driver implements AutoCloseable {
         this.lines = process.inputReader(StandardCharsets.UTF_8);
     }
 
-    static Driver start(String classPath, List<String> arguments, Path log) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                Home.java(),
-                "-Xms512m",
-                "-Xmx1g",
-                "-XX:+UseG1GC",
-                "-XX:MaxGCPauseMillis=20",
-                "-cp",
-                classPath,
-                "io.flotilla.bench.Main",
-                "drive"));
+    static Driver start(Home home, String classPath, List<String> arguments, Path log) throws IOException {
+        List<String> command = new ArrayList<>(home.jvm("-cp", classPath, "io.flotilla.bench.Main", "drive"));
         command.addAll(arguments);
         Process process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
@@ -51,6 +42,10 @@ public final class Driver implements AutoCloseable {
             }
         }
         throw new IOException("the load generator '" + name + "' exited without printing '" + word + "'; see " + log);
+    }
+
+    public long pid() {
+        return process.pid();
     }
 
     /** Tells the driver to go on. */

@@ -1,13 +1,12 @@
 package io.flotilla.bench.cluster;
 
-import io.flotilla.bench.load.LoadClients;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Flotilla's nodes, by its own launcher and so with its own JVM options. */
+/** Flotilla's combined nodes, started without the launcher so that they get the same JVM flags as Kafka's. */
 public final class FlotillaNodes implements Nodes {
     private static final int CLIENT = 0;
     private static final int INTERNAL = 1;
@@ -15,14 +14,16 @@ public final class FlotillaNodes implements Nodes {
     private static final String CLUSTER_ID = "0123456789abcdef0123456789abcdef";
 
     private final Home home;
+    private final Variant variant;
 
-    public FlotillaNodes(Home home) {
+    public FlotillaNodes(Home home, Variant variant) {
         this.home = home;
+        this.variant = variant;
     }
 
     @Override
-    public LoadClients system() {
-        return LoadClients.FLOTILLA;
+    public Variant variant() {
+        return variant;
     }
 
     @Override
@@ -47,8 +48,12 @@ public final class FlotillaNodes implements Nodes {
 
     @Override
     public List<String> command(Path folder) {
-        return List.of(
-                home.scripts().resolve("flotilla").toString(),
+        return home.jvm(
+                "-Dlogback.configurationFile=logback-server.xml",
+                "-Dio.netty.jfr.enabled=false",
+                "-cp",
+                Home.jars(home.flotillaLib()),
+                "io.flotilla.cli.Main",
                 "server",
                 folder.resolve("server.properties").toString());
     }

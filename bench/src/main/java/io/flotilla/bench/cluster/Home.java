@@ -1,17 +1,36 @@
 package io.flotilla.bench.cluster;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Where things are built.
  *
- * @param scripts the launcher's folder
  * @param flotillaLib jars of the distribution
  * @param benchLib jar of the load generators
  * @param kafka folder with Kafka's jars in lib and a log4j2.properties
  * @param work folder for nodes' data, emptied after each round
+ * @param jvmOptions additional options for every node and load generator
  */
-public record Home(Path scripts, Path flotillaLib, Path benchLib, Path kafka, Path work) {
+public record Home(Path flotillaLib, Path benchLib, Path kafka, Path work, List<String> jvmOptions) {
+    /** The command line of a node or load generator. Both systems get the JVM flags of Kafka's launcher. */
+    List<String> jvm(String... arguments) {
+        List<String> command = new ArrayList<>(List.of(
+                java(),
+                "-Xms1g",
+                "-Xmx1g",
+                "-XX:+UseG1GC",
+                "-XX:MaxGCPauseMillis=20",
+                "-XX:InitiatingHeapOccupancyPercent=35",
+                "-XX:+ExplicitGCInvokesConcurrent"));
+        // The CPU time of a compiler thread that has exited could not be attributed to the compiler.
+        command.add("-XX:-UseDynamicNumberOfCompilerThreads");
+        command.addAll(jvmOptions);
+        command.addAll(List.of(arguments));
+        return command;
+    }
+
     /** All jars of a folder, as a class path. */
     static String jars(Path folder) {
         return folder.resolve("*").toString();

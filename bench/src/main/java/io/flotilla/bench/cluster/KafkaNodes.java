@@ -1,27 +1,28 @@
 package io.flotilla.bench.cluster;
 
-import io.flotilla.bench.load.LoadClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Kafka's nodes: combined, KRaft, with the JVM options of its own launcher and a heap of 1 GiB. */
+/** Kafka's combined KRaft nodes. */
 public final class KafkaNodes implements Nodes {
     private static final int CLIENT = 0;
     private static final int CONTROLLER = 1;
     private static final String CLUSTER_ID = "AAAAAAAAAAAAAAAAAAAAAQ";
 
     private final Home home;
+    private final Variant variant;
 
-    public KafkaNodes(Home home) {
+    public KafkaNodes(Home home, Variant variant) {
         this.home = home;
+        this.variant = variant;
     }
 
     @Override
-    public LoadClients system() {
-        return LoadClients.KAFKA;
+    public Variant variant() {
+        return variant;
     }
 
     @Override
@@ -37,6 +38,7 @@ public final class KafkaNodes implements Nodes {
                                 .mapToObj(id -> id + "@" + ports.endpoint(id, CONTROLLER))
                                 .collect(Collectors.joining(",")),
                 "offsets.topic.replication.factor=" + size,
+                "log.flush.interval.messages=" + (variant == Variant.KAFKA_FSYNC ? 1 : Long.MAX_VALUE),
                 "log.dirs=" + folder.resolve("data"));
     }
 
@@ -68,15 +70,7 @@ public final class KafkaNodes implements Nodes {
 
     @Override
     public List<String> command(Path folder) {
-        return List.of(
-                Home.java(),
-                "-server",
-                "-Xms1g",
-                "-Xmx1g",
-                "-XX:+UseG1GC",
-                "-XX:MaxGCPauseMillis=20",
-                "-XX:InitiatingHeapOccupancyPercent=35",
-                "-XX:+ExplicitGCInvokesConcurrent",
+        return home.jvm(
                 "-Djava.awt.headless=true",
                 "-Dlog4j2.configurationFile=" + home.kafka().resolve("log4j2.properties"),
                 "-cp",

@@ -1,14 +1,12 @@
 package io.flotilla.bench.cluster;
 
-import io.flotilla.bench.load.LoadClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
 /** How the nodes of one system are set up and started. */
 public interface Nodes {
-    /** The system, as the load generators know it. */
-    LoadClients system();
+    Variant variant();
 
     /** The configuration of a combined node of so many, with its data in the folder. */
     List<String> properties(int node, int size, Path folder, Ports ports);

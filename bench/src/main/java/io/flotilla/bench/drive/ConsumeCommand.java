@@ -15,7 +15,6 @@ import picocli.CommandLine.Spec;
 @Command(name = "consume", description = "Print the seconds that the second reading took.")
 final class ConsumeCommand implements Callable<Integer> {
     private static final double NANOS = 1e9;
-    private static final int IDLE_POLLS_MAX = 30;
 
     @Mixin
     private DriveOptions options = new DriveOptions();
@@ -31,7 +30,7 @@ final class ConsumeCommand implements Callable<Integer> {
         Clock clock = new SystemClock();
         try (LoadConsumer consumer = options.stub
                 ? new StubConsumer(options.firstBroker(), options.topic)
-                : options.system.client().consumer(options.bootstrap, options.topic, options.partitions)) {
+                : options.system.client().consumer(options.bootstrap, options.topic, options.partitions, value -> {})) {
             read(consumer);
             consumer.toBeginning();
             long beganNanos = clock.nanos();
@@ -44,14 +43,8 @@ final class ConsumeCommand implements Callable<Integer> {
 
     private void read(LoadConsumer consumer) {
         long read = 0;
-        int idle = 0;
         while (read < records) {
-            LoadConsumer.Polled polled = consumer.poll();
-            read += polled.records();
-            idle = polled.records() == 0 ? idle + 1 : 0;
-            if (idle > IDLE_POLLS_MAX) {
-                throw new IllegalStateException("received only " + read + " of " + records + " records");
-            }
+            read += consumer.awaitRecords().records();
         }
     }
 }

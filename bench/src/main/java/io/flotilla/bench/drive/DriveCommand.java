@@ -10,6 +10,8 @@ import picocli.CommandLine.Command;
         subcommands = {
             ProduceCommand.class,
             ConsumeCommand.class,
+            TimedProduceCommand.class,
+            TimedConsumeCommand.class,
             AckGapCommand.class,
             FirstAckCommand.class,
             LeaderCommand.class,

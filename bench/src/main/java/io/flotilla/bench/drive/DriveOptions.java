@@ -20,6 +20,9 @@ final class DriveOptions {
     @Option(names = "--stub", description = "produce or consume through StreamService on the first broker")
     boolean stub;
 
+    @Option(names = "--synced", description = "create Flotilla topics with durability=synced")
+    boolean synced;
+
     String firstBroker() {
         return bootstrap.split(",", 2)[0];
     }

@@ -26,7 +26,8 @@ final class FirstAckCommand implements Callable<Integer> {
     public Integer call() {
         LoadClient client = options.system.client();
         try (LoadAdmin admin = client.admin(options.bootstrap)) {
-            Creation.create(admin, new LoadAdmin.Topic(options.topic, options.partitions, replicationFactor, false));
+            Creation.create(
+                    admin, new LoadAdmin.Topic(options.topic, options.partitions, replicationFactor, options.synced));
         }
         Failures failures = new Failures();
         try (LoadProducer producer = client.producer(options.bootstrap, options.topic, LoadClient.PROMPT)) {

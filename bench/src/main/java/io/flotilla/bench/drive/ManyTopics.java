@@ -35,7 +35,7 @@ final class ManyTopics {
     /** Creates other topics, with as many partitions. */
     void create(LoadAdmin admin, List<String> names) {
         List<LoadAdmin.Topic> all = names.stream()
-                .map(name -> new LoadAdmin.Topic(name, options.partitions, replicationFactor, false))
+                .map(name -> new LoadAdmin.Topic(name, options.partitions, replicationFactor, options.synced))
                 .toList();
         try {
             admin.createTopics(all);

@@ -1,5 +1,6 @@
 package io.flotilla.bench.drive;
 
+import java.util.Arrays;
 import java.util.Random;
 
 /** Values made before the clock starts: random bytes of one length, taken in turn. Immutable. */
@@ -16,6 +17,15 @@ final class Payload {
         for (byte[] value : values) {
             random.nextBytes(value);
         }
+    }
+
+    /** Zeroes the second half of each value, so that batches compress about 2:1. */
+    static Payload compressible(int valueBytes) {
+        Payload payload = new Payload(valueBytes);
+        for (byte[] value : payload.values) {
+            Arrays.fill(value, valueBytes / 2, valueBytes, (byte) 0);
+        }
+        return payload;
     }
 
     /** The value of the i-th record. */

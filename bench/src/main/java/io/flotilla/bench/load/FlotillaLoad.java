@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Flotilla's client under load; what is compared with Kafka is {@code replicated}, which is what Kafka's acks mean. */
+/** Flotilla's client under load. */
 public final class FlotillaLoad implements LoadClient {
     private static final Duration GROUP_POLL = Duration.ofMillis(100);
 
@@ -50,7 +50,7 @@ public final class FlotillaLoad implements LoadClient {
     }
 
     @Override
-    public LoadConsumer consumer(String bootstrap, String topic, int partitions) {
+    public LoadConsumer consumer(String bootstrap, String topic, int partitions, LoadConsumer.Listener listener) {
         Consumer consumer = new Consumer(Map.of("bootstrap.servers", bootstrap));
         List<TopicPartition> all = IntStream.range(0, partitions)
                 .mapToObj(partition -> new TopicPartition(topic, partition))
@@ -63,7 +63,9 @@ public final class FlotillaLoad implements LoadClient {
                 List<ConsumerRecord> records = consumer.poll(Duration.ofSeconds(1));
                 long bytes = 0;
                 for (ConsumerRecord record : records) {
-                    bytes += Objects.requireNonNull(record.value()).length;
+                    byte[] value = Objects.requireNonNull(record.value());
+                    listener.onValue(value);
+                    bytes += value.length;
                 }
                 return new Polled(records.size(), bytes);
             }

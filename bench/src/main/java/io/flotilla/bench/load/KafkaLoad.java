@@ -61,7 +61,7 @@ public final class KafkaLoad implements LoadClient {
     }
 
     @Override
-    public LoadConsumer consumer(String bootstrap, String topic, int partitions) {
+    public LoadConsumer consumer(String bootstrap, String topic, int partitions, LoadConsumer.Listener listener) {
         KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
                 Map.of("bootstrap.servers", bootstrap), new ByteArrayDeserializer(), new ByteArrayDeserializer());
         List<TopicPartition> all = IntStream.range(0, partitions)
@@ -75,6 +75,7 @@ public final class KafkaLoad implements LoadClient {
                 ConsumerRecords<byte[], byte[]> records = consumer.poll(Duration.ofSeconds(1));
                 long bytes = 0;
                 for (ConsumerRecord<byte[], byte[]> record : records) {
+                    listener.onValue(record.value());
                     bytes += record.value().length;
                 }
                 return new Polled(records.count(), bytes);

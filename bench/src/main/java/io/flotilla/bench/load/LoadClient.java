@@ -15,7 +15,7 @@ public interface LoadClient {
 
     LoadProducer producer(String bootstrap, String topic, Map<String, String> settings);
 
-    LoadConsumer consumer(String bootstrap, String topic, int partitions);
+    LoadConsumer consumer(String bootstrap, String topic, int partitions, LoadConsumer.Listener listener);
 
     /** A member that has not joined yet. */
     LoadMember member(

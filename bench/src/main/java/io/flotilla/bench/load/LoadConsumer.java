@@ -5,8 +5,25 @@ public interface LoadConsumer extends AutoCloseable {
     /** What one poll brought. */
     record Polled(long records, long valueBytes) {}
 
+    /** Receives each record value during a poll. */
+    @FunctionalInterface
+    interface Listener {
+        void onValue(byte[] value);
+    }
+
     /** Waits up to a second for records. */
     Polled poll();
+
+    /** Polls until records arrive; fails after a minute without any. */
+    default Polled awaitRecords() {
+        for (int seconds = 0; seconds < 60; seconds++) {
+            Polled polled = poll();
+            if (polled.records() > 0) {
+                return polled;
+            }
+        }
+        throw new IllegalStateException("no records received for 60 s");
+    }
 
     /** Starts over. */
     void toBeginning();

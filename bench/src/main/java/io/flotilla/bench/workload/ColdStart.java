@@ -16,7 +16,7 @@ record ColdStart(String name, int nodes) implements TimedWorkload {
     }
 
     @Override
-    public Figure measure(Cluster cluster) throws IOException {
+    public Figure measure(Cluster cluster, Round round) throws IOException {
         Clock clock = new SystemClock();
         long beganNanos = clock.nanos();
         cluster.start();

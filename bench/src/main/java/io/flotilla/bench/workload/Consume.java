@@ -4,10 +4,9 @@ import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Driver;
 import java.io.IOException;
 
-/** Throughput of one consumer of six partitions, read a second time, from the page cache. */
+/** Throughput of one consumer that rereads a topic from the page cache. */
 record Consume(String name, int nodes, int recordBytes, long records) implements Workload {
     private static final int PARTITIONS = 6;
-    private static final double MEGABYTE = 1e6;
 
     @Override
     public String description() {
@@ -25,22 +24,19 @@ record Consume(String name, int nodes, int recordBytes, long records) implements
     }
 
     @Override
-    public Figure measure(Cluster cluster) throws IOException {
+    public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
-        Topics.create(cluster, PARTITIONS);
+        int partitions = round.partitions(PARTITIONS);
+        Topics.create(cluster, partitions);
         try (Driver driver = cluster.drive(
                 "produce",
                 Topics.NAME,
-                "--partitions=" + PARTITIONS,
+                "--partitions=" + partitions,
                 "--record-bytes=" + recordBytes,
                 "--records=" + records)) {
             driver.await("seconds");
         }
-        double cpuBefore = cluster.cpuSeconds();
-        try (Driver driver =
-                cluster.drive("consume", Topics.NAME, "--partitions=" + PARTITIONS, "--records=" + records)) {
-            double seconds = Double.parseDouble(driver.await("seconds"));
-            return new Figure(records * recordBytes / MEGABYTE / seconds, cluster.cpuSeconds() - cpuBefore);
-        }
+        return round.measure(
+                cluster, "mb_per_s", "timed-consume", "--partitions=" + partitions, "--records=" + records);
     }
 }

@@ -32,7 +32,7 @@ record CreateMany(String name, int topics, int partitions, boolean afterOne) imp
     }
 
     @Override
-    public Figure measure(Cluster cluster) throws IOException {
+    public Figure measure(Cluster cluster, Round round) throws IOException {
         Clock clock = new SystemClock();
         cluster.start();
         try (Driver driver = cluster.drive(

@@ -60,7 +60,7 @@ record GroupChange(String name, Kind kind, KafkaProtocol protocol) implements Wo
     }
 
     @Override
-    public Figure measure(Cluster cluster) throws IOException {
+    public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
         Topics.create(cluster, PARTITIONS);
         Clock clock = new SystemClock();

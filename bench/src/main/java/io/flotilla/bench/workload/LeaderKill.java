@@ -35,7 +35,7 @@ record LeaderKill() implements Workload {
     }
 
     @Override
-    public Figure measure(Cluster cluster) throws IOException {
+    public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
         String topic = ledByAnotherThanTheController(cluster);
         double cpuBefore = cluster.cpuSeconds();

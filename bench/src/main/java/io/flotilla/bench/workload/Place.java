@@ -6,9 +6,12 @@ import io.flotilla.bench.cluster.Home;
 import io.flotilla.bench.cluster.KafkaNodes;
 import io.flotilla.bench.cluster.Nodes;
 import io.flotilla.bench.cluster.Ports;
+import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.load.LoadClients;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import picocli.CommandLine.Option;
 
 /** Where clusters are set up; scripts/bench.sh knows the folders. */
@@ -21,8 +24,8 @@ final class Place {
             description = "first of 200 ports (default ${DEFAULT-VALUE})")
     private int basePort;
 
-    @Option(names = "--scripts", required = true, hidden = true)
-    private Path scripts = Path.of("");
+    @Option(names = "--jvm-option", description = "JVM option for the nodes and clients of both systems; repeatable")
+    private List<String> jvmOptions = new ArrayList<>();
 
     @Option(names = "--flotilla-lib", required = true, hidden = true)
     private Path flotillaLib = Path.of("");
@@ -36,12 +39,21 @@ final class Place {
     @Option(names = "--work", required = true, hidden = true)
     private Path work = Path.of("");
 
+    Path work() {
+        return work;
+    }
+
     /** Prepares a cluster of a system; none of its nodes is started. */
     Cluster cluster(LoadClients system, int size) throws IOException {
-        Home home = new Home(scripts, flotillaLib, benchLib, kafka, work);
+        return cluster(system == LoadClients.KAFKA ? Variant.KAFKA : Variant.REPLICATED, size);
+    }
+
+    Cluster cluster(Variant variant, int size) throws IOException {
+        LoadClients system = variant.system();
+        Home home = new Home(flotillaLib, benchLib, kafka, work, jvmOptions);
         Nodes nodes = switch (system) {
-            case FLOTILLA -> new FlotillaNodes(home);
-            case KAFKA -> new KafkaNodes(home);
+            case FLOTILLA -> new FlotillaNodes(home, variant);
+            case KAFKA -> new KafkaNodes(home, variant);
         };
         return new Cluster(nodes, home, new Ports(basePort + system.ordinal() * PORTS_APART), size);
     }

@@ -1,19 +1,17 @@
 package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
-import io.flotilla.bench.cluster.Driver;
+import io.flotilla.bench.cluster.Variant;
 import java.io.IOException;
+import java.util.List;
 
-/** Throughput of one producer; acks=all, idempotent, linger 5 ms, batches of 128 KiB, six partitions. */
-record Produce(String name, int nodes, int recordBytes, long records) implements Workload {
-    private static final int PARTITIONS = 6;
-    private static final int WARM_UP_SHARE = 5;
-    private static final double MEGABYTE = 1e6;
-
+/** Unthrottled producer throughput with acks=all, idempotence and a linger of 5 ms. */
+record Produce(String name, int nodes, int recordBytes, int partitions, int batchKib, String compression)
+        implements Workload {
     @Override
     public String description() {
-        return "produce %,d records of %d bytes, replication factor %d, acks=all"
-                .formatted(records, recordBytes, nodes);
+        return "produce %d-byte records, RF %d, %d partitions, %d KiB batches, compression %s"
+                .formatted(recordBytes, nodes, partitions, batchKib, compression);
     }
 
     @Override
@@ -27,19 +25,22 @@ record Produce(String name, int nodes, int recordBytes, long records) implements
     }
 
     @Override
-    public Figure measure(Cluster cluster) throws IOException {
+    public List<Variant> variants() {
+        return List.of(Variant.values());
+    }
+
+    @Override
+    public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
-        Topics.create(cluster, PARTITIONS);
-        double cpuBefore = cluster.cpuSeconds();
-        try (Driver driver = cluster.drive(
-                "produce",
-                Topics.NAME,
-                "--partitions=" + PARTITIONS,
+        Topics.create(cluster, round.partitions(partitions));
+        return round.measure(
+                cluster,
+                "mb_per_s",
+                "timed-produce",
+                "--partitions=" + round.partitions(partitions),
+                "--connections=" + round.options().connections,
                 "--record-bytes=" + recordBytes,
-                "--records=" + records,
-                "--warm-up-records=" + records / WARM_UP_SHARE)) {
-            double seconds = Double.parseDouble(driver.await("seconds"));
-            return new Figure(records * recordBytes / MEGABYTE / seconds, cluster.cpuSeconds() - cpuBefore);
-        }
+                "--batch-bytes=" + batchKib * 1024,
+                "--compression=" + compression);
     }
 }

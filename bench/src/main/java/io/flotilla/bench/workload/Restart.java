@@ -27,7 +27,7 @@ record Restart(String name, boolean clean) implements TimedWorkload {
     }
 
     @Override
-    public Figure measure(Cluster cluster) throws IOException {
+    public Figure measure(Cluster cluster, Round round) throws IOException {
         Clock clock = new SystemClock();
         cluster.start();
         try (Driver driver = cluster.drive(

@@ -1,11 +1,18 @@
 package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
-import io.flotilla.bench.load.LoadClients;
+import io.flotilla.bench.cluster.Variant;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,6 +38,15 @@ public final class RunCommand implements Callable<Integer> {
     @Option(names = "--rounds", defaultValue = "5", description = "rounds of each system (default ${DEFAULT-VALUE})")
     private int rounds;
 
+    @Option(names = "--variants", split = ",", description = "any of ${COMPLETION-CANDIDATES}")
+    private List<Variant> variants = new ArrayList<>();
+
+    @Mixin
+    private LoadOptions load = new LoadOptions();
+
+    @Mixin
+    private Results results = new Results();
+
     @Mixin
     private Place place = new Place();
 
@@ -44,6 +60,8 @@ public final class RunCommand implements Callable<Integer> {
         }
         List<Workload> chosen =
                 names.stream().flatMap(name -> workloads(name).stream()).toList();
+        load.validate(spec.commandLine());
+        results.open();
         for (Workload workload : chosen) {
             compare(workload);
         }
@@ -63,20 +81,48 @@ public final class RunCommand implements Callable<Integer> {
 
     private void compare(Workload workload) throws IOException {
         say("%s: %s", workload.name(), workload.description());
-        Series flotilla = new Series();
-        Series others = new Series();
-        for (int round = 1; round <= rounds; round++) {
-            // Whoever begins finds the machine cooler, so they take turns at that as well.
-            if (round % 2 == 1) {
-                flotilla.add(measure(workload, round, LoadClients.FLOTILLA));
-                others.add(measure(workload, round, LoadClients.KAFKA));
-            } else {
-                others.add(measure(workload, round, LoadClients.KAFKA));
-                flotilla.add(measure(workload, round, LoadClients.FLOTILLA));
-            }
+        if (load.partitions != null || load.rate != null) {
+            say(
+                    "  overrides: partitions=%s rate=%s",
+                    Objects.toString(load.partitions, "-"), Objects.toString(load.rate, "-"));
         }
-        double ratio =
-                workload.higherIsBetter() ? flotilla.median() / others.median() : others.median() / flotilla.median();
+        List<Variant> order = new ArrayList<>(variants.isEmpty() ? workload.variants() : variants);
+        Map<Variant, Series> series = new EnumMap<>(Variant.class);
+        for (int round = 1; round <= rounds; round++) {
+            for (Variant variant : order) {
+                series.computeIfAbsent(variant, key -> new Series()).add(measure(workload, round, variant));
+            }
+            // Rotate so that no variant always runs first.
+            Collections.rotate(order, -1);
+        }
+        Series kafka = series.get(Variant.KAFKA);
+        series.forEach((variant, measured) -> {
+            Map<String, Double> metrics = new LinkedHashMap<>();
+            if (kafka != null) {
+                metrics.put("ratio", ratio(workload, measured, kafka));
+            }
+            metrics.putAll(measured.medianMetrics());
+            say(
+                    "median %s %s=%.2f unit=%s range=%s %s",
+                    workload.name(),
+                    variant,
+                    measured.median(),
+                    workload.unit(),
+                    measured.range(),
+                    Results.format(metrics));
+        });
+        Series replicated = series.get(Variant.REPLICATED);
+        if (replicated != null && kafka != null) {
+            printResult(workload, replicated, kafka);
+        }
+    }
+
+    private static double ratio(Workload workload, Series measured, Series kafka) {
+        return workload.higherIsBetter() ? measured.median() / kafka.median() : kafka.median() / measured.median();
+    }
+
+    private void printResult(Workload workload, Series flotilla, Series others) {
+        double ratio = ratio(workload, flotilla, others);
         say(
                 "  ranges flotilla=%s kafka=%s; CPU s of the nodes flotilla=%.1f kafka=%.1f",
                 flotilla.range(), others.range(), flotilla.medianCpuSeconds(), others.medianCpuSeconds());
@@ -85,18 +131,27 @@ public final class RunCommand implements Callable<Integer> {
                 workload.name(), flotilla.median(), others.median(), ratio, workload.unit());
     }
 
-    private Workload.Figure measure(Workload workload, int round, LoadClients system) throws IOException {
-        try (Cluster cluster = place.cluster(system, workload.nodes())) {
-            Workload.Figure figure = workload.measure(cluster);
+    private Workload.Figure measure(Workload workload, int round, Variant variant) throws IOException {
+        try (Cluster cluster = place.cluster(variant, workload.nodes())) {
+            Workload.Figure figure =
+                    workload.measure(cluster, new Round(workload.name() + "-" + variant + "-" + round, load));
             cluster.measured();
             say(
-                    "  round %d %-8s %.1f %s (CPU s of the nodes %.1f, load %.1f)",
+                    "  round %d %-11s %.1f %s (CPU s of the nodes %.1f, load %.1f)",
                     round,
-                    system.name().toLowerCase(Locale.ROOT),
+                    variant,
                     figure.value(),
                     workload.unit(),
                     figure.cpuSeconds(),
                     ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
+            Map<String, Object> result = new HashMap<>(figure.metrics());
+            result.put("workload", workload.name());
+            result.put("variant", variant.toString());
+            result.put("round", round);
+            result.put("value", figure.value());
+            result.put("unit", workload.unit());
+            result.put("broker_cpu_s", figure.cpuSeconds());
+            results.append(spec.commandLine(), result);
             return figure;
         }
     }

@@ -3,13 +3,19 @@ package io.flotilla.bench.workload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** The rounds of one system. Used by one thread. */
 final class Series {
     private final List<Double> values = new ArrayList<>();
     private final List<Double> cpuSeconds = new ArrayList<>();
+    private final Map<String, List<Double>> metrics = new TreeMap<>();
 
     void add(Workload.Figure figure) {
+        figure.metrics()
+                .forEach((name, value) ->
+                        metrics.computeIfAbsent(name, key -> new ArrayList<>()).add(value));
         values.add(figure.value());
         cpuSeconds.add(figure.cpuSeconds());
     }
@@ -20,6 +26,12 @@ final class Series {
 
     double medianCpuSeconds() {
         return median(cpuSeconds);
+    }
+
+    Map<String, Double> medianMetrics() {
+        Map<String, Double> medians = new TreeMap<>();
+        metrics.forEach((name, rounds) -> medians.put(name, median(rounds)));
+        return medians;
     }
 
     double max() {

@@ -1,7 +1,10 @@
 package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
+import io.flotilla.bench.cluster.Variant;
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 
 /** Something to measure: one figure a round, on a fresh cluster whose nodes are set up and not yet started. */
 interface Workload {
@@ -10,8 +13,13 @@ interface Workload {
      *
      * @param value in the workload's unit
      * @param cpuSeconds used by the nodes during the measured part
+     * @param metrics further measurements by name
      */
-    record Figure(double value, double cpuSeconds) {}
+    record Figure(double value, double cpuSeconds, Map<String, Double> metrics) {
+        Figure(double value, double cpuSeconds) {
+            this(value, cpuSeconds, Map.of());
+        }
+    }
 
     String name();
 
@@ -24,5 +32,10 @@ interface Workload {
 
     boolean higherIsBetter();
 
-    Figure measure(Cluster cluster) throws IOException;
+    /** The variants measured unless the user selects others. */
+    default List<Variant> variants() {
+        return List.of(Variant.REPLICATED, Variant.KAFKA);
+    }
+
+    Figure measure(Cluster cluster, Round round) throws IOException;
 }

@@ -8,9 +8,18 @@ final class Workloads {
     private static final int KIB = 1024;
 
     static final List<Workload> ALL = List.of(
-            new Produce("produce-rf3-1k", 3, KIB, 1_000_000),
-            new Produce("produce-rf3-100", 3, 100, 5_000_000),
-            new Produce("produce-1k", 1, KIB, 1_000_000),
+            new Produce("produce-rf3-1k", 3, KIB, 6, 128, "none"),
+            new Produce("produce-rf3-100", 3, 100, 6, 128, "none"),
+            new Produce("produce-rf3-300p", 3, KIB, 300, 16, "none"),
+            new Produce("produce-rf3-zstd", 3, KIB, 6, 128, "zstd"),
+            new Produce("produce-1k", 1, KIB, 6, 128, "none"),
+            new Produce("produce-100", 1, 100, 6, 128, "none"),
+            new Produce("produce-300p", 1, KIB, 300, 16, "none"),
+            new Produce("produce-zstd", 1, KIB, 6, 128, "zstd"),
+            new Latency("ack-rf3", 3, 6, 300, false),
+            new Latency("ack-rf3-300p", 3, 300, 1_000, false),
+            new Latency("e2e-rf3", 3, 6, 300, true),
+            new Latency("e2e-rf3-300p", 3, 300, 1_000, true),
             new Consume("consume-1k", 1, KIB, 1_000_000),
             new Consume("consume-100", 1, 100, 5_000_000),
             new LeaderKill(),
@@ -27,7 +36,11 @@ final class Workloads {
             new GroupChange("group-replace-new", GroupChange.Kind.REPLACE, GroupChange.KafkaProtocol.CONSUMER));
 
     /** Names that stand for some of them. */
-    private static final Map<String, List<String>> SETS = Map.of("groups", List.of("group-join", "group-replace"));
+    private static final Map<String, List<String>> SETS = Map.of(
+            "groups",
+            List.of("group-join", "group-replace"),
+            "headline",
+            List.of("produce-1k", "produce-300p", "produce-rf3-1k", "ack-rf3", "ack-rf3-300p", "consume-1k"));
 
     private Workloads() {}
 

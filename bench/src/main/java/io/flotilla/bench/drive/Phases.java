@@ -1,0 +1,45 @@
+package io.flotilla.bench.drive;
+
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Option;
+
+/** Runs a warm-up and a measurement, pausing after each so that the parent process can sample CPU time. */
+final class Phases {
+    /** Applies load for a time and returns its metrics. */
+    @FunctionalInterface
+    interface Load {
+        Map<String, Double> run(int seconds) throws InterruptedException, ExecutionException;
+    }
+
+    @Option(names = "--warm-up", required = true)
+    private int warmUpSeconds;
+
+    @Option(names = "--duration", required = true)
+    private int durationSeconds;
+
+    void run(Load load) throws IOException, InterruptedException, ExecutionException {
+        if (warmUpSeconds > 0) {
+            load.run(warmUpSeconds);
+        }
+        report("warm");
+        report("measured "
+                + load.run(durationSeconds).entrySet().stream()
+                        .map(metric -> metric.getKey() + "=" + metric.getValue())
+                        .collect(Collectors.joining(" ")));
+    }
+
+    private static void report(String line) throws IOException {
+        System.out.println(line);
+        if (System.in.read() < 0) {
+            throw new IOException("the parent process has exited");
+        }
+    }
+
+    static Map<String, Double> throughput(long records, long bytes, long nanos) {
+        double seconds = nanos / 1e9;
+        return Map.of("gb", bytes / 1e9, "mb_per_s", bytes / 1e6 / seconds, "records_per_s", records / seconds);
+    }
+}

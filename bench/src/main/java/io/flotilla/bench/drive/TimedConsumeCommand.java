@@ -1,0 +1,58 @@
+package io.flotilla.bench.drive;
+
+import io.flotilla.bench.load.LoadConsumer;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.time.SystemClock;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Reads a topic repeatedly for a fixed time. */
+@Command(name = "timed-consume", description = "Print consumer throughput.")
+final class TimedConsumeCommand implements Callable<Integer> {
+    private final Clock clock = new SystemClock();
+
+    @Mixin
+    private DriveOptions options = new DriveOptions();
+
+    @Mixin
+    private Phases phases = new Phases();
+
+    @Option(names = "--records", required = true, description = "number of records in the topic")
+    private long records;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
+        try (LoadConsumer consumer =
+                options.system.client().consumer(options.bootstrap, options.topic, options.partitions, value -> {})) {
+            phases.run(seconds -> read(consumer, seconds));
+        }
+        return 0;
+    }
+
+    private Map<String, Double> read(LoadConsumer consumer, int seconds) {
+        long count = 0;
+        long bytes = 0;
+        long nanos = 0;
+        long deadline = clock.nanos() + TimeUnit.SECONDS.toNanos(seconds);
+        while (clock.nanos() < deadline) {
+            consumer.toBeginning();
+            // Not timed: after a seek, the first fetch may queue behind a long poll at the end of the log.
+            long remaining = records - consumer.awaitRecords().records();
+            long start = clock.nanos();
+            while (remaining > 0) {
+                LoadConsumer.Polled polled = consumer.awaitRecords();
+                remaining -= polled.records();
+                count += polled.records();
+                bytes += polled.valueBytes();
+            }
+            nanos += clock.nanos() - start;
+        }
+        return Phases.throughput(count, bytes, nanos);
+    }
+}

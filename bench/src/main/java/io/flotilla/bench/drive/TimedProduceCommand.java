@@ -1,0 +1,151 @@
+package io.flotilla.bench.drive;
+
+import io.flotilla.bench.load.LoadClient;
+import io.flotilla.bench.load.LoadConsumer;
+import io.flotilla.bench.load.LoadProducer;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.time.SystemClock;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Produces for a fixed time: unthrottled to measure throughput, or at a fixed rate to measure latency. */
+@Command(name = "timed-produce", description = "Print producer throughput and latency.")
+final class TimedProduceCommand implements Callable<Integer> {
+    private static final int BUFFER_BYTES = 64 << 20;
+    private static final int RECORDS_PER_CLOCK_READ = 256;
+
+    private final List<LoadProducer> producers = new ArrayList<>();
+    private final Failures failures = new Failures();
+    private final Clock clock = new SystemClock();
+
+    @Mixin
+    private DriveOptions options = new DriveOptions();
+
+    @Mixin
+    private Phases phases = new Phases();
+
+    @Option(names = "--record-bytes", required = true)
+    private int recordBytes;
+
+    @Option(names = "--batch-bytes", defaultValue = "16384")
+    private int batchBytes;
+
+    @Option(names = "--compression", defaultValue = "none")
+    private String compression = "none";
+
+    @Option(names = "--connections", defaultValue = "1")
+    private int connections;
+
+    @Option(names = "--rate", description = "records per second; unthrottled by default")
+    private int rate;
+
+    @Option(names = "--end-to-end", description = "also consume the records")
+    private boolean endToEnd;
+
+    private Latencies deliveries = new Latencies();
+
+    @Override
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
+        LoadClient client = options.system.client();
+        Payload payload = compression.equals("none") ? new Payload(recordBytes) : Payload.compressible(recordBytes);
+        Map<String, String> settings = new HashMap<>(rate == 0 ? LoadClient.BULK : LoadClient.PROMPT);
+        settings.put("batch.size", Integer.toString(batchBytes));
+        settings.put("buffer.memory", Integer.toString(Math.max(BUFFER_BYTES / connections, 2 * batchBytes)));
+        settings.put("compression.type", compression);
+        try {
+            for (int i = 0; i < connections; i++) {
+                producers.add(client.producer(options.bootstrap, options.topic, settings));
+            }
+            if (endToEnd) {
+                try (LoadConsumer consumer =
+                        client.consumer(options.bootstrap, options.topic, options.partitions, this::onDelivery)) {
+                    consumer.awaitRecords(); // the record written by first-ack
+                    phases.run(seconds -> sendAndConsume(payload, seconds, consumer));
+                }
+            } else {
+                phases.run(seconds -> rate == 0 ? sendUnthrottled(payload, seconds) : sendAtRate(payload, seconds));
+            }
+        } finally {
+            producers.forEach(LoadProducer::close);
+        }
+        return 0;
+    }
+
+    private Map<String, Double> sendUnthrottled(Payload payload, int seconds) {
+        LoadProducer.Done done = failures::ended;
+        long start = clock.nanos();
+        long sent = 0;
+        while (sent % RECORDS_PER_CLOCK_READ != 0 || clock.nanos() - start < TimeUnit.SECONDS.toNanos(seconds)) {
+            send(sent, payload.value(sent), done);
+            sent++;
+        }
+        return flush(sent, start);
+    }
+
+    /** Measures from the intended send time, so that a stall counts against every record that it delays. */
+    private Map<String, Double> sendAtRate(Payload payload, int seconds) {
+        Latencies acks = new Latencies();
+        long records = (long) rate * seconds;
+        long start = clock.nanos();
+        for (long i = 0; i < records; i++) {
+            long intended = start + TimeUnit.SECONDS.toNanos(i) / rate;
+            byte[] value = payload.value(i).clone();
+            ByteBuffer.wrap(value).putLong(intended);
+            while (clock.nanos() < intended) {
+                LockSupport.parkNanos(intended - clock.nanos());
+            }
+            send(i, value, failure -> {
+                acks.record(clock.nanos() - intended);
+                failures.ended(failure);
+            });
+        }
+        Map<String, Double> metrics = new HashMap<>(flush(records, start));
+        metrics.putAll(acks.percentiles("ack"));
+        return metrics;
+    }
+
+    private Map<String, Double> sendAndConsume(Payload payload, int seconds, LoadConsumer consumer)
+            throws InterruptedException, ExecutionException {
+        deliveries = new Latencies();
+        FutureTask<Map<String, Double>> sender = new FutureTask<>(() -> sendAtRate(payload, seconds));
+        new Thread(sender, "bench-sender").start();
+        long remaining = (long) rate * seconds;
+        while (remaining > 0) {
+            failures.throwFirst();
+            remaining -= consumer.awaitRecords().records();
+        }
+        Map<String, Double> metrics = new HashMap<>(sender.get());
+        metrics.putAll(deliveries.percentiles("e2e"));
+        return metrics;
+    }
+
+    private void onDelivery(byte[] value) {
+        if (value.length == recordBytes) {
+            deliveries.record(clock.nanos() - ByteBuffer.wrap(value).getLong());
+        }
+    }
+
+    /** Gives each producer a fixed subset of the partitions, so that open batches do not multiply. */
+    private void send(long index, byte[] value, LoadProducer.Done done) {
+        int slot = (int) (index % Math.max(connections, options.partitions));
+        producers.get(slot % connections).send(slot % options.partitions, value, done);
+    }
+
+    private Map<String, Double> flush(long records, long start) {
+        producers.forEach(LoadProducer::flush);
+        failures.throwFirst();
+        return Phases.throughput(records, records * recordBytes, clock.nanos() - start);
+    }
+}

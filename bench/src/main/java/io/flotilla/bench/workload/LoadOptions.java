@@ -1,0 +1,48 @@
+package io.flotilla.bench.workload;
+
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** Options of the produce, consume and latency workloads. */
+final class LoadOptions {
+    @Option(names = "--warm-up", description = "seconds of load before measuring (default 60)")
+    int warmUp = 60;
+
+    @Option(names = "--duration", description = "seconds to measure (default 20)")
+    int duration = 20;
+
+    @Option(names = "--partitions", description = "overrides the workload's partition count")
+    @Nullable
+    Integer partitions;
+
+    @Option(names = "--connections", description = "producers, each with its own connections (default 1)")
+    int connections = 1;
+
+    @Option(names = "--rate", description = "overrides the records per second of a latency workload")
+    @Nullable
+    Integer rate;
+
+    @Option(names = "--flame-graph", paramLabel = "DIR", description = "write a CPU flame graph per process and round")
+    @Nullable
+    Path flameGraphs;
+
+    @Option(names = "--profiler", hidden = true)
+    Path profiler = Path.of("");
+
+    void validate(CommandLine command) {
+        requireRange(command, "--warm-up", warmUp, 0, 3_600);
+        requireRange(command, "--duration", duration, 1, 3_600);
+        requireRange(command, "--partitions", partitions, 1, 10_000);
+        requireRange(command, "--connections", connections, 1, 1_000);
+        requireRange(command, "--rate", rate, 1, 1_000_000);
+    }
+
+    static void requireRange(CommandLine command, String option, @Nullable Integer value, int min, int max) {
+        if (value != null && (value < min || value > max)) {
+            throw new ParameterException(command, option + " " + value + ": must be between " + min + " and " + max);
+        }
+    }
+}

@@ -1,0 +1,73 @@
+package io.flotilla.bench.workload;
+
+import io.flotilla.bench.cluster.Cluster;
+import io.flotilla.bench.cluster.CpuTime;
+import io.flotilla.bench.cluster.Driver;
+import io.flotilla.bench.cluster.Profiler;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/** One round of one variant. Samples CPU time and profiles between the end of the warm-up and the end of the load. */
+record Round(String name, LoadOptions options) {
+    int partitions(int byDefault) {
+        return Objects.requireNonNullElse(options.partitions, byDefault);
+    }
+
+    /** Runs a timed load generator; the metric named by {@code headline} becomes the figure's value. */
+    Workload.Figure measure(Cluster cluster, String headline, String command, String... arguments) throws IOException {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.add("--warm-up=" + options.warmUp);
+        all.add("--duration=" + options.duration);
+        try (Driver driver = cluster.drive(command, Topics.NAME, all.toArray(String[]::new))) {
+            Profiler profiler = new Profiler(options.profiler);
+            Map<Long, Path> flameGraphs = flameGraphs(cluster, driver);
+            driver.await("warm");
+            for (long pid : flameGraphs.keySet()) {
+                profiler.start(pid);
+            }
+            Workload.Figure figure = sample(cluster, driver, headline);
+            for (Map.Entry<Long, Path> graph : flameGraphs.entrySet()) {
+                profiler.stop(graph.getKey(), graph.getValue());
+            }
+            return figure;
+        }
+    }
+
+    private static Workload.Figure sample(Cluster cluster, Driver driver, String headline) throws IOException {
+        CpuTime brokersBefore = CpuTime.of(cluster.pids());
+        CpuTime clientBefore = CpuTime.of(List.of(driver.pid()));
+        driver.signal();
+        String measured = driver.await("measured");
+        CpuTime brokers = CpuTime.of(cluster.pids()).minus(brokersBefore);
+        CpuTime client = CpuTime.of(List.of(driver.pid())).minus(clientBefore);
+        Map<String, Double> metrics = new TreeMap<>();
+        for (String metric : measured.split(" ", -1)) {
+            String[] pair = metric.split("=", 2);
+            metrics.put(pair[0], Double.valueOf(pair[1]));
+        }
+        double gigabytes = Objects.requireNonNull(metrics.get("gb"));
+        metrics.put("broker_cpu_s_per_gb", brokers.withoutCompiler() / gigabytes);
+        metrics.put("broker_compiler_s", brokers.compiler());
+        metrics.put("client_cpu_s_per_gb", client.withoutCompiler() / gigabytes);
+        metrics.put("client_compiler_s", client.compiler());
+        return new Workload.Figure(Objects.requireNonNull(metrics.get(headline)), brokers.total(), metrics);
+    }
+
+    private Map<Long, Path> flameGraphs(Cluster cluster, Driver driver) throws IOException {
+        Map<Long, Path> files = new TreeMap<>();
+        if (options.flameGraphs != null) {
+            Path directory = Files.createDirectories(options.flameGraphs);
+            files.put(driver.pid(), directory.resolve(name + "-client.html"));
+            for (int node = 1; node <= cluster.size(); node++) {
+                files.put(cluster.pids().get(node - 1), directory.resolve(name + "-node-" + node + ".html"));
+            }
+        }
+        return files;
+    }
+}
