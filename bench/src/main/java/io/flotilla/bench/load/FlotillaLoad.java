@@ -33,7 +33,7 @@ public final class FlotillaLoad implements LoadClient {
         return new LoadProducer() {
             @Override
             public void send(int partition, byte[] value, Done done) {
-                producer.send(
+                var unused = producer.send(
                         new ProducerRecord(topic, partition, null, value), (metadata, failure) -> done.ended(failure));
             }
 

@@ -43,7 +43,7 @@ public final class KafkaLoad implements LoadClient {
         return new LoadProducer() {
             @Override
             public void send(int partition, byte[] value, Done done) {
-                producer.send(
+                var unused = producer.send(
                         new ProducerRecord<>(topic, partition, null, value),
                         (metadata, failure) -> done.ended(failure));
             }

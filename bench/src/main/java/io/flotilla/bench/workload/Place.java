@@ -55,6 +55,6 @@ final class Place {
             case FLOTILLA -> new FlotillaNodes(home, variant);
             case KAFKA -> new KafkaNodes(home, variant);
         };
-        return new Cluster(nodes, home, new Ports(basePort + system.ordinal() * PORTS_APART), size);
+        return new Cluster(nodes, home, new Ports(basePort + (system == LoadClients.KAFKA ? PORTS_APART : 0)), size);
     }
 }
