@@ -34,16 +34,10 @@ patience() {
     "-XX:Tier3DelayOn=0" "-XX:Tier3DelayOff=0"
 }
 
-# node_compiler FILE: for a node with this server.properties. Where nodes share fewer than two cores each, code that waits to be
-# optimized, and measures itself meanwhile, would be slow for minutes (docs/installation.md#jvm-settings).
-node_compiler() {
-  local nodes
-  nodes=$(nodes_here "$1")
-  if [ "$nodes" -gt 1 ] && [ "$(nproc)" -lt $((2 * nodes)) ]; then
-    printf '%s' -XX:TieredStopAtLevel=1
-  else
-    patience 4
-  fi
+# trial_disables_c2 NODES: whether a local cluster of this size should run without C2. With fewer than two cores per node,
+# compiling slows the first minutes (docs/installation.md#jvm-settings). A level set in FLOTILLA_OPTS takes precedence.
+trial_disables_c2() {
+  [ "$1" -gt 1 ] && [ "$(nproc)" -lt $((2 * $1)) ] && [[ ${FLOTILLA_OPTS:-} != *TieredStopAtLevel* ]]
 }
 
 # read_properties FILE: prints a properties file as KEY=VALUE lines. Accepts the encodings, line endings, separators and
@@ -61,25 +55,6 @@ read_properties() {
     s/^([^=:[:space:]]*)[[:space:]]*[=:]?[[:space:]]*/\1=/
     s/\\([[:punct:] ])/\1/g
     s/[[:space:]]+$//'
-}
-
-# nodes_here FILE: how many nodes share this host, as far as this server.properties knows: the controllers at the node's own
-# address, and the node.
-nodes_here() {
-  # A pipe can be read only once, and the server needs it.
-  if [ ! -f "$1" ] || [ ! -r "$1" ]; then echo 1 && return; fi
-  read_properties "$1" | LC_ALL=C awk '
-    function host(endpoint) { sub(/:[0-9]*$/, "", endpoint); return endpoint }
-    { gsub(/[[:space:]]/, ""); key = $0; sub(/=.*/, "", key); value[key] = substr($0, length(key) + 2) }
-    END {
-      own = value["advertised.listeners"]
-      if (own == "") own = value["listeners"]
-      sub(/.*INTERNAL:\/\//, "", own); sub(/,.*/, "", own)
-      here = 1
-      count = split(value["controller.quorum.bootstrap.servers"], controllers, ",")
-      for (i = 1; i <= count; i++) here += host(controllers[i]) == host(own) && controllers[i] != own
-      print here
-    }'
 }
 
 java_command() {

@@ -24,7 +24,8 @@
 #   --ssh-option OPTION  passed as ssh -o, for example StrictHostKeyChecking=accept-new
 #
 # Each host needs sshd with passwordless login, bash and Java 17 or later, and must reach the other hosts on the node ports.
-# FLOTILLA_HEAP and FLOTILLA_OPTS (JVM options) are passed to the nodes.
+# FLOTILLA_HEAP and FLOTILLA_OPTS (JVM options) are passed to the nodes. Local nodes that share fewer than two cores each
+# run without the C2 compiler unless FLOTILLA_OPTS sets -XX:TieredStopAtLevel.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -206,6 +207,11 @@ if [ ${#down[@]} -gt 0 ]; then
     each_host install "${down_hosts[@]}" || die "nothing was started"
   fi
   each_host write "${down_hosts[@]}" || die "nothing was started"
+  if ! $remote && trial_disables_c2 ${#plan_ids[@]}; then
+    export FLOTILLA_OPTS="-XX:TieredStopAtLevel=1 ${FLOTILLA_OPTS:-}"
+    say "disabling the C2 compiler: ${#plan_ids[@]} nodes share $(nproc) core(s);" \
+      "for sustained load, set FLOTILLA_OPTS=-XX:TieredStopAtLevel=4"
+  fi
   each_host start "${down_hosts[@]}" || die "not every node was started; fix the errors above and run this again"
 fi
 wait_ready

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the scripts make of the machine that they find. */
@@ -85,9 +86,10 @@ class LauncherTest {
 
         Shell.Run run = Shell.run(
                 Map.of("FLOTILLA_CLUSTER", folder.toString()),
-                ". " + SCRIPTS + "/lib.sh; cluster_endpoints; nodes_here " + file + "; node_http 1");
+                ". " + SCRIPTS + "/lib.sh; cluster_endpoints; node_property 1 controller.quorum.bootstrap.servers;"
+                        + " node_http 1");
 
-        assertThat(run).isEqualTo(new Shell.Run(0, "a:1\n2\na:4"));
+        assertThat(run).isEqualTo(new Shell.Run(0, "a:1\na:2,a:12,b:2\na:4"));
     }
 
     @Test
@@ -144,38 +146,34 @@ class LauncherTest {
         assertThat(run.output().trim()).matches("flotilla [0-9.]+");
     }
 
-    @Test
-    void nodesThatShareFewCoresDoWithoutTheOptimizingCompiler() throws Exception {
-        String here = "127.0.0.1:31001,127.0.0.1:31011, 127.0.0.1:31021";
-        String elsewhere = "one:9093,two:9093,three:9093";
+    @ParameterizedTest
+    @CsvSource({"3, 2, '', true", "3, 6, '', false", "1, 1, '', false", "3, 2, -XX:TieredStopAtLevel=4, false"})
+    void aLocalClusterOnFewCoresReportsThatItDisablesC2(int nodes, int cores, String options, boolean disabled)
+            throws Exception {
+        Shell.Run run = Shell.run(
+                Map.of("FLOTILLA_OPTS", options),
+                "nproc() { echo %d; }; export -f nproc; %s/start-cluster.sh --dry-run --nodes %d --dir %s"
+                        .formatted(cores, SCRIPTS, nodes, folder));
 
-        assertThat(optionsWithCores(2, "127.0.0.1:31011", here)).contains("-XX:TieredStopAtLevel=1");
-        assertThat(optionsWithCores(6, "127.0.0.1:31011", here)).doesNotContain("TieredStopAtLevel");
-        assertThat(optionsWithCores(6, "127.0.0.1:31031", here))
-                .as("a broker beside the controllers")
-                .contains("-XX:TieredStopAtLevel=1");
-        assertThat(optionsWithCores(1, "127.0.0.1:31001", "127.0.0.1:31001"))
-                .as("a node alone")
-                .doesNotContain("TieredStopAtLevel");
-        assertThat(optionsWithCores(2, "two:9093", elsewhere))
-                .as("each controller on a host of its own")
-                .doesNotContain("TieredStopAtLevel");
-        assertThat(optionsWithCores(2, "four:9093", elsewhere))
-                .as("a broker on a host of its own")
-                .doesNotContain("TieredStopAtLevel");
+        assertThat(run.code()).as(run.output()).isZero();
+        assertThat(run.output().contains("disabling the C2 compiler"))
+                .as(run.output())
+                .isEqualTo(disabled);
     }
 
-    /** The compiler's options for a node with this INTERNAL endpoint, on a host with so many cores. */
-    private String optionsWithCores(int cores, String own, String controllers) throws Exception {
+    @ParameterizedTest
+    @CsvSource({"server, 4", "producer-perf-test, 4", "consumer-perf-test, 4", "topics, 1"})
+    void serversAndPerfTestsRunWithC2(String command, int level) throws Exception {
         Path properties = Files.writeString(folder.resolve("server.properties"), """
-                listeners=CLIENT://0.0.0.0:9092,INTERNAL://0.0.0.0:9093
-                advertised.listeners = CLIENT://any:9092,INTERNAL://%s
-                controller.quorum.bootstrap.servers=%s
-                """.formatted(own, controllers));
+                listeners=CLIENT://127.0.0.1:1,INTERNAL://127.0.0.1:2
+                controller.quorum.bootstrap.servers=127.0.0.1:2,127.0.0.1:12,127.0.0.1:22
+                """);
+
         Shell.Run run = Shell.run(
-                Map.of(), ". " + SCRIPTS + "/lib.sh; nproc() { echo " + cores + "; }; node_compiler " + properties);
-        assertThat(run.code()).as(run.output()).isZero();
-        return run.output();
+                Map.of("FLOTILLA_OPTS", "-XX:+PrintFlagsFinal -version"),
+                "nproc() { echo 2; }; export -f nproc; " + SCRIPTS + "/flotilla " + command + " " + properties);
+
+        assertThat(run.output()).containsPattern("TieredStopAtLevel += " + level);
     }
 
     @Test
