@@ -114,8 +114,8 @@ public final class CompactionState {
         if (claimed || closed || !ready.isEmpty() || installing) { // order matters: dequeuing sets the flag first
             return false;
         }
-        claimed = true;
-        return true;
+        claimed = !storage.checkpoint().mayRepeatReplay();
+        return claimed;
     }
 
     public synchronized void unclaim() {

@@ -2,6 +2,7 @@ package io.flotilla.broker.log;
 
 import io.flotilla.model.error.Invariant;
 import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
 
 /** A log's durable end offset and in-flight flushes. Owned by the loop; any thread may read the offset. */
 final class FlushState {
@@ -16,6 +17,12 @@ final class FlushState {
     /** Folder changes that a sync has covered. */
     private long folderChangesSynced;
 
+    /** The durable part of the active segment; null from a truncation until the next flush. */
+    private @Nullable SegmentRange tail;
+
+    /** The last flush went to the commit journal. */
+    private boolean journaled;
+
     /** Appended since the last sync began. */
     private long bytesUnsynced;
 
@@ -25,10 +32,16 @@ final class FlushState {
         this.storage = storage;
         this.segments = segments;
         this.end = end;
+        var active = segments.active();
+        this.tail = end == active.nextOffset() ? new SegmentRange(active, 0, active.sizeBytes()) : null;
     }
 
     long end() {
         return end;
+    }
+
+    boolean isJournaled() {
+        return journaled;
     }
 
     long bytesUnsynced() {
@@ -43,11 +56,14 @@ final class FlushState {
         return end < logEnd || folderChangesSynced < segments.folderChanges();
     }
 
-    FlushTask begin(long logEnd, IndexFiles.PendingWrite indexFiles) {
+    FlushTask begin(long logEnd, IndexFiles.PendingWrite indexFiles, boolean mayJournal) {
         var dirty = segments.from(end - 1); // includes a segment truncated and rolled at this offset
         dirty.forEach(segment -> Invariant.check(segment.retain(), "%s is closed", segment));
         long changes = segments.folderChanges();
         var ticket = new FlushTask(log, storage, logEnd, dirty, indexFiles, changes, changes > folderChangesSynced);
+        if (mayJournal && tail != null) {
+            ticket.preferJournal(tail);
+        }
         tickets.add(ticket);
         bytesUnsynced = 0;
         return ticket;
@@ -64,11 +80,14 @@ final class FlushState {
         }
         folderChangesSynced = Math.max(folderChangesSynced, ticket.folderChanges());
         end = Math.max(end, ticket.end());
+        tail = ticket.tail();
+        journaled = ticket.isJournaled();
         return true;
     }
 
     /** Lowers the durable end, including that of in-flight flushes. */
     void lowerTo(long offset) {
+        tail = null;
         end = Math.min(end, offset);
         tickets.forEach(ticket -> ticket.lowerEnd(offset));
     }

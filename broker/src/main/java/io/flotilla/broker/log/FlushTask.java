@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * be durable, so a later task subsumes an earlier one.
  */
 public final class FlushTask {
+    /** Above this, an fsync of the segment costs less than writing the bytes twice. */
+    private static final int JOURNAL_BYTES_MAX = 256 << 10;
+
     private final PartitionLog log;
     private final LogStorage storage;
     private final List<LogSegment> segments;
@@ -23,6 +26,13 @@ public final class FlushTask {
     /** Offsets below are durable once this task has run. Truncations lower it, on the loop. */
     private volatile long end;
 
+    /** The active segment as this task makes it durable; null after a truncation. */
+    private volatile @Nullable SegmentRange tail;
+
+    /** The bytes to journal; null if the task must fsync in place. */
+    private volatile @Nullable SegmentRange journalRange;
+
+    private volatile boolean journaled;
     private volatile @Nullable DiskException failure;
     private volatile boolean checkpointed;
     private volatile boolean done;
@@ -43,6 +53,18 @@ public final class FlushTask {
         this.folderChanges = folderChanges;
         this.folderChanged = folderChanged;
         this.end = end;
+        var active = segments.get(segments.size() - 1);
+        this.tail = new SegmentRange(active, 0, active.sizeBytes());
+    }
+
+    /** Uses the commit journal if all that is not yet durable is a short run of bytes after {@code durable}. */
+    void preferJournal(SegmentRange durable) {
+        var segment = durable.segment();
+        int length = segment.sizeBytes() - durable.endPosition();
+        boolean onlyAppended = segments.get(segments.size() - 1) == segment && !folderChanged && indexFiles.isEmpty();
+        if (onlyAppended && length > 0 && length <= JOURNAL_BYTES_MAX) {
+            journalRange = new SegmentRange(segment, durable.endPosition(), length);
+        }
     }
 
     public PartitionLog log() {
@@ -50,13 +72,18 @@ public final class FlushTask {
     }
 
     /**
-     * Fsyncs the log and records its recovery point, which the flusher fsyncs before any callback. Call once, off the
-     * loop. A failure is not thrown: it takes the directory offline and is returned by {@link #failure}.
+     * Journals or fsyncs the log and records its recovery point, which the flusher fsyncs before any callback. Call
+     * once, off the loop. A failure is not thrown: it takes the directory offline and is returned by {@link #failure}.
      */
     public void run() {
         Invariant.check(!done, "flush task for %s ran twice", storage.folder());
         try {
             storage.health().checkOnline();
+            if (journalRange != null && storage.checkpoint().recordData(end, () -> journalRange)) {
+                journaled = true;
+                checkpointed = true;
+                return;
+            }
             syncAll();
             checkpointed = storage.checkpoint().recordSync(this::end);
         } catch (RuntimeException e) {
@@ -75,6 +102,7 @@ public final class FlushTask {
         for (var segment : segments) {
             segment.sync();
         }
+        storage.checkpoint().syncJournaledSegment(segments); // retention may have taken it from the log
         if (folderChanged) {
             storage.syncFolder();
         }
@@ -103,6 +131,7 @@ public final class FlushTask {
                 storage.folder());
         failure = later.failure;
         checkpointed = later.checkpointed;
+        journaled = later.journaled;
         segments.forEach(LogSegment::release);
         done = true;
     }
@@ -137,7 +166,18 @@ public final class FlushTask {
         return end;
     }
 
+    boolean isJournaled() {
+        return journaled;
+    }
+
+    @Nullable
+    SegmentRange tail() {
+        return tail;
+    }
+
     void lowerEnd(long offset) {
+        journalRange = null;
+        tail = null;
         end = Math.min(end, offset);
     }
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -18,7 +19,7 @@ import java.util.function.Consumer;
 public final class Flusher {
     private record PendingFlush(FlushTask ticket, Consumer<FlushTask> whenDone) {}
 
-    /** Logs per journal fsync. Larger groups save fsyncs, but each log waits for its whole group. */
+    /** In-place fsyncs per journal fsync. Larger groups save fsyncs, but each log waits for its whole group. */
     private static final int GROUP_LOGS_MAX = 8;
 
     /** Unsynced bytes per directory that trigger a background flush. */
@@ -100,9 +101,12 @@ public final class Flusher {
     private void drain() {
         RuntimeException broken = null;
         for (var waiters = take(); !waiters.isEmpty(); waiters = take()) {
+            Map<PartitionLog, List<FlushTask>> byLog = new LinkedHashMap<>();
+            waiters.forEach(each -> byLog.computeIfAbsent(each.ticket().log(), log -> new ArrayList<>(1))
+                    .add(each.ticket()));
             int told = 0;
             while (told < waiters.size()) {
-                int end = runGroup(waiters, told);
+                int end = runGroup(waiters, told, byLog);
                 for (var each : waiters.subList(told, end)) {
                     try {
                         each.whenDone().accept(each.ticket());
@@ -119,18 +123,20 @@ public final class Flusher {
     }
 
     /** Runs one group of tasks and returns the index after it. */
-    private int runGroup(List<PendingFlush> waiters, int from) {
+    private int runGroup(List<PendingFlush> waiters, int from, Map<PartitionLog, List<FlushTask>> byLog) {
+        boolean ran = false;
         int logs = 0;
         int end = from;
         while (end < waiters.size() && logs < GROUP_LOGS_MAX) {
             var ticket = waiters.get(end).ticket();
             if (!ticket.isDone()) {
-                runNewestOf(ticket.log(), waiters);
-                logs++;
+                runNewest(Objects.requireNonNull(byLog.get(ticket.log())));
+                ran = true;
+                logs += ticket.isJournaled() ? 0 : 1;
             }
             end++;
         }
-        if (logs > 0) {
+        if (ran) {
             syncJournal(waiters);
         }
         return end;
@@ -152,21 +158,16 @@ public final class Flusher {
         return group;
     }
 
-    private void runNewestOf(PartitionLog log, List<PendingFlush> group) {
-        int newest = group.size() - 1;
-        while (group.get(newest).ticket().log() != log) {
-            newest--;
-        }
-        var last = group.get(newest).ticket();
+    private void runNewest(List<FlushTask> tasks) {
+        var last = tasks.get(tasks.size() - 1);
         var offline = health.failure();
         if (offline == null) {
             last.run();
         } else {
             last.abandon(new DiskException(DiskException.Kind.SYNC_FAILED, "the log directory is offline", offline));
         }
-        for (int i = 0; i < newest; i++) {
-            var earlier = group.get(i).ticket();
-            if (earlier.log() == log && !earlier.isDone()) {
+        for (var earlier : tasks) {
+            if (!earlier.isDone()) {
                 earlier.completeWith(last);
             }
         }

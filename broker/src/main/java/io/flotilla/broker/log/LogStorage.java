@@ -2,10 +2,12 @@ package io.flotilla.broker.log;
 
 import io.flotilla.broker.log.file.DirectoryHealth;
 import io.flotilla.broker.log.file.LogFolder;
+import io.flotilla.broker.log.segment.LogSegment;
 import io.flotilla.model.disk.Disk;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** A log's folder and checkpoint, and the resources it shares with the other logs of its directory. */
 public record LogStorage(
@@ -17,6 +19,22 @@ public record LogStorage(
          * fsync. Returns false if the disk is full or the log was removed; the flush then does not count. Any thread.
          */
         boolean recordSync(LongSupplier end);
+
+        /**
+         * Like {@link #recordSync}, but copies the data to the commit journal in place of a segment fsync. Returns
+         * false if that is not possible, or if {@code data} has become null.
+         */
+        default boolean recordData(long end, Supplier<@Nullable SegmentRange> data) {
+            return false;
+        }
+
+        /** Fsyncs the segment that has journaled data, unless it is one of those given. */
+        default void syncJournaledSegment(List<LogSegment> except) {}
+
+        /** Whether a restart could replay the journal onto rolled segments, which must then not be rewritten. */
+        default boolean mayRepeatReplay() {
+            return false;
+        }
 
         /** Durably caps the offsets, including a recovery point that the caller has not seen yet. */
         void lower(LogOffsets offsets);

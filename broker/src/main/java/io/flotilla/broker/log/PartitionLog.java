@@ -270,7 +270,12 @@ public final class PartitionLog {
 
     /** Begins a flush of everything not yet durable. The task must be run or abandoned, then completed here. */
     public FlushTask beginSync() {
-        return durable.begin(logEnd, indexFiles.pending(truncations.currentGeneration()));
+        return durable.begin(logEnd, indexFiles.pending(truncations.currentGeneration()), false);
+    }
+
+    /** Like {@link #beginSync}, but may use the commit journal. For flushes that acknowledgements wait for. */
+    public FlushTask beginCommit() {
+        return durable.begin(logEnd, indexFiles.pending(truncations.currentGeneration()), true);
     }
 
     /** Completes a flush. If it was checkpointed, {@link #durableEnd} advances as far as truncations allow. */
@@ -450,7 +455,7 @@ public final class PartitionLog {
         if (indexFiles.bytesUncovered() >= storage.config().indexFilesThresholdBytes()) {
             indexFiles.onRoll(segments.active(), epochs, producers);
         }
-        if (needsSync() || !indexFiles.isEmpty()) {
+        if (needsSync() || !indexFiles.isEmpty() || durable.isJournaled()) {
             var ticket = beginSync();
             ticket.run();
             completeSync(ticket);

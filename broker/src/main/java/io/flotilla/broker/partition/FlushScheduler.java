@@ -49,7 +49,7 @@ final class FlushScheduler {
         PartitionLog log = context.log();
         boolean awaited = context.durability() == Durability.SYNCED;
         if (!busy && !backingOff && (awaited || flushRequested) && log.needsSync()) {
-            FlushTask ticket = log.beginSync();
+            FlushTask ticket = awaited ? log.beginCommit() : log.beginSync();
             busy = true;
             flushRequested = false;
             context.flusher()

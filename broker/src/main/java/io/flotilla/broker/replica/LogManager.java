@@ -235,6 +235,10 @@ public final class LogManager {
         return isMissing(partition) || directories.stream().anyMatch(directory -> directory.wasMoving(partition));
     }
 
+    void enableCommitJournal() {
+        directories.forEach(LogDirectory::enableCommitJournal);
+    }
+
     void onBrokerUnfenced() {
         directories.forEach(LogDirectory::onBrokerUnfenced);
     }

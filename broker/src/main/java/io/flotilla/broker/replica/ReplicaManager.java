@@ -153,6 +153,9 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
         if (!fenced) {
             context.logManager().onBrokerUnfenced();
         }
+        if (change.after().featureLevel() >= FeatureRange.COMMIT_JOURNAL) {
+            context.logManager().enableCommitJournal();
+        }
         Set<PartitionId> changed = new LinkedHashSet<>();
         for (ReplicaChange localChange : changes.of(change)) {
             changed.add(localChange.id());

@@ -19,7 +19,7 @@ class UpdateFeaturesTest {
     void theLevelIsNeverLowered() {
         assertThat(update(1).getError().getMessage()).contains("downgrades are not supported");
         assertThat(update(1).getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(cluster.image().featureLevel()).isEqualTo(4);
+        assertThat(cluster.image().featureLevel()).isEqualTo(5);
     }
 
     @Test
@@ -36,15 +36,15 @@ class UpdateFeaturesTest {
         assertThat(Decisions.decide(low, raise.build(), 1))
                 .isInstanceOfSatisfying(
                         Decision.Accepted.class,
-                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(4)));
+                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(5)));
     }
 
     @Test
     void aBrokerThatDoesNotUnderstandALevelStandsInItsWay() {
-        UpdateFeaturesResponse refused = update(5);
+        UpdateFeaturesResponse refused = update(6);
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 4, not 5");
+        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 5, not 6");
     }
 
     private UpdateFeaturesResponse update(int level) {

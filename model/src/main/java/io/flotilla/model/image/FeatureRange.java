@@ -3,7 +3,7 @@ package io.flotilla.model.image;
 /** Feature levels that a process understands, both ends included. */
 public record FeatureRange(int min, int max) {
     /** What this version understands. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 4);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 5);
 
     /** From this level on: planned changes of partitions, and configs of brokers that change while they run. */
     public static final int OPERATIONS = 2;
@@ -16,6 +16,9 @@ public record FeatureRange(int min, int max) {
 
     /** From this level on: the controller replaces partition leaders that are unreachable or out of disk space. */
     public static final int LEADER_FAILOVER = 4;
+
+    /** From this level on: log directories commit through a write-ahead journal. */
+    public static final int COMMIT_JOURNAL = 5;
 
     public FeatureRange {
         if (min < 1 || max < min) {

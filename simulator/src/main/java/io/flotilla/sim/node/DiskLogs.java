@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -32,13 +33,16 @@ final class DiskLogs {
     private record Read(long changeCount, List<SimulatedView.File> segments, StoredLog log) {}
 
     private final SimulatedDisk disk;
+    private final JournaledBytes journal;
     private final Map<Source, Read> known = new HashMap<>();
+    private final Map<String, List<Integer>> bitFlips = new TreeMap<>();
     private long namesCount = -1;
     private List<String> lastNames = List.of();
     private Map<PartitionId, String> lastFolders = new TreeMap<>();
 
     DiskLogs(SimulatedDisk disk) {
         this.disk = disk;
+        this.journal = new JournaledBytes(disk);
     }
 
     /** Folders by the partitions whose logs they hold. */
@@ -99,13 +103,15 @@ final class DiskLogs {
         return log;
     }
 
-    private static List<SimulatedView.File> segments(SimulatedView view, String folder, boolean certain) {
+    private List<SimulatedView.File> segments(SimulatedView view, String folder, boolean certain) {
         List<SimulatedView.File> segments = new ArrayList<>();
         long mergedEnd = -1;
         for (SimulatedView.File file : view.files(folder)) {
             mergedEnd = Math.max(mergedEnd, mergedEnd(view, folder, file.name()));
             if (file.name().endsWith(SEGMENT) && baseOf(file) >= mergedEnd) {
-                segments.add(file);
+                JournaledBytes.Patch patch = patchOf(folder, file);
+                int size = patch == null ? file.size() : Math.max(file.size(), patch.end());
+                segments.add(new SimulatedView.File(file.name(), file.rewrites(), size, file.mayGrowBack()));
                 if (certain && file.mayGrowBack()) {
                     break; // to what may come back, nothing that stands behind it need fit
                 }
@@ -115,7 +121,7 @@ final class DiskLogs {
     }
 
     /** Reads only what came behind, where all that was there still is. */
-    private static StoredLog readOn(SimulatedView view, String folder, Read last, List<SimulatedView.File> segments) {
+    private StoredLog readOn(SimulatedView view, String folder, Read last, List<SimulatedView.File> segments) {
         if (!onlyGrew(last.segments(), segments)) {
             return read(view, folder, segments);
         }
@@ -138,7 +144,7 @@ final class DiskLogs {
             SimulatedView.File was = before.get(i);
             SimulatedView.File is = now.get(i);
             grew = was.rewrites() == is.rewrites()
-                    && (was.size() == is.size() || i == before.size() - 1)
+                    && (was.size() == is.size() || (was.size() < is.size() && i == before.size() - 1))
                     && was.name().equals(is.name());
         }
         return grew;
@@ -148,6 +154,14 @@ final class DiskLogs {
     String segmentWithBytes(String folder, Random random) {
         List<String> candidates = segmentsWithBytes(folder);
         return candidates.isEmpty() ? "" : candidates.get(random.nextInt(candidates.size()));
+    }
+
+    /** Durable bytes at the end of the log that its segments do not store yet. */
+    int bytesOnlyInJournal(String folder) {
+        SimulatedView view = disk.stored();
+        return segments(view, folder, true).stream()
+                .mapToInt(file -> file.size() - view.size(folder + "/" + file.name()))
+                .sum();
     }
 
     /** The last such segment. */
@@ -163,7 +177,7 @@ final class DiskLogs {
                 .toList();
     }
 
-    private static StoredLog read(SimulatedView view, String folder, List<SimulatedView.File> segments) {
+    private StoredLog read(SimulatedView view, String folder, List<SimulatedView.File> segments) {
         List<Long> bases = new ArrayList<>();
         List<byte[]> contents = new ArrayList<>();
         for (SimulatedView.File segment : segments) {
@@ -173,8 +187,30 @@ final class DiskLogs {
         return StoredLog.of(bases, contents);
     }
 
-    private static byte[] content(SimulatedView view, String folder, SimulatedView.File segment, int from) {
-        return view.content(folder + "/" + segment.name(), from);
+    private byte[] content(SimulatedView view, String folder, SimulatedView.File segment, int from) {
+        String path = folder + "/" + segment.name();
+        byte[] content = from < view.size(path) ? view.content(path, from) : new byte[0];
+        JournaledBytes.Patch patch = patchOf(folder, segment);
+        if (patch == null) {
+            return content;
+        }
+        byte[] patched = patch.applyTo(content, from);
+        for (int position : bitFlips.getOrDefault(path, List.of())) {
+            if (position >= from && position - from < content.length) {
+                patched[position - from] = content[position - from];
+            }
+        }
+        return patched;
+    }
+
+    /** The journal's copy must not hide a corrupt segment, since it is dropped without being compared. */
+    void onBitFlip(String path, int position) {
+        bitFlips.computeIfAbsent(path, unused -> new ArrayList<>()).add(position);
+    }
+
+    private JournaledBytes.@Nullable Patch patchOf(String folder, SimulatedView.File segment) {
+        JournaledBytes.Patch patch = journal.of(Objects.requireNonNull(parse(folder)));
+        return patch != null && patch.segment() == baseOf(segment) && patch.position() <= segment.size() ? patch : null;
     }
 
     /**

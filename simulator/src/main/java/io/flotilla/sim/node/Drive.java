@@ -197,8 +197,8 @@ public final class Drive {
         }
         String path = logs.lastSegmentWithBytes(folder);
         int size = path.isEmpty() ? 0 : disk.stored().size(path);
-        int bytes = (int) Math.min(size, logs.log(folder, true).bytesIn(offset));
-        if (bytes == 0) {
+        int bytes = (int) Math.min(size, logs.log(folder, true).bytesIn(offset) - logs.bytesOnlyInJournal(folder));
+        if (bytes <= 0) {
             return false;
         }
         flip(partition, path, size - bytes + random.nextInt(bytes), random.nextInt(8));
@@ -221,9 +221,11 @@ public final class Drive {
             return false;
         }
         StoredLog log = logs.log(folder, true);
-        int size = disk.stored().size(path);
+        int journaled = logs.bytesOnlyInJournal(folder);
+        int size = disk.stored().size(path) + journaled;
         List<StoredBatch> candidates = log.batches().stream()
                 .filter(batch -> log.bytesIn(batch.baseOffset()) <= size && batch.nextOffset() < log.end())
+                .filter(batch -> log.bytesIn(batch.nextOffset()) >= journaled)
                 .toList();
         if (candidates.isEmpty()) {
             return false;
@@ -240,6 +242,7 @@ public final class Drive {
         altered = true;
         spoiled.add(partition);
         disk.flipBit(path, position, bit);
+        logs.onBitFlip(path, position);
     }
 
     @Override

@@ -53,14 +53,14 @@ record DirectoryMetadata(
             OffsetCheckpoint.create(offsets, Map.of());
             identity.write(disk);
         }
-        DirectoryRepair.run(mark, catalogue, offsets);
+        var checkpoint = DirectoryRepair.run(mark, catalogue, offsets);
         var runs = IncarnationsFile.read(mark);
         var logs = LogCatalogue.read(catalogue);
         var content = new DirectoryMetadata(
                 identity,
                 runs,
                 logs,
-                OffsetCheckpoint.read(offsets),
+                OffsetCheckpoint.open(offsets, checkpoint),
                 new LogFolders(disk),
                 new ConcurrentSkipListSet<>(),
                 new ArrayList<>(),

@@ -19,28 +19,28 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The folders cannot prove that a log is complete or current. So the repair first erases the directory's
  * incarnations: the controller then treats the broker like one with a restored disk, and does not elect it cleanly
- * until it has caught up with a leader (R6). No record is removed, and an interrupted repair is repeated.
+ * until it has caught up with a leader (R6). No segment is truncated, and an interrupted repair is repeated.
  */
 final class DirectoryRepair {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryRepair.class);
 
     private DirectoryRepair() {}
 
-    static void run(DirectoryFile incarnations, DirectoryFile catalogue, DirectoryFile offsets) {
+    /** Also replays the commit journal, and returns the resulting checkpoint. */
+    static CheckpointContents run(DirectoryFile incarnations, DirectoryFile catalogue, DirectoryFile offsets) {
         var disk = catalogue.disk();
         String catalogueDefect = catalogue.defect();
         String offsetsDefect = offsets.defect();
-        String journalDefect = disk.exists(RecoveryPointJournal.FILE)
-                ? null
-                : disk.name() + "/" + RecoveryPointJournal.FILE + " is missing";
+        var checkpoint = offsetsDefect == null ? CheckpointContents.read(offsets) : null;
+        String journalDefect = checkpoint == null ? null : recoverJournal(disk, checkpoint);
         var defects = Stream.of(incarnations.defect(), catalogueDefect, offsetsDefect, journalDefect)
                 .filter(Objects::nonNull)
                 .toList();
-        if (defects.isEmpty()) {
-            return;
+        if (checkpoint != null && defects.isEmpty()) {
+            return checkpoint;
         }
         LOG.error(
-                "{}; rebuilding from the partition directories. Check the disk. All records are kept, but this"
+                "{}; rebuilding from the partition directories. Check the disk. Segments are kept, but this"
                         + " broker's replicas cannot lead until they have caught up with a leader. For a partition that"
                         + " has no other replica, run: flotilla leader-election --election-type unclean{}",
                 String.join(", ", defects),
@@ -52,16 +52,27 @@ final class DirectoryRepair {
         if (catalogueDefect != null) {
             LogCatalogue.create(catalogue, folders.keySet());
         }
-        if (offsetsDefect != null || journalDefect != null) {
-            var known = offsetsDefect == null
-                    ? OffsetCheckpoint.decode(offsets).offsets()
-                    : new TreeMap<PartitionId, LogOffsets>();
-            folders.forEach((partition, folder) -> known.put(partition, offsetsOf(disk, folder, known.get(partition))));
-            OffsetCheckpoint.create(offsets, known);
+        if (checkpoint != null && journalDefect == null) {
+            return checkpoint;
         }
+        Map<PartitionId, LogOffsets> known = checkpoint == null ? new TreeMap<>() : checkpoint.offsets();
+        folders.forEach((partition, folder) -> known.put(partition, offsetsOf(disk, folder, known.get(partition))));
+        OffsetCheckpoint.create(offsets, known);
+        return CheckpointContents.read(offsets);
     }
 
-    private static Map<PartitionId, String> logFolders(Disk disk) {
+    /** Returns the journal's defect, if any. */
+    private static @Nullable String recoverJournal(Disk disk, CheckpointContents checkpoint) {
+        var state = checkpoint.journal();
+        if (state != null) {
+            return new JournalReplay(disk, checkpoint, state).run();
+        }
+        return disk.exists(RecoveryPointJournal.FILE)
+                ? null
+                : disk.name() + "/" + RecoveryPointJournal.FILE + " is missing";
+    }
+
+    static Map<PartitionId, String> logFolders(Disk disk) {
         var folders = new TreeMap<PartitionId, String>();
         for (String name : disk.list("")) {
             var partition = disk.isDirectory(name) ? LogFolder.parse(name) : null;

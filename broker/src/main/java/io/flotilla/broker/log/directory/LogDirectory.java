@@ -39,6 +39,12 @@ public final class LogDirectory {
     private static final String DAMAGED = ".damaged-";
     private static final String DUPLICATE = ".duplicate-";
 
+    /** The commit journal is trimmed at this size, which spreads the fsyncs of its segments over many commits. */
+    private static final long TRIM_BYTES = 64L << 20;
+
+    /** A smaller journal is trimmed after this many checkpoints, so that it holds on to no deleted segment. */
+    private static final int TRIM_CHECKPOINTS = 12;
+
     private final Disk disk;
     private final LogConfig config;
     private final DiskLock lock;
@@ -49,6 +55,7 @@ public final class LogDirectory {
 
     private final ConcurrentSkipListMap<PartitionId, PartitionLog> open = new ConcurrentSkipListMap<>();
     final FutureLogs futureLogs;
+    private int checkpointsSinceTrim;
 
     private LogDirectory(
             Disk disk, DirectorySettings settings, DiskLock lock, DirectoryMetadata content, Flusher flusher) {
@@ -319,10 +326,34 @@ public final class LogDirectory {
         try {
             content.offsets().update(open);
             updateDirectoryFiles();
+            maintainJournal();
         } catch (InvariantBroken e) {
             throw e;
         } catch (RuntimeException e) {
             throw e instanceof DiskException known && known.isFull() ? known : failed(e);
+        }
+    }
+
+    /** Switches to the commit journal at the next checkpoint. Older versions cannot open the directory afterwards. */
+    public void enableCommitJournal() {
+        content.offsets().enableCommitJournal(space);
+    }
+
+    private void maintainJournal() {
+        var offsets = content.offsets();
+        DirectoryHealth.runIfSpace(offsets::upgradeJournal);
+        checkpointsSinceTrim++;
+        if (checkpointsSinceTrim >= TRIM_CHECKPOINTS
+                || offsets.commitJournalBytes() >= TRIM_BYTES
+                || !space.acceptsLeaderAppends()) {
+            trimJournal();
+        }
+    }
+
+    /** Checkpoint thread only. */
+    void trimJournal() {
+        if (DirectoryHealth.runIfSpace(content.offsets()::trimJournal)) {
+            checkpointsSinceTrim = 0;
         }
     }
 
@@ -380,6 +411,7 @@ public final class LogDirectory {
         }
         checkpoint();
         if (!health.isOffline()) {
+            trimJournal();
             content.cleanShutdown().write();
         }
     }

@@ -3,47 +3,49 @@ package io.flotilla.broker.log.directory;
 import io.flotilla.broker.log.LogOffsets;
 import io.flotilla.broker.log.LogStorage;
 import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.log.SegmentRange;
+import io.flotilla.broker.log.directory.CheckpointContents.JournalState;
 import io.flotilla.broker.log.file.DirectoryHealth;
+import io.flotilla.broker.log.segment.LogSegment;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.model.id.TopicId;
-import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The durable offsets of a directory's logs: a periodic checkpoint file, plus {@link RecoveryPointJournal} for flushes
- * since. Recovery thus knows every acknowledged flush and can tell corruption from a torn write. Shared by the loops,
- * the flusher and the checkpoint thread. The lock is held from reading offsets until they are written, so an older
- * value never overwrites a newer one.
+ * The durable offsets of a directory's logs: a periodic checkpoint file, plus a {@link FlushJournal} for flushes since.
+ * Recovery thus knows every acknowledged flush and can tell corruption from a torn write. Shared by the loops, the
+ * flusher and the checkpoint thread. The lock is held from reading offsets until they are written, so an older value
+ * never overwrites a newer one.
  */
 public final class OffsetCheckpoint {
     public static final String FILE = "offsets";
 
-    private static final int ID_BYTES = 16;
-    private static final int ENTRY_BYTES = ID_BYTES + Integer.BYTES + 3 * Long.BYTES;
-
     private final DirectoryFile file;
-    private final RecoveryPointJournal synced;
-
-    /** Guarded by this: as on disk, both files taken together. */
-    private TreeMap<PartitionId, LogOffsets> offsets;
 
     /** Guarded by this: the handles of open logs. Handles of removed logs are fenced. */
     private final TreeMap<PartitionId, LogCheckpoint> openCheckpoints = new TreeMap<>();
 
-    /** Guarded by this: the checkpoint generation. Journal entries of other generations are ignored. */
-    private long number;
+    /** Guarded by this: the last checkpoint, with the recovery points journaled since. */
+    private CheckpointContents contents;
 
-    private OffsetCheckpoint(
-            DirectoryFile file, RecoveryPointJournal synced, TreeMap<PartitionId, LogOffsets> offsets, long number) {
+    /** Written under this. */
+    private volatile FlushJournal journal;
+
+    /** Null until the cluster's feature level allows the commit journal. */
+    private volatile @Nullable DirectorySpace journalSpace;
+
+    private OffsetCheckpoint(DirectoryFile file, CheckpointContents contents, FlushJournal journal) {
         this.file = file;
-        this.synced = synced;
-        this.offsets = offsets;
-        this.number = number;
+        this.contents = contents;
+        this.journal = journal;
     }
 
     /** Writes the first generation and an empty journal; durable on return. The journal is missing until the end. */
@@ -52,73 +54,41 @@ public final class OffsetCheckpoint {
         if (disk.deleteIfExists(RecoveryPointJournal.FILE)) {
             disk.syncDirectory(""); // its entries could match a new generation
         }
-        file.replace(encode(1, offsets));
+        file.replace(new CheckpointContents(1, new TreeMap<>(offsets), null).encode());
+        CommitJournal.deleteUnlistedFiles(disk, null);
         disk.create(RecoveryPointJournal.FILE).close();
         disk.syncDirectory("");
     }
 
-    /** Reads both files and, if space allows, folds the journal into the checkpoint. */
-    static OffsetCheckpoint read(DirectoryFile file) {
-        var checkpointed = decode(file);
-        var synced = RecoveryPointJournal.open(new DirectoryFile(file.disk(), RecoveryPointJournal.FILE));
-        var checkpoint = new OffsetCheckpoint(file, synced, checkpointed.offsets(), checkpointed.number());
-        synced.read((number, partition, end) -> {
-            if (number == checkpointed.number()) {
-                checkpoint.raise(partition, end);
-            }
-        });
-        if (!synced.isEmpty()) {
-            synced.dropPartialEntry();
-            DirectoryHealth.runIfSpace(() -> checkpoint.write(Map.of()));
-        }
+    /**
+     * Opens the journal and, if space allows, folds it into the checkpoint. A commit journal must be replayed first.
+     */
+    static OffsetCheckpoint open(DirectoryFile file, CheckpointContents contents) {
+        var state = contents.journal();
+        var checkpoint = new OffsetCheckpoint(
+                file,
+                contents,
+                state == null
+                        ? RecoveryPointJournal.replay(file.disk(), contents)
+                        : new CommitJournal(file.disk(), state));
+        DirectoryHealth.runIfSpace(() -> checkpoint.update(Map.of()));
         return checkpoint;
     }
 
-    /** The generation and offsets in the checkpoint file. */
-    public record Contents(long number, TreeMap<PartitionId, LogOffsets> offsets) {}
-
-    public static Contents decode(DirectoryFile file) {
-        var bytes = file.read();
-        var offsets = new TreeMap<PartitionId, LogOffsets>();
-        try {
-            long number = bytes.getLong();
-            while (bytes.hasRemaining()) {
-                var id = new byte[ID_BYTES];
-                bytes.get(id);
-                var partition = new PartitionId(TopicId.of(id), bytes.getInt());
-                offsets.put(partition, new LogOffsets(bytes.getLong(), bytes.getLong(), bytes.getLong()));
-            }
-            return new Contents(number, offsets);
-        } catch (BufferUnderflowException e) {
-            throw file.unreadable();
-        }
-    }
-
-    private boolean advances(PartitionId partition, long end) {
-        return end > of(partition).recoveryPoint();
-    }
-
-    private void raise(PartitionId partition, long end) {
-        if (advances(partition, end)) {
-            var checkpointed = of(partition);
-            offsets.put(partition, new LogOffsets(checkpointed.logStart(), end, checkpointed.highWatermark()));
-        }
-    }
-
     synchronized LogOffsets of(PartitionId partition) {
-        return offsets.getOrDefault(partition, LogOffsets.NONE);
+        return contents.of(partition);
     }
 
     /** Creates a log's handle, valid until the log is removed or reopened. */
     synchronized LogCheckpoint checkpointOf(PartitionId partition) {
-        var ledger = new LogCheckpoint(partition);
-        openCheckpoints.put(partition, ledger);
-        return ledger;
+        var handle = new LogCheckpoint(partition);
+        openCheckpoints.put(partition, handle);
+        return handle;
     }
 
     /** Makes the recorded recovery points durable. Any thread. */
     void syncJournal() {
-        synced.sync();
+        journal.sync();
     }
 
     final class LogCheckpoint implements LogStorage.Checkpoint {
@@ -132,11 +102,50 @@ public final class OffsetCheckpoint {
         public boolean recordSync(LongSupplier end) {
             synchronized (OffsetCheckpoint.this) {
                 long now = end.getAsLong();
-                if (isCurrent() && advances(partition, now) && synced.add(number, partition, now)) {
-                    raise(partition, now);
+                if (!isCurrent()) {
+                    return false;
                 }
-                return isCurrent() && !advances(partition, now);
+                boolean needsEntry = now > of(partition).recoveryPoint() || dirtySegment() != null;
+                if (needsEntry && !journal.add(contents.generation(), partition, now)) {
+                    return false;
+                }
+                contents.raise(partition, now);
+                return true;
             }
+        }
+
+        @Override
+        public boolean recordData(long end, Supplier<@Nullable SegmentRange> data) {
+            synchronized (OffsetCheckpoint.this) {
+                var range = data.get();
+                var space = journalSpace;
+                if (range == null
+                        || space == null
+                        || !isCurrent()
+                        || !space.hasRoomFor(range.length())
+                        || !(journal instanceof CommitJournal commits
+                                && commits.addData(contents.generation(), partition, end, range))) {
+                    return false;
+                }
+                space.onAppended(range.length());
+                contents.raise(partition, end);
+                return true;
+            }
+        }
+
+        @Override
+        public void syncJournaledSegment(List<LogSegment> except) {
+            synchronized (OffsetCheckpoint.this) {
+                var segment = dirtySegment();
+                if (segment != null && !except.contains(segment)) {
+                    segment.sync();
+                }
+            }
+        }
+
+        @Override
+        public boolean mayRepeatReplay() {
+            return journal instanceof CommitJournal commits && commits.awaitsCheckpointAfterReplay();
         }
 
         @Override
@@ -146,8 +155,9 @@ public final class OffsetCheckpoint {
                 long recoveryPoint = Math.min(checkpointed.recoveryPoint(), limit.recoveryPoint());
                 long highWatermark = Math.min(checkpointed.highWatermark(), limit.highWatermark());
                 var next = new LogOffsets(checkpointed.logStart(), recoveryPoint, highWatermark);
-                if (isCurrent() && !next.equals(checkpointed)) {
-                    write(Map.of(partition, next));
+                if (isCurrent() && (!next.equals(checkpointed) || dirtySegment() != null)) {
+                    syncJournaledSegment(List.of());
+                    write(with(Map.of(partition, next)), journalStateWithout(Set.of(partition)));
                 }
             }
         }
@@ -158,10 +168,14 @@ public final class OffsetCheckpoint {
                 if (isCurrent()) {
                     var next = merged(partition, now.get());
                     if (!next.equals(of(partition))) {
-                        write(Map.of(partition, next));
+                        write(with(Map.of(partition, next)), journalStateWithout(Set.of()));
                     }
                 }
             }
+        }
+
+        private @Nullable LogSegment dirtySegment() {
+            return journal instanceof CommitJournal commits ? commits.dirtySegment(partition) : null;
         }
 
         private boolean isCurrent() {
@@ -180,8 +194,8 @@ public final class OffsetCheckpoint {
                 }
             }
         });
-        if (!updates.isEmpty() || !synced.isEmpty()) {
-            write(updates);
+        if (!updates.isEmpty() || journal.hasNewEntries()) {
+            write(with(updates), journalStateWithout(Set.of()));
         }
     }
 
@@ -193,41 +207,82 @@ public final class OffsetCheckpoint {
 
     synchronized void forget(Collection<PartitionId> partitions) {
         openCheckpoints.keySet().removeAll(partitions);
-        if (partitions.stream().anyMatch(offsets::containsKey)) {
-            var next = new TreeMap<>(offsets);
+        if (partitions.stream().anyMatch(contents.offsets()::containsKey)) {
+            var next = with(Map.of());
             next.keySet().removeAll(partitions);
-            replaceAll(next);
+            write(next, journalStateWithout(new TreeSet<>(partitions)));
         }
     }
 
-    private void write(Map<PartitionId, LogOffsets> updates) {
-        var next = new TreeMap<>(offsets);
+    /** Allows the commit journal, for as long as the directory has space. No I/O. */
+    void enableCommitJournal(DirectorySpace space) {
+        journalSpace = space;
+    }
+
+    /** Replaces {@link RecoveryPointJournal} with the commit journal, once that is enabled. */
+    synchronized void upgradeJournal() {
+        if (journalSpace != null && journal instanceof RecoveryPointJournal old) {
+            var state = new JournalState(1, 1, Map.of());
+            CommitJournal.createFile(file.disk(), 1);
+            write(contents.offsets(), state);
+            journal = new CommitJournal(file.disk(), state);
+            old.close();
+            file.disk().delete(RecoveryPointJournal.FILE);
+        }
+    }
+
+    synchronized long commitJournalBytes() {
+        return journal instanceof CommitJournal commits ? commits.sizeBytes() : 0;
+    }
+
+    /** Fsyncs the journaled segments while commits continue, and deletes their entries. One caller at a time. */
+    void trimJournal() {
+        if (!(journal instanceof CommitJournal commits) || commitJournalBytes() == 0) {
+            return;
+        }
+        List<LogSegment> segments;
+        synchronized (this) {
+            write(contents.offsets(), commits.prepareRoll());
+            segments = commits.retainDirtySegments();
+        }
+        try {
+            segments.forEach(LogSegment::sync);
+        } finally {
+            segments.forEach(LogSegment::release);
+        }
+        JournalState trimmed;
+        synchronized (this) {
+            trimmed = commits.trimmedState();
+            write(contents.offsets(), trimmed);
+        }
+        CommitJournal.deleteUnlistedFiles(file.disk(), trimmed);
+    }
+
+    private NavigableMap<PartitionId, LogOffsets> with(Map<PartitionId, LogOffsets> updates) {
+        var next = new TreeMap<>(contents.offsets());
         next.putAll(updates);
-        replaceAll(next);
+        return next;
+    }
+
+    private @Nullable JournalState journalStateWithout(Set<PartitionId> logs) {
+        return journal instanceof CommitJournal commits ? commits.stateWithout(logs) : null;
     }
 
     /** Replaces the file. A full disk leaves both disk and memory unchanged. */
-    private void replaceAll(TreeMap<PartitionId, LogOffsets> next) {
-        file.replace(encode(number + 1, next));
-        number++;
-        offsets = next;
-        synced.clear();
+    private void write(NavigableMap<PartitionId, LogOffsets> offsets, @Nullable JournalState state) {
+        if (state != null) {
+            journal.sync(); // the recovery points cover journaled data
+        }
+        var next = new CheckpointContents(contents.generation() + 1, offsets, state);
+        file.replace(next.encode());
+        contents = next;
+        if (state != null && journal instanceof CommitJournal commits) {
+            commits.apply(state);
+        }
+        journal.onCheckpoint();
     }
 
-    private static ByteBuffer encode(long number, Map<PartitionId, LogOffsets> offsets) {
-        var bytes =
-                ByteBuffer.allocate(Long.BYTES + offsets.size() * ENTRY_BYTES).putLong(number);
-        offsets.forEach((partition, checkpointed) -> {
-            partition.topic().writeTo(bytes);
-            bytes.putInt(partition.partition())
-                    .putLong(checkpointed.logStart())
-                    .putLong(checkpointed.recoveryPoint())
-                    .putLong(checkpointed.highWatermark());
-        });
-        return bytes.flip();
-    }
-
-    void close() {
-        synced.close();
+    synchronized void close() {
+        journal.close();
     }
 }

@@ -1,9 +1,12 @@
 package io.flotilla.broker.log.dump;
 
 import io.flotilla.broker.log.LeaderEpochCache;
+import io.flotilla.broker.log.directory.CheckpointContents;
+import io.flotilla.broker.log.directory.CommitJournal;
 import io.flotilla.broker.log.directory.DirectoryFile;
 import io.flotilla.broker.log.directory.IncarnationsFile;
 import io.flotilla.broker.log.directory.InvalidLogDirectoryException;
+import io.flotilla.broker.log.directory.JournalReader;
 import io.flotilla.broker.log.directory.LogCatalogue;
 import io.flotilla.broker.log.directory.OffsetCheckpoint;
 import io.flotilla.broker.log.directory.RecoveryPointJournal;
@@ -19,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +31,8 @@ public final class LogDump {
     /** The supported file names, for messages. */
     public static final String KNOWN_FILES =
             "NUMBER" + LogFileNames.SEGMENT + ", NUMBER" + LogFileNames.INDEX + ", NUMBER"
-                    + LogFileNames.PRODUCERS + ", " + LogFileNames.EPOCHS + ", " + OffsetCheckpoint.FILE + ", "
+                    + LogFileNames.PRODUCERS + ", NUMBER" + CommitJournal.SUFFIX + ", " + LogFileNames.EPOCHS + ", "
+                    + OffsetCheckpoint.FILE + ", "
                     + RecoveryPointJournal.FILE
                     + ", " + LogCatalogue.FILE + " and " + IncarnationsFile.FILE;
 
@@ -48,6 +53,7 @@ public final class LogDump {
     public static boolean supports(String name) {
         return OF_DIRECTORIES.contains(name)
                 || name.equals(LogFileNames.EPOCHS)
+                || LogFileNames.parseOffset(name, CommitJournal.SUFFIX).isPresent()
                 || LogFileNames.parseOffset(name, LogFileNames.SEGMENT).isPresent()
                 || LogFileNames.parseOffset(name, LogFileNames.INDEX).isPresent()
                 || LogFileNames.parseOffset(name, LogFileNames.PRODUCERS).isPresent();
@@ -75,9 +81,13 @@ public final class LogDump {
         if (name.equals(LogFileNames.EPOCHS)) {
             return checked(path, this::epochs);
         }
+        OptionalLong number = LogFileNames.parseOffset(name, CommitJournal.SUFFIX);
+        if (number.isPresent()) {
+            return journal(path, number.getAsLong());
+        }
         var file = new DirectoryFile(disk, path);
         switch (name) {
-            case OffsetCheckpoint.FILE -> offsets(OffsetCheckpoint.decode(file));
+            case OffsetCheckpoint.FILE -> offsets(CheckpointContents.read(file));
             case RecoveryPointJournal.FILE -> synced(file);
             case LogCatalogue.FILE -> catalogue(LogCatalogue.read(file));
             case IncarnationsFile.FILE -> mark(IncarnationsFile.read(file));
@@ -146,8 +156,8 @@ public final class LogDump {
         return true;
     }
 
-    private void offsets(OffsetCheckpoint.Contents checkpointed) {
-        out.accept(DumpEntry.of("offsets").with("number", checkpointed.number()));
+    private void offsets(CheckpointContents checkpointed) {
+        out.accept(DumpEntry.of("offsets").with("number", checkpointed.generation()));
         checkpointed
                 .offsets()
                 .forEach((partition, offsets) -> out.accept(ofPartition("log", partition)
@@ -164,6 +174,22 @@ public final class LogDump {
         } finally {
             ends.close();
         }
+    }
+
+    private @Nullable String journal(String path, long number) {
+        var invalid = new TreeSet<Long>();
+        invalid.addAll(JournalReader.read(disk, path, number, (entry, data) -> {
+            out.accept(ofPartition("synced", entry.partition())
+                    .with("number", entry.generation())
+                    .with("end", entry.end())
+                    .with("segment", entry.segment())
+                    .with("position", entry.position())
+                    .with("bytes", entry.length()));
+            if (data == null) {
+                invalid.add(entry.filePosition());
+            }
+        }));
+        return invalid.isEmpty() ? null : disk.name() + "/" + path + " is torn or corrupt at byte " + invalid.first();
     }
 
     private void catalogue(LogCatalogue catalogue) {

@@ -80,6 +80,8 @@ class LogDirectoryModelTest {
     /** The process is no more, and its disk waits for the next one. */
     private boolean stopped;
 
+    private boolean journaling;
+    private int replays;
     private int cleanings;
     private int crashesInCleanings;
 
@@ -99,6 +101,19 @@ class LogDirectoryModelTest {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void holdsWhatWasPromisedThroughEveryCrash(long seed) {
+        run(seed);
+    }
+
+    /** The directory starts in the old format, and is upgraded by its first checkpoint. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void holdsWhatWasPromisedWithTheCommitJournal(long seed) {
+        journaling = true;
+        run(seed);
+        assertThat(replays).isGreaterThan(OPERATIONS / 250);
+    }
+
+    private void run(long seed) {
         random = new Random(seed);
         directory = open();
         createAndOpenAll();
@@ -118,7 +133,20 @@ class LogDirectoryModelTest {
     private LogDirectory open() {
         flushes.clear();
         done.clear();
-        return LogDirectory.open(disk, SETTINGS, flushes::add, failures::add);
+        long before = segmentBytes();
+        var opened = LogDirectory.open(disk, SETTINGS, flushes::add, failures::add);
+        replays += segmentBytes() > before ? 1 : 0;
+        if (journaling) {
+            opened.enableCommitJournal();
+        }
+        return opened;
+    }
+
+    private long segmentBytes() {
+        return logs.stream()
+                .flatMap(log -> disk.seen().files(log.folder()).stream())
+                .mapToLong(file -> file.size())
+                .sum();
     }
 
     /** What is there is opened; what a crash kept from coming into being, or from staying, is made again. */
@@ -197,8 +225,12 @@ class LogDirectoryModelTest {
             stop();
         } else if (dice < 42) {
             model.append(epoch, nowMs, random);
+            if (journaling && dice < 22) {
+                directory.flusher().submit(log.beginCommit(), done::add);
+                settleSyncs();
+            }
         } else if (dice < 54) {
-            directory.flusher().submit(log.beginSync(), done::add);
+            directory.flusher().submit(journaling && dice > 43 ? log.beginCommit() : log.beginSync(), done::add);
         } else if (dice < 65) {
             flush();
         } else if (dice < 76) {
@@ -221,6 +253,9 @@ class LogDirectoryModelTest {
             log.compaction().release(nowMs);
         } else if (dice < 97) {
             directory.checkpoint();
+            if (journaling && !stopped && random.nextBoolean()) {
+                directory.trimJournal();
+            }
         } else if (dice < 98) {
             replace(model);
         } else {

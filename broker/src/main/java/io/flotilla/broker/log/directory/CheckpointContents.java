@@ -1,0 +1,100 @@
+package io.flotilla.broker.log.directory;
+
+import io.flotilla.broker.log.LogOffsets;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The contents of the {@code offsets} file. With a commit journal, the file starts with -2 and the journal's state; the
+ * generation, which comes first otherwise, is always positive.
+ *
+ * @param journal null while the directory uses {@link RecoveryPointJournal}
+ */
+public record CheckpointContents(
+        long generation,
+        NavigableMap<PartitionId, LogOffsets> offsets,
+        @Nullable JournalState journal) {
+    private static final long WITH_JOURNAL = -2;
+    private static final int ID_BYTES = 16;
+    private static final int PARTITION_BYTES = ID_BYTES + Integer.BYTES;
+
+    /**
+     * The journal files that must exist, both inclusive.
+     *
+     * @param replayFrom for each log whose segment may lack journaled data, the oldest generation to replay
+     */
+    public record JournalState(long firstFile, long lastFile, Map<PartitionId, Long> replayFrom) {}
+
+    public static CheckpointContents read(DirectoryFile file) {
+        var bytes = file.read();
+        try {
+            long first = bytes.getLong();
+            var journal = first == WITH_JOURNAL ? readJournalState(bytes) : null;
+            long generation = journal == null ? first : bytes.getLong();
+            var offsets = new TreeMap<PartitionId, LogOffsets>();
+            while (bytes.hasRemaining()) {
+                offsets.put(readPartition(bytes), new LogOffsets(bytes.getLong(), bytes.getLong(), bytes.getLong()));
+            }
+            return new CheckpointContents(generation, offsets, journal);
+        } catch (BufferUnderflowException e) {
+            throw file.unreadable();
+        }
+    }
+
+    private static JournalState readJournalState(ByteBuffer bytes) {
+        var state = new JournalState(bytes.getLong(), bytes.getLong(), new TreeMap<>());
+        for (int left = bytes.getInt(); left > 0; left--) {
+            state.replayFrom().put(readPartition(bytes), bytes.getLong());
+        }
+        return state;
+    }
+
+    static PartitionId readPartition(ByteBuffer bytes) {
+        var id = new byte[ID_BYTES];
+        bytes.get(id);
+        return new PartitionId(TopicId.of(id), bytes.getInt());
+    }
+
+    LogOffsets of(PartitionId partition) {
+        return offsets.getOrDefault(partition, LogOffsets.NONE);
+    }
+
+    /** Applies a journaled recovery point, in memory. */
+    void raise(PartitionId partition, long end) {
+        var known = of(partition);
+        if (end > known.recoveryPoint()) {
+            offsets.put(partition, new LogOffsets(known.logStart(), end, known.highWatermark()));
+        }
+    }
+
+    ByteBuffer encode() {
+        int journalBytes = journal == null
+                ? 0
+                : 3 * Long.BYTES + Integer.BYTES + journal.replayFrom().size() * (PARTITION_BYTES + Long.BYTES);
+        var bytes =
+                ByteBuffer.allocate(journalBytes + Long.BYTES + offsets.size() * (PARTITION_BYTES + 3 * Long.BYTES));
+        if (journal != null) {
+            bytes.putLong(WITH_JOURNAL).putLong(journal.firstFile()).putLong(journal.lastFile());
+            bytes.putInt(journal.replayFrom().size());
+            journal.replayFrom()
+                    .forEach((partition, from) -> put(bytes, partition).putLong(from));
+        }
+        bytes.putLong(generation);
+        offsets.forEach((partition, log) -> put(bytes, partition)
+                .putLong(log.logStart())
+                .putLong(log.recoveryPoint())
+                .putLong(log.highWatermark()));
+        return bytes.flip();
+    }
+
+    private static ByteBuffer put(ByteBuffer bytes, PartitionId partition) {
+        partition.topic().writeTo(bytes);
+        return bytes.putInt(partition.partition());
+    }
+}

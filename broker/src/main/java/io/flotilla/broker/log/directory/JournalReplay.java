@@ -1,0 +1,150 @@
+package io.flotilla.broker.log.directory;
+
+import io.flotilla.broker.log.directory.CheckpointContents.JournalState;
+import io.flotilla.broker.log.file.LogFileNames;
+import io.flotilla.model.disk.Disk;
+import io.flotilla.model.disk.DiskFile;
+import io.flotilla.model.id.PartitionId;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Restores the segment bytes that only the {@link CommitJournal} holds, before the logs are recovered. It can be
+ * repeated after a crash. Data that neither file has leaves the log short of its recovery point, and so corrupt (R19).
+ */
+final class JournalReplay {
+    private static final Logger LOG = LoggerFactory.getLogger(JournalReplay.class);
+    private static final Comparator<JournalEntry> ORDER =
+            Comparator.comparingLong(JournalEntry::file).thenComparingLong(JournalEntry::filePosition);
+
+    private final Disk disk;
+    private final CheckpointContents checkpoint;
+    private final JournalState state;
+    private final Map<PartitionId, JournalEntry> lastInPlace = new TreeMap<>();
+    private final Map<String, DiskFile> segments = new TreeMap<>();
+    private @Nullable Map<PartitionId, String> folders;
+
+    /** The part of the file being validated that is known to have been fsynced. */
+    private long syncedBytes;
+
+    private long restoredBytes;
+
+    JournalReplay(Disk disk, CheckpointContents checkpoint, JournalState state) {
+        this.disk = disk;
+        this.checkpoint = checkpoint;
+        this.state = state;
+    }
+
+    /**
+     * Restores and fsyncs the segments, and raises the checkpoint's recovery points in memory.
+     *
+     * @return a defect that hides which logs may have lost records, or null
+     */
+    @Nullable
+    String run() {
+        String defect = null;
+        var files = new ArrayList<Long>();
+        for (long number = state.firstFile(); number <= state.lastFile(); number++) {
+            String name = CommitJournal.fileName(number);
+            String found = disk.exists(name) ? validate(number) : "is missing";
+            defect = found == null ? defect : disk.name() + "/" + name + " " + found;
+            if (disk.exists(name)) {
+                files.add(number);
+            }
+        }
+        boolean complete = defect == null;
+        try {
+            files.forEach(number -> JournalReader.read(
+                    disk, CommitJournal.fileName(number), number, (entry, data) -> apply(entry, data, complete)));
+            segments.values().forEach(DiskFile::sync);
+        } finally {
+            segments.values().forEach(DiskFile::close);
+        }
+        if (restoredBytes > 0) {
+            LOG.info("Restored {} bytes of records from the commit journal of {}", restoredBytes, disk.name());
+        }
+        return defect;
+    }
+
+    /** Truncates a torn tail, and describes the first corrupt header, if any. */
+    private @Nullable String validate(long number) {
+        String name = CommitJournal.fileName(number);
+        syncedBytes = number < state.lastFile() ? Long.MAX_VALUE : 0;
+        var invalid = new TreeSet<Long>();
+        var invalidHeaders = JournalReader.read(disk, name, number, (entry, data) -> {
+            boolean checkpointed = entry.generation() < checkpoint.generation(); // a checkpoint fsyncs the journal
+            syncedBytes = Math.max(syncedBytes, checkpointed ? entry.nextFilePosition() : entry.syncedBytes());
+            if (data == null) {
+                invalid.add(entry.filePosition());
+            } else if (entry.length() == 0) {
+                lastInPlace.put(entry.partition(), entry);
+            }
+        });
+        invalid.addAll(invalidHeaders);
+        Long torn = invalid.ceiling(syncedBytes);
+        try (var file = disk.open(name)) {
+            if (torn != null) {
+                file.truncate(torn);
+            }
+            file.sync(); // after a process crash, the entries may be only in the page cache
+            if (number == state.lastFile() && file.size() < syncedBytes) {
+                return "is truncated at byte " + file.size();
+            }
+        }
+        return invalidHeaders.lower(syncedBytes) == null ? null : "is corrupt at byte " + invalidHeaders.first();
+    }
+
+    private void apply(JournalEntry entry, @Nullable ByteBuffer data, boolean complete) {
+        if (entry.generation() == checkpoint.generation()) {
+            checkpoint.raise(entry.partition(), entry.end());
+        }
+        var superseding = lastInPlace.get(entry.partition());
+        if (entry.generation() < state.replayFrom().getOrDefault(entry.partition(), checkpoint.generation())
+                || (superseding != null && ORDER.compare(entry, superseding) <= 0)) {
+            return;
+        }
+        var segment = segmentOf(entry);
+        if (data == null) {
+            LOG.warn(
+                    "{}/{} is corrupt at byte {}; relying on the segment of partition {}. Check the disk",
+                    disk.name(),
+                    CommitJournal.fileName(entry.file()),
+                    entry.filePosition(),
+                    entry.partition());
+        } else if (segment != null && entry.position() <= segment.size()) {
+            restore(segment, entry.position(), data, complete);
+        }
+    }
+
+    /** Null if the log or the segment has been deleted. */
+    private @Nullable DiskFile segmentOf(JournalEntry entry) {
+        if (folders == null) {
+            folders = DirectoryRepair.logFolders(disk);
+        }
+        String folder = folders.get(entry.partition());
+        return folder == null
+                ? null
+                : segments.computeIfAbsent(
+                        folder + "/" + LogFileNames.name(entry.segment(), LogFileNames.SEGMENT),
+                        path -> disk.exists(path) ? disk.open(path) : null);
+    }
+
+    /** @param overwrite false if an unreadable entry may have superseded this one: the segment is then only extended */
+    private void restore(DiskFile segment, int position, ByteBuffer data, boolean overwrite) {
+        var stored = ByteBuffer.allocate(data.remaining());
+        segment.read(position, stored);
+        int mismatch = stored.flip().mismatch(data);
+        if (mismatch >= 0 && (overwrite || mismatch == stored.limit())) {
+            restoredBytes += data.remaining() - mismatch;
+            segment.truncate((long) position + mismatch);
+            segment.append(data.position(mismatch));
+        }
+    }
+}

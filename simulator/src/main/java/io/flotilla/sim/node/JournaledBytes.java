@@ -1,0 +1,126 @@
+package io.flotilla.sim.node;
+
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.record.Crc32c;
+import io.flotilla.sim.disk.SimulatedDisk;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/** The segment bytes that a disk's commit journal holds durably, read by the documented format alone. */
+final class JournaledBytes {
+    private static final String CHECKPOINT = "offsets";
+    private static final int CRC_BYTES = 4;
+    private static final int HEADER_BYTES = 84;
+    private static final int GENERATION_INDEX = 28;
+
+    /** Consecutive bytes of the segment with this base offset. */
+    record Patch(long segment, int position, ByteBuffer bytes) {
+        int end() {
+            return position + bytes.limit();
+        }
+
+        /** Returns the segment's content from {@code from} on as a replay would leave it. */
+        byte[] applyTo(byte[] content, int from) {
+            byte[] patched = Arrays.copyOf(content, Math.max(content.length, end() - from));
+            int start = Math.max(from, position);
+            if (start < end()) {
+                bytes.get(start - position, patched, start - from, end() - start);
+            }
+            return patched;
+        }
+    }
+
+    private final SimulatedDisk disk;
+    private final Map<PartitionId, Patch> patches = new TreeMap<>();
+    private final Map<PartitionId, Long> replayFrom = new TreeMap<>();
+
+    /** For each journal file of the checkpoint, how far it has been read. */
+    private final Map<String, Integer> positions = new TreeMap<>();
+
+    private byte[] checkpoint = {};
+    private long generation;
+    private long changeCount = -1;
+
+    JournaledBytes(SimulatedDisk disk) {
+        this.disk = disk;
+    }
+
+    @Nullable
+    Patch of(PartitionId partition) {
+        if (changeCount != disk.changeCount("")) {
+            changeCount = disk.changeCount("");
+            readCheckpoint();
+            positions.replaceAll(this::readEntries);
+        }
+        return patches.get(partition);
+    }
+
+    private void readCheckpoint() {
+        byte[] current = disk.seen().content(CHECKPOINT, CRC_BYTES);
+        if (Arrays.equals(current, checkpoint)) {
+            return;
+        }
+        checkpoint = current;
+        patches.clear();
+        replayFrom.clear();
+        positions.clear();
+        ByteBuffer bytes = ByteBuffer.wrap(current);
+        if (bytes.hasRemaining() && bytes.getLong() < 0) {
+            LongStream.rangeClosed(bytes.getLong(), bytes.getLong())
+                    .forEach(file -> positions.put(String.format(Locale.ROOT, "%020d.journal", file), 0));
+            for (int left = bytes.getInt(); left > 0; left--) {
+                replayFrom.put(partition(bytes), bytes.getLong());
+            }
+            generation = bytes.getLong();
+        }
+    }
+
+    /** Returns the position after the last valid entry. */
+    private int readEntries(String file, int from) {
+        ByteBuffer bytes = ByteBuffer.wrap(disk.stored().content(file, from));
+        int at = 0;
+        while (at + HEADER_BYTES <= bytes.limit()
+                && bytes.getInt(at) == Crc32c.of(bytes, at + CRC_BYTES, at + HEADER_BYTES)) {
+            long written = bytes.position(at + GENERATION_INDEX).getLong();
+            PartitionId partition = partition(bytes);
+            long segment = bytes.position(bytes.position() + Long.BYTES).getLong();
+            int position = bytes.getInt();
+            int length = bytes.getInt();
+            int end = at + HEADER_BYTES + length;
+            if (end > bytes.limit() || bytes.getInt() != Crc32c.of(bytes, end - length, end)) {
+                break;
+            }
+            if (length == 0) {
+                patches.remove(partition);
+            } else if (written >= replayFrom.getOrDefault(partition, generation)) {
+                patches.merge(
+                        partition,
+                        new Patch(segment, position, bytes.slice(end - length, length)),
+                        JournaledBytes::join);
+            }
+            at = end;
+        }
+        return from + at;
+    }
+
+    /** An entry that leaves a gap adds nothing. */
+    private static Patch join(Patch first, Patch second) {
+        if (first.segment() != second.segment() || second.position() > first.end()) {
+            return first;
+        }
+        int from = first.position();
+        return new Patch(
+                first.segment(), from, ByteBuffer.wrap(second.applyTo(first.applyTo(new byte[0], from), from)));
+    }
+
+    private static PartitionId partition(ByteBuffer bytes) {
+        return new PartitionId(new TopicId(new UUID(bytes.getLong(), bytes.getLong())), bytes.getInt());
+    }
+}
