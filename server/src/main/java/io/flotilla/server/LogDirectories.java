@@ -161,6 +161,7 @@ final class LogDirectories implements AutoCloseable {
     private void add(Path path, NodeConfig config, NodeThreads threads, Consumer<DiskException> onFailure) {
         ExecutorService flusher = threads.single("log-flusher");
         writers.add(flusher);
+        Executor recovery = threads.fixed("log-recovery", config.storage().recoveryThreads());
         LogDirectory directory = LogDirectory.open(
                 FileDisk.at(path, syncs, openFiles),
                 new DirectorySettings(
@@ -170,9 +171,9 @@ final class LogDirectories implements AutoCloseable {
                         logConfig(config),
                         config.storage().freeBytesMin()),
                 flusher,
+                recovery,
                 onFailure);
-        directories.put(
-                directory, threads.fixed("log-recovery", config.storage().recoveryThreads()));
+        directories.put(directory, recovery);
         for (String folder : directory.strayFolders()) {
             LOG.warn(
                     "{} in {} does not belong to any log of this broker; it was set aside with its contents"
@@ -242,6 +243,7 @@ final class LogDirectories implements AutoCloseable {
     @Override
     public void close() {
         probes.close();
+        all().forEach(LogDirectory::beginShutdown);
         if (pace != null) {
             pace.stop();
         }

@@ -103,6 +103,11 @@ public class ForwardingDisk implements Disk {
         }
 
         @Override
+        public void overwrite(long position, ByteBuffer bytes) {
+            file.overwrite(position, bytes);
+        }
+
+        @Override
         public void truncate(long size) {
             file.truncate(size);
         }

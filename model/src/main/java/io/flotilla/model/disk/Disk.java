@@ -56,6 +56,11 @@ public interface Disk {
     /** Bytes that may still be written. */
     long freeBytes();
 
+    /** With more open files than this, some are fsynced and closed while in use. */
+    default int openFilesMax() {
+        return Integer.MAX_VALUE;
+    }
+
     /**
      * Takes the file as a lock against other processes and other users of this process, creating it where need be, else
      * {@link DiskException.Kind#LOCKED}. Closing the lock releases it; so does the end of the process.

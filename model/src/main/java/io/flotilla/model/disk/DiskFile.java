@@ -21,6 +21,9 @@ public interface DiskFile extends AutoCloseable {
      */
     void append(ByteBuffer... buffers);
 
+    /** Writes at {@code position}, which must not exceed the size, and grows the file if needed. For recovery. */
+    void overwrite(long position, ByteBuffer bytes);
+
     /** Makes what was written, and the size, survive a power loss. Never retry after a failure. */
     void sync();
 

@@ -82,6 +82,14 @@ final class SimulatedFile implements SimulatedNode {
         home.changed();
     }
 
+    /** Replaces bytes up to the end of the file. Rewritten pages are dirty again, even after a failed fsync. */
+    void overwrite(int position, ByteBuffer source) {
+        source.get(bytes, position, Math.min(source.remaining(), size - position));
+        dropped &= position > common;
+        rewrites++;
+        home.changed();
+    }
+
     void truncate(long newSize) {
         if (newSize < 0 || newSize > size) {
             throw new DiskException(DiskException.Kind.IO, "cannot cut a file of " + size + " bytes to " + newSize);

@@ -48,6 +48,15 @@ final class SimulatedHandle implements DiskFile {
     }
 
     @Override
+    public void overwrite(long position, ByteBuffer bytes) {
+        power.operation("a write to " + path);
+        checkOpen();
+        power.checkWritable(path);
+        file.overwrite((int) position, bytes);
+        append(bytes);
+    }
+
+    @Override
     public void sync() {
         power.operation("a sync of " + path);
         checkOpen();

@@ -69,10 +69,10 @@ public final class CommitJournal implements FlushJournal {
         disk.syncDirectory("");
     }
 
-    static void deleteUnlistedFiles(Disk disk, @Nullable JournalState state) {
+    static void deleteUnlistedFiles(Disk disk, JournalState state) {
         for (String name : disk.list("")) {
             LogFileNames.parseOffset(name, SUFFIX).ifPresent(number -> {
-                if (state == null || number < state.firstFile()) {
+                if (number < state.firstFile()) {
                     disk.deleteIfExists(name);
                 }
             });
@@ -94,6 +94,9 @@ public final class CommitJournal implements FlushJournal {
         var known = dirty.get(partition);
         if (replayed || range.length() > JournalEntry.DATA_BYTES_MAX || sizeBytes() + range.length() > BYTES_MAX) {
             return false;
+        }
+        if (known == null && dirty.size() >= disk.openFilesMax() / 2) {
+            return false; // evicting dirty files would fsync them on the partition loops
         }
         Invariant.check(known == null || known.segment() == range.segment(), "%s rolled without an fsync", partition);
         int entryBytes = JournalEntry.HEADER_BYTES + range.length();

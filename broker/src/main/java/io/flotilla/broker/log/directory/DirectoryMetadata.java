@@ -13,6 +13,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +40,7 @@ record DirectoryMetadata(
     private static final String SET_ASIDE = ".unknown-";
     private static final Set<String> HARMLESS = Set.of(LOCK, "lost+found", "__metadata");
 
-    static DirectoryMetadata load(Disk disk, DirectorySettings settings) {
+    static DirectoryMetadata load(Disk disk, DirectorySettings settings, Executor recovery) {
         disk.syncDirectory(""); // after a crash, a rename may not be durable yet
         var identity = readIdentity(disk, settings);
         var ballast = new Ballast(disk, settings.freeBytesMin());
@@ -53,7 +54,7 @@ record DirectoryMetadata(
             OffsetCheckpoint.create(offsets, Map.of());
             identity.write(disk);
         }
-        var checkpoint = DirectoryRepair.run(mark, catalogue, offsets);
+        var checkpoint = DirectoryRepair.run(mark, catalogue, offsets, recovery);
         var runs = IncarnationsFile.read(mark);
         var logs = LogCatalogue.read(catalogue);
         var content = new DirectoryMetadata(

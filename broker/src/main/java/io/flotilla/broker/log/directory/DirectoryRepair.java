@@ -5,10 +5,13 @@ import io.flotilla.broker.log.file.LogFileNames;
 import io.flotilla.broker.log.file.LogFolder;
 import io.flotilla.broker.log.segment.SegmentScan;
 import io.flotilla.model.disk.Disk;
+import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.PartitionId;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,13 +29,38 @@ final class DirectoryRepair {
 
     private DirectoryRepair() {}
 
-    /** Also replays the commit journal, and returns the resulting checkpoint. */
-    static CheckpointContents run(DirectoryFile incarnations, DirectoryFile catalogue, DirectoryFile offsets) {
+    /** @param replayFailure why the commit journal could not be replayed; the logs must not be used then */
+    record Result(CheckpointContents checkpoint, @Nullable DiskException replayFailure) {}
+
+    /** Also replays the commit journal, and fsyncs its segments on the given threads. */
+    static Result run(DirectoryFile incarnations, DirectoryFile catalogue, DirectoryFile offsets, Executor threads) {
+        var disk = offsets.disk();
+        var checkpoint = offsets.defect() == null ? CheckpointContents.read(offsets) : null;
+        var journalDefect = new AtomicReference<@Nullable String>();
+        DiskException failure = null;
+        try {
+            if (checkpoint != null) {
+                offsets.ballast().runWithReserve(() -> journalDefect.set(recoverJournal(disk, checkpoint, threads)));
+            }
+        } catch (DiskException e) {
+            failure = new DiskException(
+                    DiskException.Kind.IO,
+                    "cannot replay the commit journal of " + disk.name() + ": " + e.getMessage()
+                            + ". Free space or repair the disk, and restart; do not delete the .journal files",
+                    e);
+        }
+        return new Result(rebuild(incarnations, catalogue, offsets, checkpoint, journalDefect.get()), failure);
+    }
+
+    private static CheckpointContents rebuild(
+            DirectoryFile incarnations,
+            DirectoryFile catalogue,
+            DirectoryFile offsets,
+            @Nullable CheckpointContents checkpoint,
+            @Nullable String journalDefect) {
         var disk = catalogue.disk();
         String catalogueDefect = catalogue.defect();
         String offsetsDefect = offsets.defect();
-        var checkpoint = offsetsDefect == null ? CheckpointContents.read(offsets) : null;
-        String journalDefect = checkpoint == null ? null : recoverJournal(disk, checkpoint);
         var defects = Stream.of(incarnations.defect(), catalogueDefect, offsetsDefect, journalDefect)
                 .filter(Objects::nonNull)
                 .toList();
@@ -57,15 +85,28 @@ final class DirectoryRepair {
         }
         Map<PartitionId, LogOffsets> known = checkpoint == null ? new TreeMap<>() : checkpoint.offsets();
         folders.forEach((partition, folder) -> known.put(partition, offsetsOf(disk, folder, known.get(partition))));
+        setJournalAside(disk);
         OffsetCheckpoint.create(offsets, known);
         return CheckpointContents.read(offsets);
     }
 
+    private static void setJournalAside(Disk disk) {
+        for (String name : disk.list("")) {
+            if (name.endsWith(CommitJournal.SUFFIX)) {
+                LOG.warn(
+                        "Kept the commit journal as {}/{}. After a power loss it may hold records"
+                                + " that the segments lack",
+                        disk.name(),
+                        LogFolders.renameWithSuffix(disk, name, ".damaged-"));
+            }
+        }
+    }
+
     /** Returns the journal's defect, if any. */
-    private static @Nullable String recoverJournal(Disk disk, CheckpointContents checkpoint) {
+    private static @Nullable String recoverJournal(Disk disk, CheckpointContents checkpoint, Executor threads) {
         var state = checkpoint.journal();
         if (state != null) {
-            return new JournalReplay(disk, checkpoint, state).run();
+            return new JournalReplay(disk, checkpoint, state).run(threads);
         }
         return disk.exists(RecoveryPointJournal.FILE)
                 ? null

@@ -3,6 +3,7 @@ package io.flotilla.broker.log.directory;
 import io.flotilla.broker.log.directory.CheckpointContents.JournalState;
 import io.flotilla.broker.log.file.LogFileNames;
 import io.flotilla.model.disk.Disk;
+import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.id.PartitionId;
 import java.nio.ByteBuffer;
@@ -11,6 +12,9 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,7 +52,7 @@ final class JournalReplay {
      * @return a defect that hides which logs may have lost records, or null
      */
     @Nullable
-    String run() {
+    String run(Executor threads) {
         String defect = null;
         var files = new ArrayList<Long>();
         for (long number = state.firstFile(); number <= state.lastFile(); number++) {
@@ -63,7 +67,7 @@ final class JournalReplay {
         try {
             files.forEach(number -> JournalReader.read(
                     disk, CommitJournal.fileName(number), number, (entry, data) -> apply(entry, data, complete)));
-            segments.values().forEach(DiskFile::sync);
+            syncSegments(threads);
         } finally {
             segments.values().forEach(DiskFile::close);
         }
@@ -136,15 +140,34 @@ final class JournalReplay {
                         path -> disk.exists(path) ? disk.open(path) : null);
     }
 
-    /** @param overwrite false if an unreadable entry may have superseded this one: the segment is then only extended */
+    /**
+     * Writes even bytes that are already there: after a failed fsync, the page cache holds bytes that the disk lacks.
+     *
+     * @param overwrite false if an unreadable entry may have superseded this one: the segment is then only extended
+     */
     private void restore(DiskFile segment, int position, ByteBuffer data, boolean overwrite) {
+        int present = (int) Math.min(data.remaining(), segment.size() - position);
+        if (overwrite || matches(segment, position, data.slice(0, present))) {
+            restoredBytes += data.remaining() - present;
+            segment.overwrite(position, data);
+        }
+    }
+
+    private static boolean matches(DiskFile segment, int position, ByteBuffer data) {
         var stored = ByteBuffer.allocate(data.remaining());
         segment.read(position, stored);
-        int mismatch = stored.flip().mismatch(data);
-        if (mismatch >= 0 && (overwrite || mismatch == stored.limit())) {
-            restoredBytes += data.remaining() - mismatch;
-            segment.truncate((long) position + mismatch);
-            segment.append(data.position(mismatch));
+        return stored.flip().equals(data);
+    }
+
+    private void syncSegments(Executor threads) {
+        var syncs = segments.values().stream().map(segment -> CompletableFuture.runAsync(segment::sync, threads));
+        try {
+            CompletableFuture.allOf(syncs.toArray(CompletableFuture[]::new)).join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw e.getCause() instanceof DiskException failure ? failure : e;
         }
     }
 }

@@ -56,6 +56,7 @@ public final class LogDirectory {
     private final ConcurrentSkipListMap<PartitionId, PartitionLog> open = new ConcurrentSkipListMap<>();
     final FutureLogs futureLogs;
     private int checkpointsSinceTrim;
+    private volatile boolean shuttingDown;
 
     private LogDirectory(
             Disk disk, DirectorySettings settings, DiskLock lock, DirectoryMetadata content, Flusher flusher) {
@@ -80,10 +81,20 @@ public final class LogDirectory {
      */
     public static LogDirectory open(
             Disk disk, DirectorySettings settings, Executor flushing, Consumer<DiskException> onFailure) {
+        return open(disk, settings, flushing, Runnable::run, onFailure);
+    }
+
+    /** @param recovery fsyncs the segments of a journal replay in parallel */
+    public static LogDirectory open(
+            Disk disk,
+            DirectorySettings settings,
+            Executor flushing,
+            Executor recovery,
+            Consumer<DiskException> onFailure) {
         var lock = disk.lock(DirectoryMetadata.LOCK);
         boolean opened = false;
         try {
-            var content = DirectoryMetadata.load(disk, settings);
+            var content = DirectoryMetadata.load(disk, settings, recovery);
             var health = new DirectoryHealth(disk.name(), onFailure);
             var flusher = new Flusher(flushing, health, content.offsets()::syncJournal);
             var directory = new LogDirectory(disk, settings, lock, content, flusher);
@@ -247,7 +258,7 @@ public final class LogDirectory {
     }
 
     LogStorage storageOf(PartitionId partition) {
-        health.checkOnline();
+        run(content.offsets()::checkReplayed);
         var folder = content.folders().of(partition);
         if (folder == null) {
             throw new IllegalArgumentException(
@@ -350,9 +361,14 @@ public final class LogDirectory {
         }
     }
 
+    /** Aborts a running trim of the journal; {@link #close} fsyncs the remaining logs in parallel. */
+    public void beginShutdown() {
+        shuttingDown = true;
+    }
+
     /** Checkpoint thread only. */
     void trimJournal() {
-        if (DirectoryHealth.runIfSpace(content.offsets()::trimJournal)) {
+        if (DirectoryHealth.runIfSpace(() -> content.offsets().trimJournal(() -> shuttingDown || health.isOffline()))) {
             checkpointsSinceTrim = 0;
         }
     }
@@ -411,7 +427,7 @@ public final class LogDirectory {
         }
         checkpoint();
         if (!health.isOffline()) {
-            trimJournal();
+            DirectoryHealth.runIfSpace(() -> content.offsets().trimJournal(() -> false));
             content.cleanShutdown().write();
         }
     }

@@ -7,6 +7,7 @@ import io.flotilla.broker.log.SegmentRange;
 import io.flotilla.broker.log.directory.CheckpointContents.JournalState;
 import io.flotilla.broker.log.file.DirectoryHealth;
 import io.flotilla.broker.log.segment.LogSegment;
+import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.PartitionId;
 import java.util.Collection;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,7 @@ public final class OffsetCheckpoint {
     public static final String FILE = "offsets";
 
     private final DirectoryFile file;
+    private final @Nullable DiskException replayFailure;
 
     /** Guarded by this: the handles of open logs. Handles of removed logs are fenced. */
     private final TreeMap<PartitionId, LogCheckpoint> openCheckpoints = new TreeMap<>();
@@ -42,9 +45,10 @@ public final class OffsetCheckpoint {
     /** Null until the cluster's feature level allows the commit journal. */
     private volatile @Nullable DirectorySpace journalSpace;
 
-    private OffsetCheckpoint(DirectoryFile file, CheckpointContents contents, FlushJournal journal) {
+    private OffsetCheckpoint(DirectoryFile file, DirectoryRepair.Result recovered, FlushJournal journal) {
         this.file = file;
-        this.contents = contents;
+        this.contents = recovered.checkpoint();
+        this.replayFailure = recovered.replayFailure();
         this.journal = journal;
     }
 
@@ -55,7 +59,6 @@ public final class OffsetCheckpoint {
             disk.syncDirectory(""); // its entries could match a new generation
         }
         file.replace(new CheckpointContents(1, new TreeMap<>(offsets), null).encode());
-        CommitJournal.deleteUnlistedFiles(disk, null);
         disk.create(RecoveryPointJournal.FILE).close();
         disk.syncDirectory("");
     }
@@ -63,16 +66,29 @@ public final class OffsetCheckpoint {
     /**
      * Opens the journal and, if space allows, folds it into the checkpoint. A commit journal must be replayed first.
      */
-    static OffsetCheckpoint open(DirectoryFile file, CheckpointContents contents) {
-        var state = contents.journal();
+    static OffsetCheckpoint open(DirectoryFile file, DirectoryRepair.Result recovered) {
+        var disk = file.disk();
+        var state = recovered.checkpoint().journal();
         var checkpoint = new OffsetCheckpoint(
                 file,
-                contents,
+                recovered,
                 state == null
-                        ? RecoveryPointJournal.replay(file.disk(), contents)
-                        : new CommitJournal(file.disk(), state));
-        DirectoryHealth.runIfSpace(() -> checkpoint.update(Map.of()));
+                        ? RecoveryPointJournal.replay(disk, recovered.checkpoint())
+                        : new CommitJournal(disk, state));
+        if (recovered.replayFailure() == null) {
+            DirectoryHealth.runIfSpace(() -> checkpoint.update(Map.of()));
+            if (state != null) {
+                disk.deleteIfExists(RecoveryPointJournal.FILE); // left by an interrupted upgrade
+            }
+        }
         return checkpoint;
+    }
+
+    /** Throws if the replay failed, so that neither a log nor the checkpoint changes before the next attempt. */
+    void checkReplayed() {
+        if (replayFailure != null) {
+            throw replayFailure;
+        }
     }
 
     synchronized LogOffsets of(PartitionId partition) {
@@ -88,6 +104,7 @@ public final class OffsetCheckpoint {
 
     /** Makes the recorded recovery points durable. Any thread. */
     void syncJournal() {
+        checkReplayed();
         journal.sync();
     }
 
@@ -205,7 +222,20 @@ public final class OffsetCheckpoint {
                 now.logStart(), Math.max(of(partition).recoveryPoint(), now.recoveryPoint()), now.highWatermark());
     }
 
-    synchronized void forget(Collection<PartitionId> partitions) {
+    void forget(Collection<PartitionId> partitions) {
+        var segments = retainDirtySegments();
+        try {
+            remove(partitions);
+        } finally {
+            segments.forEach(LogSegment::release); // without the lock, since freeing a deleted file is slow
+        }
+    }
+
+    private synchronized List<LogSegment> retainDirtySegments() {
+        return journal instanceof CommitJournal commits ? commits.retainDirtySegments() : List.of();
+    }
+
+    private synchronized void remove(Collection<PartitionId> partitions) {
         openCheckpoints.keySet().removeAll(partitions);
         if (partitions.stream().anyMatch(contents.offsets()::containsKey)) {
             var next = with(Map.of());
@@ -236,7 +266,7 @@ public final class OffsetCheckpoint {
     }
 
     /** Fsyncs the journaled segments while commits continue, and deletes their entries. One caller at a time. */
-    void trimJournal() {
+    void trimJournal(BooleanSupplier aborted) {
         if (!(journal instanceof CommitJournal commits) || commitJournalBytes() == 0) {
             return;
         }
@@ -246,7 +276,12 @@ public final class OffsetCheckpoint {
             segments = commits.retainDirtySegments();
         }
         try {
-            segments.forEach(LogSegment::sync);
+            for (var dirty : segments) {
+                if (aborted.getAsBoolean()) {
+                    return;
+                }
+                dirty.sync();
+            }
         } finally {
             segments.forEach(LogSegment::release);
         }
@@ -270,6 +305,7 @@ public final class OffsetCheckpoint {
 
     /** Replaces the file. A full disk leaves both disk and memory unchanged. */
     private void write(NavigableMap<PartitionId, LogOffsets> offsets, @Nullable JournalState state) {
+        checkReplayed();
         if (state != null) {
             journal.sync(); // the recovery points cover journaled data
         }

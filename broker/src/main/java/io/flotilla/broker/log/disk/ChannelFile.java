@@ -38,6 +38,11 @@ final class ChannelFile implements DiskFile {
     /** The writes covered by an fsync; -1 before the first, since a killed process may have left dirty pages. */
     private final AtomicLong syncedWrites = new AtomicLong(-1);
 
+    private final Object syncLock = new Object();
+
+    /** Guarded by {@code syncLock}. */
+    private @Nullable IOException syncFailure;
+
     private volatile boolean referenced;
 
     /** Guarded by this: null while evicted and once closed. */
@@ -137,6 +142,24 @@ final class ChannelFile implements DiskFile {
     }
 
     @Override
+    public void overwrite(long position, ByteBuffer bytes) {
+        var channel = acquire();
+        try {
+            checkNoEvictionFailed();
+            long at = position;
+            while (bytes.hasRemaining()) {
+                at += channel.write(bytes, at);
+            }
+            channel.position(channel.size());
+        } catch (IOException e) {
+            throw Failures.of("cannot write to " + path, e);
+        } finally {
+            writes.incrementAndGet();
+            release();
+        }
+    }
+
+    @Override
     public void sync() {
         if (!isEvictedAndSynced()) {
             var channel = acquire();
@@ -155,14 +178,25 @@ final class ChannelFile implements DiskFile {
 
     private void force(FileChannel channel) {
         long covered = writes.get();
-        disk.syncs().around(() -> {
-            try {
-                channel.force(false);
-            } catch (IOException e) {
-                throw new DiskException(Kind.SYNC_FAILED, "cannot sync " + path + ": " + e.getMessage(), e);
-            }
-        });
+        disk.syncs().around(() -> forceSerially(channel));
         syncedWrites.accumulateAndGet(covered, Math::max);
+    }
+
+    /** The kernel reports a writeback error once, so a concurrent or later fsync would wrongly succeed. */
+    private void forceSerially(FileChannel channel) {
+        synchronized (syncLock) {
+            try {
+                if (syncFailure == null) {
+                    channel.force(false);
+                }
+            } catch (IOException e) {
+                syncFailure = e;
+            }
+            if (syncFailure != null) {
+                throw new DiskException(
+                        Kind.SYNC_FAILED, "cannot sync " + path + ": " + syncFailure.getMessage(), syncFailure);
+            }
+        }
     }
 
     private void checkNoEvictionFailed() {

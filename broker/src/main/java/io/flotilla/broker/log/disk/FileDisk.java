@@ -162,6 +162,11 @@ public final class FileDisk implements Disk {
     }
 
     @Override
+    public int openFilesMax() {
+        return context.cache().limit();
+    }
+
+    @Override
     public long freeBytes() {
         try {
             var known = store;

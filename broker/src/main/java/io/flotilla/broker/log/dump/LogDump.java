@@ -83,7 +83,7 @@ public final class LogDump {
         }
         OptionalLong number = LogFileNames.parseOffset(name, CommitJournal.SUFFIX);
         if (number.isPresent()) {
-            return journal(path, number.getAsLong());
+            return disk.exists(path) ? journal(path, number.getAsLong()) : null; // a running broker trims it
         }
         var file = new DirectoryFile(disk, path);
         switch (name) {

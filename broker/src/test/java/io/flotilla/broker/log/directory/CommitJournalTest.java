@@ -1,6 +1,7 @@
 package io.flotilla.broker.log.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.broker.log.Batches;
 import io.flotilla.broker.log.LogConfig;
@@ -148,6 +149,54 @@ class CommitJournalTest {
 
         assertThat(log.logEnd()).isEqualTo(2);
         assertThat(isTrusted()).isFalse();
+    }
+
+    @Test
+    void replayRewritesBytesThatAFailedFsyncLeftInThePageCache() {
+        commit(log);
+        disk.failNextSync();
+        try (var file = disk.open(segment(log))) {
+            assertThatThrownBy(file::sync).isInstanceOf(DiskException.class);
+        }
+        restart();
+
+        assertThat(disk.stored().size(segment(log))).isEqualTo(2 * BATCH_BYTES);
+    }
+
+    @Test
+    void aFailedReplayTakesTheDirectoryOfflineAndLosesNothing() {
+        commit(log);
+        losePageCache();
+        disk.limitFreeBytes(0);
+        assertThatThrownBy(this::restart).hasMessageContaining("do not delete");
+        assertThat(directory.health().isOffline()).isTrue();
+
+        failures.clear();
+        disk.limitFreeBytes(1 << 20);
+        directory.close();
+        restart();
+        assertThat(log.logEnd()).isEqualTo(2);
+    }
+
+    @Test
+    void theJournalOfACorruptCheckpointIsKept() {
+        commit(log);
+        disk.flipBit(OffsetCheckpoint.FILE, 9, 0);
+        restart();
+
+        assertThat(disk.contentOf(JOURNAL + ".damaged-1")).hasSize(ENTRY_BYTES);
+        assertThat(isTrusted()).isFalse();
+    }
+
+    @Test
+    void anAbortedTrimKeepsTheJournal() {
+        commit(log);
+        directory.beginShutdown();
+        directory.trimJournal();
+        losePageCache();
+        restart();
+
+        assertThat(log.logEnd()).isEqualTo(2);
     }
 
     @Test

@@ -72,6 +72,7 @@ class LogMoveModelTest {
 
     private boolean processEnded;
     private boolean stopped;
+    private boolean journaling;
 
     private int finished;
     private int crashesInFinish;
@@ -85,6 +86,17 @@ class LogMoveModelTest {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void oneDirectoryHasAllThatWasPromised(long seed) {
+        run(seed);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void movesSurviveCrashesWithTheCommitJournal(long seed) {
+        journaling = true;
+        run(seed);
+    }
+
+    private void run(long seed) {
         random = new Random(seed);
         model = seed % 2 == 0 ? new ModelledLog(ID) : new ModelledCompactedReplica(ID, "compact", CONFIG.producers());
         open();
@@ -110,6 +122,9 @@ class LogMoveModelTest {
         for (int i = 0; i < disks.size(); i++) {
             var settings = new DirectorySettings("cluster", 1, new DirectoryId(new UUID(7, i)), CONFIG);
             opened.add(LogDirectory.open(disks.get(i), settings, flushes::add, failures::add));
+            if (journaling) {
+                opened.get(i).enableCommitJournal();
+            }
         }
         directories = opened;
     }
@@ -188,7 +203,7 @@ class LogMoveModelTest {
         } else if (dice < 36) {
             model.append(epoch, nowMs, random);
         } else if (dice < 46) {
-            holder().flusher().submit(log.beginSync(), done::add);
+            holder().flusher().submit(log.beginCommit(), done::add);
         } else if (dice < 54) {
             flush();
         } else if (dice < 62) {
