@@ -75,6 +75,7 @@ final class Watchdog implements AutoCloseable {
     }
 
     void start() {
+        voted = node.isVoter(); // it may be removed before the first check
         long intervalMs = tuning.snapshots().intervalMs();
         checks = runtime.timer().scheduleWithFixedDelay(this::check, PERIOD_MS, PERIOD_MS, TimeUnit.MILLISECONDS);
         snapshots = runtime.timer()

@@ -94,7 +94,8 @@ class MembershipTest {
             leader.apply("a");
             Member removed = quorum.followers().get(0);
             assertThat(remove(leader, removed.id())).isEqualTo(Verdict.DONE);
-            Await.until("it knows", () -> removed.stops().stream().anyMatch(why -> why.contains("was removed")));
+            Await.until("it stops", () -> !removed.stops().isEmpty());
+            assertThat(removed.stops()).anyMatch(why -> why.contains("was removed"));
             quorum.stop(removed);
             leader.apply("b");
 
