@@ -12,7 +12,7 @@
 #                  "all" runs every scenario
 #     --seed S     seed for fault targets, pauses and load (default: different on each run)
 #     --minutes M  duration of fault injection (default 2; 0.1 usually injects one fault)
-#     --acks 1     produce with acks=1, to show the data loss and that the checker detects it
+#     --acks 1     produce with acks=1, which can lose or duplicate records; power-loss-replicated shows a loss reliably
 #     --keep       also keep the history of a passing run
 #   check HISTORY  check a recorded history; --report also writes its HTML report
 #   clean          remove the containers and loop mounts left by a killed run
