@@ -22,7 +22,7 @@ public record CheckpointContents(
         @Nullable JournalState journal) {
     private static final long WITH_JOURNAL = -2;
     private static final int ID_BYTES = 16;
-    private static final int PARTITION_BYTES = ID_BYTES + Integer.BYTES;
+    static final int PARTITION_BYTES = ID_BYTES + Integer.BYTES;
 
     /**
      * The journal files that must exist, both inclusive.
@@ -83,17 +83,17 @@ public record CheckpointContents(
             bytes.putLong(WITH_JOURNAL).putLong(journal.firstFile()).putLong(journal.lastFile());
             bytes.putInt(journal.replayFrom().size());
             journal.replayFrom()
-                    .forEach((partition, from) -> put(bytes, partition).putLong(from));
+                    .forEach((partition, from) -> putPartition(bytes, partition).putLong(from));
         }
         bytes.putLong(generation);
-        offsets.forEach((partition, log) -> put(bytes, partition)
+        offsets.forEach((partition, log) -> putPartition(bytes, partition)
                 .putLong(log.logStart())
                 .putLong(log.recoveryPoint())
                 .putLong(log.highWatermark()));
         return bytes.flip();
     }
 
-    private static ByteBuffer put(ByteBuffer bytes, PartitionId partition) {
+    static ByteBuffer putPartition(ByteBuffer bytes, PartitionId partition) {
         partition.topic().writeTo(bytes);
         return bytes.putInt(partition.partition());
     }

@@ -40,8 +40,7 @@ public record JournalEntry(
     void writeTo(ByteBuffer buffer) {
         var header = buffer.slice(0, HEADER_BYTES).position(Integer.BYTES);
         header.putLong(file).putLong(filePosition).putLong(syncedBytes).putLong(generation);
-        partition.topic().writeTo(header);
-        header.putInt(partition.partition()).putLong(end).putLong(segment);
+        CheckpointContents.putPartition(header, partition).putLong(end).putLong(segment);
         header.putInt(position).putInt(length).putInt(dataCrc);
         header.putInt(0, Crc32c.of(header, Integer.BYTES, HEADER_BYTES));
     }

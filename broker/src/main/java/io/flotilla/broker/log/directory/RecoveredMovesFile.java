@@ -2,7 +2,6 @@ package io.flotilla.broker.log.directory;
 
 import io.flotilla.broker.log.file.ChecksummedFile;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.model.id.TopicId;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Set;
@@ -19,8 +18,7 @@ final class RecoveredMovesFile {
     static final String FILE = "recovered-moves";
 
     private static final Logger LOG = LoggerFactory.getLogger(RecoveredMovesFile.class);
-    private static final int ID_BYTES = 16;
-    private static final int ENTRY_BYTES = ID_BYTES + Integer.BYTES;
+    private static final int ENTRY_BYTES = CheckpointContents.PARTITION_BYTES;
 
     private final DirectoryFile file;
     private final Set<PartitionId> logs = new ConcurrentSkipListSet<>();
@@ -33,9 +31,7 @@ final class RecoveredMovesFile {
         var bytes = content.bytes();
         if (bytes != null && bytes.remaining() % ENTRY_BYTES == 0) {
             while (bytes.hasRemaining()) {
-                var id = new byte[ID_BYTES];
-                bytes.get(id);
-                logs.add(new PartitionId(TopicId.of(id), bytes.getInt()));
+                logs.add(CheckpointContents.readPartition(bytes));
             }
         } else if (bytes != null || content.corruption() != null) {
             LOG.warn(
@@ -54,7 +50,7 @@ final class RecoveredMovesFile {
     void add(Collection<PartitionId> partitions) {
         if (logs.addAll(partitions)) {
             var bytes = ByteBuffer.allocate(logs.size() * ENTRY_BYTES);
-            logs.forEach(partition -> bytes.put(partition.topic().bytes()).putInt(partition.partition()));
+            logs.forEach(partition -> CheckpointContents.putPartition(bytes, partition));
             file.replace(bytes.flip());
         }
     }
