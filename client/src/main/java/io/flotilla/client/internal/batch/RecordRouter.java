@@ -78,10 +78,10 @@ final class RecordRouter {
                 topics.computeIfAbsent(topic.name(), name -> new TopicLanes(topic));
             }
         }
-        for (Map.Entry<String, Deque<PendingRecord>> waiting : List.copyOf(unrouted.entrySet())) {
-            if (topics.containsKey(waiting.getKey())) {
-                unrouted.remove(waiting.getKey());
-                waiting.getValue().forEach(this::route);
+        for (String topic : List.copyOf(unrouted.keySet())) {
+            Deque<PendingRecord> waiting = topics.containsKey(topic) ? unrouted.remove(topic) : null;
+            if (waiting != null) {
+                waiting.forEach(this::route);
             }
         }
         List<Lane> all = new ArrayList<>();

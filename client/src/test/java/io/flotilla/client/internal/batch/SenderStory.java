@@ -149,20 +149,25 @@ final class SenderStory {
     List<Sent> send(int partition, int count) throws InterruptedException {
         List<Sent> sent = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            Sent listener = new Sent();
-            PendingRecord record = new PendingRecord(
-                    new PendingRecord.Target("songs", partition, 0),
-                    new PendingRecord.Content(null, new byte[8], List.of()),
-                    listener);
-            record.enqueuedAt(nowNanos);
-            inbox.offer(record, 0);
-            sent.add(listener);
+            sent.add(offer("songs", partition));
         }
         advance();
         if (revision == 1) {
             leaderEpoch(0);
         }
         return sent;
+    }
+
+    /** Adds a record to the inbox without running the sender. Only the topic "songs" exists. */
+    Sent offer(String topic, int partition) throws InterruptedException {
+        Sent listener = new Sent();
+        PendingRecord record = new PendingRecord(
+                new PendingRecord.Target(topic, partition, 0),
+                new PendingRecord.Content(null, new byte[8], List.of()),
+                listener);
+        record.enqueuedAt(nowNanos);
+        inbox.offer(record, 0);
+        return listener;
     }
 
     private void advance() {
