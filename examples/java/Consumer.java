@@ -1,9 +1,10 @@
 import io.flotilla.proto.v1.*;
 import io.grpc.*;
+import java.util.concurrent.TimeUnit;
 
 /** Prints records as a member of a consumer group. Arguments: BROKER TOPIC GROUP */
 class Consumer {
-    public static void main(String[] args) throws StatusException, InterruptedException {
+    public static void main(String[] args) throws Exception {
         var channel = ManagedChannelBuilder.forTarget(args[0]).usePlaintext().build();
         var stream = StreamServiceGrpc.newBlockingV2Stub(channel).consume();
         var subscribe = Subscribe.newBuilder().addTopics(args[1]).setGroup(args[2]);
@@ -15,7 +16,7 @@ class Consumer {
                 System.out.println(key + " " + record.getValue().toStringUtf8());
             }
             var ack = ConsumeRequest.newBuilder().setAck(response.getDeliveryId());
-            stream.write(ack.build());
+            stream.write(ack.build(), 10, TimeUnit.SECONDS); // A broken stream can block a write.
         }
     }
 }

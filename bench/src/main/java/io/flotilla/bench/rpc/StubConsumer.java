@@ -57,7 +57,7 @@ public final class StubConsumer implements LoadConsumer {
                 bytes += record.getValue().size();
             }
             call.write(
-                    ConsumeRequest.newBuilder().setAck(response.getDeliveryId()).build());
+                    ConsumeRequest.newBuilder().setAck(response.getDeliveryId()).build(), 1, TimeUnit.MINUTES);
             return new LoadConsumer.Polled(response.getRecordsCount(), bytes);
         } catch (TimeoutException e) {
             return new LoadConsumer.Polled(0, 0);

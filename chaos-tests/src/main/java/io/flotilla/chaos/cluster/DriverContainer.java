@@ -37,6 +37,8 @@ public final class DriverContainer implements AutoCloseable {
 
     private static final Duration UNDER_WAY = Duration.ofMinutes(3);
     private static final int END_SECONDS_MAX = 300;
+    private static final int THREAD_DUMP_SECONDS_MAX = 10;
+    private static final String END_OF_THREAD_DUMP = "JNI global refs";
 
     private final GenericContainer<?> container;
     private final Path history;
@@ -103,8 +105,21 @@ public final class DriverContainer implements AutoCloseable {
             TimeUnit.SECONDS.sleep(1);
         }
         if (container.isRunning()) {
-            throw new IOException("the driver did not exit within " + END_SECONDS_MAX + " s");
+            throw new IOException("the driver did not exit within " + END_SECONDS_MAX + " s; its output:\n"
+                    + logWithThreadDump().replace("\t", "    "));
         }
+    }
+
+    private String logWithThreadDump() throws InterruptedException {
+        container
+                .getDockerClient()
+                .killContainerCmd(container.getContainerId())
+                .withSignal("QUIT")
+                .exec();
+        for (int seconds = 0; !log().contains(END_OF_THREAD_DUMP) && seconds < THREAD_DUMP_SECONDS_MAX; seconds++) {
+            TimeUnit.SECONDS.sleep(1);
+        }
+        return log();
     }
 
     public String log() {

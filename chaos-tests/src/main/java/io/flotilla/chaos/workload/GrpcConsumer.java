@@ -28,6 +28,7 @@ import java.util.concurrent.TimeoutException;
 final class GrpcConsumer {
     private static final int ROUNDS_MIN = 15;
     private static final int ROUNDS_MAX = 50;
+    private static final int POLL_MS = 5;
     private static final int PAUSE_MS = 200;
     private static final int LEAVE_MS = 5_000;
 
@@ -56,13 +57,13 @@ final class GrpcConsumer {
 
     private void consume(int rounds) {
         try {
-            call.write(ConsumeRequest.newBuilder()
+            write(ConsumeRequest.newBuilder()
                     .setSubscribe(Subscribe.newBuilder()
                             .setGroup(load.topic() + "-consume")
                             .addTopics(load.topic()))
                     .build());
             for (int i = 0; i < rounds && !load.isEnding(); i++) {
-                if (!receive(5)) {
+                if (!receive(POLL_MS)) {
                     load.recordError(process, "the broker completed the stream before the client half-closed it");
                     return;
                 }
@@ -81,6 +82,20 @@ final class GrpcConsumer {
         } finally {
             call.cancel("the member left", null);
             assign(List.of());
+        }
+    }
+
+    /** gRPC reports the end of a stream only after its responses are read; until then a write would block. */
+    private void write(ConsumeRequest request) throws StatusException, InterruptedException {
+        while (true) {
+            try {
+                call.write(request, PAUSE_MS, TimeUnit.MILLISECONDS);
+                return;
+            } catch (TimeoutException e) {
+                if (!receive(POLL_MS) || load.isEnding()) {
+                    return;
+                }
+            }
         }
     }
 
@@ -147,7 +162,7 @@ final class GrpcConsumer {
             unacknowledged.clear();
             unconfirmed.put(deliveryId, offsets);
             load.history().write(process, OpType.INVOKE, Act.COMMIT, offsets);
-            call.write(ConsumeRequest.newBuilder().setAck(deliveryId).build());
+            write(ConsumeRequest.newBuilder().setAck(deliveryId).build());
         }
     }
 }
