@@ -1,5 +1,6 @@
 package io.flotilla.client;
 
+import io.flotilla.client.internal.batch.Acks;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.group.GroupTransport;
@@ -49,8 +50,10 @@ final class ClientEngine {
         return new GrpcFetchTransport(network.channels(), loop);
     }
 
-    ProduceTransport produces() {
-        return new GrpcProduceTransport(network.channels(), loop);
+    /** With acks=0 a record is complete once gRPC has it, so it must not wait in a task of the event loop. */
+    ProduceTransport produces(Acks acks) {
+        return new GrpcProduceTransport(
+                network.channels(), loop, acks == Acks.NONE ? Runnable::run : network.eventLoop());
     }
 
     GroupTransport groups() {

@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * order, despite retries. Without idempotence, a retry may duplicate a batch. The caller must close the producer.
  */
 public final class Producer implements AutoCloseable {
+    private static final Callback NO_CALLBACK = (metadata, failure) -> {};
+
     private final ProducerConfig config;
     private final Clock clock;
     private final ClientEngine engine;
@@ -66,7 +68,7 @@ public final class Producer implements AutoCloseable {
                 new Sender.Ports(
                         inbox,
                         engine.metadata(random),
-                        engine.produces(),
+                        engine.produces(config.settings().delivery().acks()),
                         plugins.choosers(config.extensions().builtIn(), batching.batchBytes(), random),
                         random));
         engine.start();
@@ -103,6 +105,9 @@ public final class Producer implements AutoCloseable {
      *     INVALID_REQUEST after close
      */
     public CompletableFuture<RecordMetadata> send(ProducerRecord record, @Nullable Callback callback) {
+        if (plugins.interceptors().isEmpty()) { // interceptors keep the record on the heap until it is acknowledged
+            return handOver(record, callback == null ? NO_CALLBACK : callback);
+        }
         ProducerRecord intercepted = interceptors.onSend(record);
         try {
             return handOver(intercepted, (metadata, failure) -> {

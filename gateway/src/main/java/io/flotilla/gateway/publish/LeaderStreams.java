@@ -77,6 +77,7 @@ final class LeaderStreams {
                     command.correlationId(),
                     new InFlight(handler, deadlineNanos, command.entry().remaining()));
             stream.send(command);
+            stream.flush();
         }
 
         @Override

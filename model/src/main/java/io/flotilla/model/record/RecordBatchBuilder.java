@@ -33,8 +33,13 @@ public final class RecordBatchBuilder {
 
     /** A batch compressed with {@code codec}; {@code expectedBytes} sizes the first buffer. */
     public RecordBatchBuilder(Codec codec, int expectedBytes) {
+        this(codec, new byte[BatchLayout.MAX_PREFIX_BYTES + Math.max(64, expectedBytes)]);
+    }
+
+    /** Builds the batch in this array of at least {@link BatchLayout#MAX_PREFIX_BYTES}, unless it outgrows it. */
+    public RecordBatchBuilder(Codec codec, byte[] array) {
         this.codec = codec;
-        this.bytes = new byte[BatchLayout.MAX_PREFIX_BYTES + Math.max(64, expectedBytes)];
+        this.bytes = array;
     }
 
     /** Makes the batch an idempotent producer's. */

@@ -148,6 +148,15 @@ final class BrokerLinks {
         stream.send(command);
     }
 
+    /** Writes what was sent, once per broker. */
+    void flush() {
+        for (Link link : links.values()) {
+            if (link.stream != null) {
+                link.stream.flush();
+            }
+        }
+    }
+
     /** Stops waiting for answers to batches of this partition from any broker but one; answers what is given up. */
     List<Flight> abandon(Lane lane, int leader) {
         List<Flight> abandoned = new ArrayList<>();

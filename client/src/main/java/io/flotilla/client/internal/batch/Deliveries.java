@@ -66,7 +66,7 @@ final class Deliveries implements BrokerLinks.Returns {
         FlotillaError error = answer.error();
         if (error == null) {
             misrouted = false;
-            flight.lane().succeeded();
+            flight.lane().succeeded(flight.batch());
             acknowledge(flight.lane(), flight.batch(), answer);
         } else {
             refused(flight, error);

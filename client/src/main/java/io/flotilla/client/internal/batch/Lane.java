@@ -21,6 +21,7 @@ final class Lane {
     private final Key key;
     private final ProducerSettings settings;
     private final Backoff backoff;
+    private final BatchBuffers buffers;
 
     /** Not in flight, by ordinal; only the last may still be open. */
     private final TreeMap<Long, ProducerBatch> waiting = new TreeMap<>();
@@ -54,7 +55,8 @@ final class Lane {
         }
     }
 
-    Lane(Key key, ProducerSettings settings, Backoff backoff) {
+    Lane(Key key, ProducerSettings settings, Backoff backoff, BatchBuffers buffers) {
+        this.buffers = buffers;
         this.key = key;
         this.settings = settings;
         this.backoff = backoff;
@@ -81,7 +83,7 @@ final class Lane {
         }
         int expected = Math.max(batchBytesMax, record.sizeBytes());
         ProducerBatch batch =
-                new ProducerBatch(nextOrdinal++, record, settings.batching().codec(), expected);
+                new ProducerBatch(nextOrdinal++, record, settings.batching().codec(), buffers.take(expected));
         waiting.put(batch.ordinal, batch);
     }
 
@@ -155,7 +157,10 @@ final class Lane {
     }
 
     /** An attempt was acknowledged: the log holds it, and so every earlier batch of the identity too. */
-    void succeeded() {
+    void succeeded(ProducerBatch batch) {
+        if (batch.attempts() == 1) { // the transport may still be reading an earlier attempt
+            buffers.release(batch.array);
+        }
         misrouted = false;
         backoff.reset();
         startOverReason = null;

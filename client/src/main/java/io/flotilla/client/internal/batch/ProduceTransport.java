@@ -38,7 +38,11 @@ public interface ProduceTransport {
 
     /** An open stream to one broker. */
     interface ProduceStream {
+        /** May hold the command back until {@link #flush}. */
         void send(ProduceCommand command);
+
+        /** Writes the commands sent since the last call, together. */
+        default void flush() {}
 
         /** Ends the stream; the listener hears nothing after. */
         void close();

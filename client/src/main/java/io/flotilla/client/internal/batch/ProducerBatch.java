@@ -21,6 +21,9 @@ final class ProducerBatch {
     /** When its oldest record was handed over, nanoseconds. */
     final long createdNanos;
 
+    /** The array that it was started in. */
+    final byte[] array;
+
     private final RecordBatchBuilder builder;
     private final List<PendingRecord> records = new ArrayList<>();
     private int reservedBytes;
@@ -37,10 +40,11 @@ final class ProducerBatch {
     /** Whether some attempt under its identity ended without anybody knowing whether it was appended. */
     private boolean inDoubt;
 
-    ProducerBatch(long ordinal, PendingRecord first, Codec codec, int expectedBytes) {
+    ProducerBatch(long ordinal, PendingRecord first, Codec codec, byte[] array) {
         this.ordinal = ordinal;
         this.createdNanos = first.enqueuedNanos();
-        this.builder = new RecordBatchBuilder(codec, expectedBytes);
+        this.array = array;
+        this.builder = new RecordBatchBuilder(codec, array);
         add(first);
     }
 

@@ -25,6 +25,7 @@ final class RecordRouter {
     private final RandomGenerator random;
     private final PartitionChooser.Factory choosers;
     private final Rejections rejections;
+    private final BatchBuffers buffers;
     private final Map<String, TopicLanes> topics = new TreeMap<>();
     private final Map<String, Deque<PendingRecord>> unrouted = new TreeMap<>();
     private ClusterView view = ClusterView.EMPTY;
@@ -45,6 +46,7 @@ final class RecordRouter {
         this.random = ports.random();
         this.choosers = ports.choosers();
         this.rejections = rejections;
+        this.buffers = new BatchBuffers(settings.batching());
     }
 
     void route(PendingRecord record) {
@@ -175,7 +177,7 @@ final class RecordRouter {
             while (lanes.size() < changed.partitions().size()) {
                 Lane.Key key = new Lane.Key(changed.name(), changed.id(), lanes.size());
                 lanes.add(new Lane(
-                        key, settings, new Backoff(settings.delivery().timing().retries(), random)));
+                        key, settings, new Backoff(settings.delivery().timing().retries(), random), buffers));
             }
         }
 

@@ -155,6 +155,7 @@ public final class Sender implements RecordRouter.Rejections {
                 leaderMissing |= lane.isMisrouted();
             }
         }
+        links.flush();
         return next;
     }
 

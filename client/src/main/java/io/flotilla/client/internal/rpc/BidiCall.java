@@ -8,6 +8,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
@@ -30,8 +31,13 @@ final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
         void broken(FlotillaError error);
     }
 
-    /** Where a call goes and who runs what comes back. */
-    record Line(BrokerChannels channels, Endpoint broker, Executor loop) {}
+    /** Where a call goes, and the serial executors that handle its responses and write to it. */
+    record Line(BrokerChannels channels, Endpoint broker, Executor loop, Executor writer) {
+        /** The loop writes to the call itself. */
+        Line(BrokerChannels channels, Endpoint broker, Executor loop) {
+            this(channels, broker, loop, Runnable::run);
+        }
+    }
 
     private BidiCall(Line line, ClientCall<Q, A> call, Function<A, T> translation, Receiver<T> receiver) {
         this.line = line;
@@ -51,22 +57,27 @@ final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
     }
 
     void send(Q message) {
+        sendAll(List.of(message));
+    }
+
+    /** gRPC flushes after the writer's current task if that is the event loop, otherwise after every message. */
+    void sendAll(List<Q> messages) {
         if (!over) {
-            call.sendMessage(message);
+            line.writer().execute(() -> messages.forEach(call::sendMessage));
         }
     }
 
     /** Tells the broker that nothing more is sent. */
     void halfClose() {
         if (!over) {
-            call.halfClose();
+            line.writer().execute(call::halfClose);
         }
     }
 
     void close() {
         if (!over) {
             over = true;
-            call.cancel("the client closed the stream", null);
+            line.writer().execute(() -> call.cancel("the client closed the stream", null));
         }
     }
 

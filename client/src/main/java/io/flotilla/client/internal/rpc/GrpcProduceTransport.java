@@ -17,14 +17,23 @@ import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.SparseSequences;
 import io.flotilla.proto.v1.TopicRef;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Executor;
 
 /** Produces over gRPC. Called by the producer's loop. */
 public final class GrpcProduceTransport implements ProduceTransport {
     private final BrokerChannels channels;
     private final Executor loop;
+    private final Executor writer;
 
     public GrpcProduceTransport(BrokerChannels channels, Executor loop) {
+        this(channels, loop, Runnable::run);
+    }
+
+    /** @param writer the channels' event loop, so that each flush of a stream is one write to its socket */
+    public GrpcProduceTransport(BrokerChannels channels, Executor loop, Executor writer) {
+        this.writer = writer;
         this.channels = channels;
         this.loop = loop;
     }
@@ -32,7 +41,7 @@ public final class GrpcProduceTransport implements ProduceTransport {
     @Override
     public ProduceStream open(Endpoint broker, StreamListener listener) {
         BidiCall<ProduceFrame, ProduceResponse, ProduceAnswer> call = BidiCall.open(
-                new BidiCall.Line(channels, broker, loop),
+                new BidiCall.Line(channels, broker, loop, writer),
                 HotMethods.PRODUCE,
                 GrpcProduceTransport::answer,
                 new BidiCall.Receiver<>() {
@@ -47,9 +56,19 @@ public final class GrpcProduceTransport implements ProduceTransport {
                     }
                 });
         return new ProduceStream() {
+            private List<ProduceFrame> unflushed = new ArrayList<>();
+
             @Override
             public void send(ProduceCommand command) {
-                call.send(frame(command));
+                unflushed.add(frame(command));
+            }
+
+            @Override
+            public void flush() {
+                if (!unflushed.isEmpty()) {
+                    call.sendAll(unflushed);
+                    unflushed = new ArrayList<>();
+                }
             }
 
             @Override

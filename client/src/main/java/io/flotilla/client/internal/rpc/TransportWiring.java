@@ -16,6 +16,8 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /** The network of one client: one event loop, channels on it. The client that makes it closes it. */
@@ -46,6 +48,17 @@ public final class TransportWiring implements AutoCloseable {
 
     public ChannelPool channels() {
         return channels;
+    }
+
+    /** The one thread of all channels. Tasks are dropped after {@link #close}, which has ended every call. */
+    public Executor eventLoop() {
+        return task -> {
+            try {
+                events.execute(task);
+            } catch (RejectedExecutionException closed) {
+                // The client's loop outlived the timeout of its close.
+            }
+        };
     }
 
     private ManagedChannel connect(Endpoint broker) {

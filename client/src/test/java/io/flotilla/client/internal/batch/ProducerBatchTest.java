@@ -3,6 +3,7 @@ package io.flotilla.client.internal.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.Codec;
 import java.util.List;
 import java.util.Random;
@@ -31,7 +32,8 @@ class ProducerBatchTest {
     }
 
     private int fullBatchBytes(int limit, int valueBytes, Codec codec) {
-        ProducerBatch batch = new ProducerBatch(0, record(valueBytes), codec, 100);
+        ProducerBatch batch =
+                new ProducerBatch(0, record(valueBytes), codec, new byte[BatchLayout.MAX_PREFIX_BYTES + 100]);
         while (batch.tryAdd(record(valueBytes), limit)) {
             assertThat(batch.isFull()).isFalse();
         }

@@ -125,7 +125,12 @@ final class SenderStory {
         }
     }
 
+    /** Each record is a batch of its own. */
     SenderStory() {
+        this(1);
+    }
+
+    SenderStory(int batchBytes) {
         var delivery = new ProducerSettings.Delivery(
                 Acks.ALL,
                 true,
@@ -133,7 +138,8 @@ final class SenderStory {
                 Integer.MAX_VALUE,
                 new ProducerSettings.Timing(
                         DELIVERY_TIMEOUT_MS, 1_000, new Backoff.Limits(10, 10), new Backoff.Limits(10, 10)));
-        var settings = new ProducerSettings(new ProducerSettings.Batching(1, 0, 1 << 20, 1_000, Codec.NONE), delivery);
+        var settings = new ProducerSettings(
+                new ProducerSettings.Batching(batchBytes, 0, 1 << 20, 1_000, Codec.NONE), delivery);
         var random = new SplittableRandom(1);
         var metadata = new MetadataFollower(brokers, List.of(BROKER), new Backoff.Limits(10, 10), random);
         sender = new Sender(

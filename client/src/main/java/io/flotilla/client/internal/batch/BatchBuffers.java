@@ -1,0 +1,32 @@
+package io.flotilla.client.internal.batch;
+
+import io.flotilla.model.record.BatchLayout;
+import java.util.ArrayDeque;
+
+/**
+ * Reuses the arrays in which batches are built. A full buffer.memory outlives several collections, so with new arrays
+ * the garbage collector would copy every batch. Keeps at most buffer.memory. Owned by the producer's loop.
+ */
+final class BatchBuffers {
+    private final int arrayBytes;
+    private final long freeMax;
+    private final ArrayDeque<byte[]> free = new ArrayDeque<>();
+
+    BatchBuffers(ProducerSettings.Batching settings) {
+        this.arrayBytes = BatchLayout.MAX_PREFIX_BYTES + settings.batchBytes();
+        this.freeMax = settings.bufferBytes() / arrayBytes;
+    }
+
+    /** Returns an array for this many bytes of records. Its contents are arbitrary. */
+    byte[] take(int recordBytes) {
+        int bytes = BatchLayout.MAX_PREFIX_BYTES + recordBytes;
+        return bytes == arrayBytes && !free.isEmpty() ? free.pop() : new byte[bytes];
+    }
+
+    /** Nothing may read the array any more, including the transport. */
+    void release(byte[] array) {
+        if (array.length == arrayBytes && free.size() < freeMax) {
+            free.push(array);
+        }
+    }
+}
