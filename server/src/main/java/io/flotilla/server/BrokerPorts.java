@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.metadata.ScheduledControlLoop;
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.partition.context.PartitionListener;
 import io.flotilla.broker.partition.context.Validators;
 import io.flotilla.broker.partition.replication.ReplicaRequestSender;
@@ -9,6 +10,7 @@ import io.flotilla.gateway.rpc.InProcessChannels;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.time.Clock;
+import io.flotilla.server.config.NetworkConfig;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
@@ -28,6 +30,7 @@ import java.util.stream.IntStream;
  * @param gatewayLoops run the streams of StreamService
  * @param readers reads segments, off the partition loops
  * @param logFiles creates and deletes log files
+ * @param messages holds produced and replicated batches until they are appended
  * @param requestInterceptor wraps the sender of follower requests, to observe them
  * @param eventInterceptor wraps the listener of partition events, to observe them
  */
@@ -44,12 +47,16 @@ public record BrokerPorts(
         Executor readers,
         Executor logFiles,
         Validators validators,
+        MessagePool messages,
         UnaryOperator<ReplicaRequestSender> requestInterceptor,
         UnaryOperator<PartitionListener> eventInterceptor) {
     private static final int READERS = 4;
     private static final int VALIDATORS = Math.min(4, Runtime.getRuntime().availableProcessors());
     /** So that a new topic's logs need not wait for the deletion of an old one's. */
     private static final int LOG_FILE_THREADS = 2;
+
+    private static final int SLAB_BYTES = 4 << 20;
+    private static final int SLABS_MAX = 16;
 
     static BrokerPorts real(Clock clock, NodeThreads threads) {
         return new BrokerPorts(
@@ -67,6 +74,8 @@ public record BrokerPorts(
                 threads.fixed("log-reader", READERS),
                 threads.fixed("log-files", LOG_FILE_THREADS),
                 new Validators(threads.fixed("validator", VALIDATORS), threads.fixed("large-validator", 1)),
+                new MessagePool(
+                        SLAB_BYTES, (int) Math.min(SLABS_MAX, NetworkConfig.jvmMemoryBytes() / 16 / SLAB_BYTES)),
                 UnaryOperator.identity(),
                 UnaryOperator.identity());
     }

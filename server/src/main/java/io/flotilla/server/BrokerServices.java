@@ -69,8 +69,9 @@ final class BrokerServices {
         this.metadata = new MetadataApi(applied, revisions, watch, controller);
         this.groups = coordinator.api(controller, revisions);
 
-        var forwardedLogs =
-                new LogService(path(base, lookups, rpc, INTERNAL, base.traffic.ofClients()), ids).definition();
+        var forwardedLogs = new LogService(
+                        path(base, lookups, rpc, INTERNAL, base.traffic.ofClients()), ids, base.ports.messages())
+                .definition();
         var forwardedGroups = GroupsService.definition(groups, INTERNAL, base.clock);
         Endpoint self =
                 Objects.requireNonNull(base.config.listeners().advertised().get(INTERNAL));
@@ -96,7 +97,8 @@ final class BrokerServices {
 
         this.client = List.of(
                 StreamService.definition(publish, consume, CLIENT, base.clock),
-                new LogService(path(base, lookups, rpc, CLIENT, base.traffic.ofClients()), ids).definition(),
+                new LogService(path(base, lookups, rpc, CLIENT, base.traffic.ofClients()), ids, base.ports.messages())
+                        .definition(),
                 AdminService.definition(admin, CLIENT, base.clock),
                 AdminService.quorumDefinition(admin, CLIENT, base.clock),
                 MetadataService.definition(metadata, CLIENT, base.clock),

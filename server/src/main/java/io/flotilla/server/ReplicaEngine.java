@@ -60,7 +60,7 @@ final class ReplicaEngine {
         base.run.attach(streams);
         this.fetcher = new ReplicaFetcher(new ReplicaFetcher.FetcherContext(
                 FetcherSettings.defaults(),
-                new GrpcReplicaTransport(base.channels),
+                new GrpcReplicaTransport(base.channels, base.ports.messages()),
                 new ImagePeers(base.image, base.config.nodeId(), base.ports.incarnation()),
                 this::follower,
                 base.ports.control(),

@@ -1,8 +1,8 @@
 package io.flotilla.broker.fetcher;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.model.wire.IncomingMarshaller;
-import io.flotilla.model.wire.MessageBytes;
 import io.flotilla.model.wire.SplitMessage;
 import io.flotilla.proto.internal.v1.FetchReplicaResponse;
 import java.io.InputStream;
@@ -10,16 +10,23 @@ import java.nio.ByteBuffer;
 
 /** Reads leaders' answers with one copy and without parsing a batch. Safe for any thread. */
 final class GrpcReplicaFrameMarshaller extends IncomingMarshaller<GrpcReplicaFrame> {
+    private final MessagePool pool;
+
+    GrpcReplicaFrameMarshaller(MessagePool pool) {
+        this.pool = pool;
+    }
+
     @Override
     public GrpcReplicaFrame parse(InputStream stream) {
-        byte[] message = MessageBytes.taken(stream);
+        MessagePool.Lease message = pool.read(stream);
         try {
-            SplitMessage split = SplitMessage.ofStored(message);
-            return new GrpcReplicaFrame(FetchReplicaResponse.parseFrom(split.fields()), split.batches(), "");
+            SplitMessage split = SplitMessage.ofStored(message.bytes());
+            return new GrpcReplicaFrame(FetchReplicaResponse.parseFrom(split.fields()), split.batches(), message, "");
         } catch (InvalidProtocolBufferException e) {
             return new GrpcReplicaFrame(
                     FetchReplicaResponse.getDefaultInstance(),
                     ByteBuffer.allocate(0),
+                    message,
                     "malformed FetchReplicaResponse: " + e.getMessage());
         }
     }

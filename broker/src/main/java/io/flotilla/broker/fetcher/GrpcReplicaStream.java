@@ -72,7 +72,8 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
                         .setFollowerEpoch(params.followerEpoch())
                         .setFollowerIncarnation(Ids.bytes(params.followerIncarnation()))
                         .setLeaderBrokerEpoch(params.leaderEpoch())
-                        .setCreditBytes(creditBytes))
+                        .setCreditBytes(creditBytes)
+                        .setMergeBatches(true))
                 .build());
         work();
     }
@@ -156,9 +157,16 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
 
     @Override
     public void onMessage(GrpcReplicaFrame frame) {
-        if (closed.get()) {
-            return;
+        try {
+            if (!closed.get()) {
+                handle(frame);
+            }
+        } finally {
+            frame.message().close();
         }
+    }
+
+    private void handle(GrpcReplicaFrame frame) {
         if (!frame.defect().isEmpty()) {
             fail(frame.defect());
         } else if (frame.fields().getHeartbeat()) {
@@ -166,11 +174,13 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
         } else if (frame.fields().getAnswersCount() == 0) {
             fail("a message contains neither a fetch response nor a heartbeat");
         } else {
-            answer(frame.fields().getAnswersList(), frame.batches());
+            dispatch(frame);
         }
     }
 
-    private void answer(List<ReplicaAnswer> answers, ByteBuffer batchesOfLast) {
+    private void dispatch(GrpcReplicaFrame frame) {
+        List<ReplicaAnswer> answers = frame.fields().getAnswersList();
+        int position = 0;
         for (int at = 0; at < answers.size(); at++) {
             ReplicaAnswer response = answers.get(at);
             PartitionId partition;
@@ -180,8 +190,18 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
                 fail("a fetch response has no valid partition: " + e.getMessage());
                 return;
             }
-            ByteBuffer batches = at == answers.size() - 1 ? batchesOfLast : ByteBuffer.allocate(0);
-            events.onResponse(partition, new ReceivedResponse(ReplicaMessages.header(response), batches));
+            int left = frame.batches().limit() - position;
+            int bytes = at == answers.size() - 1 ? left : response.getBatchesBytes();
+            if (bytes < 0 || bytes > left) {
+                fail("a fetch response has batches_bytes " + bytes + ", but its message has " + left + " bytes left");
+                return;
+            }
+            ByteBuffer batches = frame.batches().slice(position, bytes);
+            position += bytes;
+            events.onResponse(
+                    partition,
+                    new ReceivedResponse(ReplicaMessages.header(response), batches),
+                    frame.message().share()::close);
         }
     }
 

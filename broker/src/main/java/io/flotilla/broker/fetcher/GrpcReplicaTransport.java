@@ -1,6 +1,7 @@
 package io.flotilla.broker.fetcher;
 
 import io.flotilla.broker.metadata.GrpcChannels;
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.proto.internal.v1.FetchReplicaRequest;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.grpc.CallOptions;
@@ -12,26 +13,24 @@ import io.grpc.MethodDescriptor;
  * threads: what they touch hands over at once.
  */
 public final class GrpcReplicaTransport implements ReplicaTransport {
-    static final MethodDescriptor<FetchReplicaRequest, GrpcReplicaFrame> FETCH_REPLICA =
-            ReplicationServiceGrpc.getFetchReplicaMethod().toBuilder(
-                            ReplicationServiceGrpc.getFetchReplicaMethod().getRequestMarshaller(),
-                            new GrpcReplicaFrameMarshaller())
-                    .build();
-
     private static final CallOptions OPTIONS = CallOptions.DEFAULT.withExecutor(Runnable::run);
 
     private final GrpcChannels channels;
+    private final MethodDescriptor<FetchReplicaRequest, GrpcReplicaFrame> method;
 
     /** @param channels to internal listeners, with room for a leader's largest answer */
-    public GrpcReplicaTransport(GrpcChannels channels) {
+    public GrpcReplicaTransport(GrpcChannels channels, MessagePool pool) {
         this.channels = channels;
+        var generated = ReplicationServiceGrpc.getFetchReplicaMethod();
+        this.method = generated.toBuilder(generated.getRequestMarshaller(), new GrpcReplicaFrameMarshaller(pool))
+                .build();
     }
 
     @Override
     public Stream open(ReplicaStreamParams params, long creditBytes, Events events) {
         ManagedChannel channel = channels.to(params.leaderEndpoint());
         GrpcReplicaStream stream = new GrpcReplicaStream(
-                channel.newCall(FETCH_REPLICA, OPTIONS),
+                channel.newCall(method, OPTIONS),
                 events,
                 failure -> channels.failed(params.leaderEndpoint(), channel, failure));
         stream.start(params, creditBytes);

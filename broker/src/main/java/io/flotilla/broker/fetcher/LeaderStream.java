@@ -2,7 +2,6 @@ package io.flotilla.broker.fetcher;
 
 import io.flotilla.broker.fetcher.ReplicaFetcher.FetcherContext;
 import io.flotilla.broker.metadata.Backoff;
-import io.flotilla.broker.partition.replication.FollowerPartition;
 import io.flotilla.broker.partition.replication.ReceivedResponse;
 import io.flotilla.broker.partition.replication.ReplicaRequest;
 import io.flotilla.broker.partition.replication.ReplicaRequestType;
@@ -261,18 +260,20 @@ final class LeaderStream {
         }
 
         @Override
-        public void onResponse(PartitionId partition, ReceivedResponse response) {
+        public void onResponse(PartitionId partition, ReceivedResponse response, Runnable release) {
             heard();
             if (current != this) {
+                release.run();
                 return;
             }
             long bytes = response.batches().remaining();
-            Optional<FollowerPartition> follower = context.partitions().find(partition);
-            if (follower.isPresent()) {
-                follower.get().onResponse(leaderId, response, () -> taken(bytes));
-            } else {
+            Runnable consumed = () -> {
+                release.run();
                 taken(bytes);
-            }
+            };
+            context.partitions()
+                    .find(partition)
+                    .ifPresentOrElse(follower -> follower.onResponse(leaderId, response, consumed), consumed);
         }
 
         private void taken(long bytes) {

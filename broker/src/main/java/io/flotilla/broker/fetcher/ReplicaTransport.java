@@ -41,8 +41,8 @@ public interface ReplicaTransport {
         /** The leader said something that is no answer: it accepted the stream, or is alive. */
         void onHeartbeat();
 
-        /** An answer came; its batches belong to the hearer. */
-        void onResponse(PartitionId partition, ReceivedResponse response);
+        /** @param release must be called once the response's batches are no longer used */
+        void onResponse(PartitionId partition, ReceivedResponse response, Runnable release);
 
         /** The stream is closed, or was never opened; the last event. */
         void onClosed(FlotillaError why);

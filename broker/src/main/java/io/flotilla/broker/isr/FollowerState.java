@@ -98,8 +98,8 @@ public final class FollowerState {
         log = now;
     }
 
-    /** The stream to the leader was opened anew: what was asked on the old one is void. */
-    public void onStreamOpened() {
+    /** Makes the responses to all earlier fetches stale. */
+    public void startSession() {
         session = sessions.getAsLong();
     }
 

@@ -2,6 +2,7 @@ package io.flotilla.broker.network;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.wire.SplicedMessage;
 import io.flotilla.model.wire.StatusErrors;
 import io.grpc.Attributes;
 import io.grpc.ForwardingServerCall;
@@ -34,7 +35,10 @@ final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall
 
     private boolean refused;
 
-    /** @param chunked whether responses come from files; the service must send its headers when the call starts */
+    /**
+     * @param chunked whether responses are {@link SplicedMessage}s; the service must send its headers when the call
+     *     starts
+     */
     BudgetedCall(ServerCall<InputStream, InputStream> call, ClientConnection.OpenStream open, boolean chunked) {
         super(call);
         this.connection = open.connection();
@@ -78,7 +82,7 @@ final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall
     @Override
     public void sendMessage(InputStream message) {
         if (writer != null) {
-            writer.send(message);
+            writer.send((SplicedMessage) message);
             return;
         }
         chargeUntilQueued(message);
@@ -138,7 +142,7 @@ final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall
         close(error.getStatus(), Objects.requireNonNull(error.getTrailers()));
     }
 
-    static void discard(InputStream message) {
+    private static void discard(InputStream message) {
         try {
             message.close();
         } catch (IOException e) {

@@ -1,6 +1,7 @@
 package io.flotilla.broker.network;
 
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.MessageBytes;
 import io.flotilla.model.wire.OutgoingMarshaller;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -66,9 +67,9 @@ public final class ClientTransport {
                 .map(MethodDescriptor::getFullMethodName)
                 .collect(Collectors.toSet());
         return ServerInterceptors.intercept(
-                ServerInterceptors.useInputStreamMessages(service), new ServerInterceptor() {
+                ServerInterceptors.useMarshalledMessages(service, MessageBytes.UNPARSED), new ServerInterceptor() {
                     @Override
-                    @SuppressWarnings("unchecked") // useInputStreamMessages makes Q and R InputStream
+                    @SuppressWarnings("unchecked") // UNPARSED makes Q and R InputStream
                     public <Q, R> ServerCall.Listener<Q> interceptCall(
                             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
                         BudgetedCall budgeted = new BudgetedCall(

@@ -1,9 +1,10 @@
 package io.flotilla.broker.network;
 
+import io.flotilla.model.wire.SplicedMessage;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.io.IOException;
-import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,6 @@ import org.slf4j.LoggerFactory;
 final class ResponseWriter {
     private static final Logger LOG = LoggerFactory.getLogger(ResponseWriter.class);
     private static final int CHUNK_BYTES_MAX = 256 << 10;
-    private static final ThreadLocal<byte[]> READ_BUFFER = ThreadLocal.withInitial(() -> new byte[64 << 10]);
 
     private final ClientConnection connection;
     private final Http2Stream stream;
@@ -26,7 +26,7 @@ final class ResponseWriter {
     private final Runnable onReady;
 
     /** At most one message if the service waits for {@link #isReady}. */
-    private final ArrayDeque<InputStream> messages = new ArrayDeque<>(1);
+    private final ArrayDeque<SplicedMessage> messages = new ArrayDeque<>(1);
 
     /** Read from the log and not yet written to the socket. */
     private int unsentBytes;
@@ -39,7 +39,7 @@ final class ResponseWriter {
     private boolean stopped;
     private @Nullable Runnable sendTrailers;
 
-    private record Chunk(InputStream message, int bytes, boolean first) {}
+    private record Chunk(SplicedMessage message, int bytes, boolean first) {}
 
     /** @param onReady runs on the event loop when {@link #isReady} turns true */
     ResponseWriter(ClientConnection connection, Http2Stream stream, Runnable onReady) {
@@ -56,7 +56,7 @@ final class ResponseWriter {
     }
 
     /** Sends and closes a message of known length. Reads its first chunks on the calling thread, which may block. */
-    void send(InputStream message) {
+    void send(SplicedMessage message) {
         synchronized (this) {
             messages.add(message);
             if (pumping) {
@@ -103,8 +103,8 @@ final class ResponseWriter {
         connection.reset(stream);
     }
 
-    private synchronized @Nullable Chunk nextChunk() throws IOException {
-        InputStream message = messages.peek();
+    private synchronized @Nullable Chunk nextChunk() {
+        SplicedMessage message = messages.peek();
         int room = room();
         if (message == null || room == 0 || stopped || connection.memory().isClosed()) {
             endPumping();
@@ -129,16 +129,17 @@ final class ResponseWriter {
     }
 
     private ByteBuf read(Chunk chunk) throws IOException {
-        InputStream message = chunk.message();
+        SplicedMessage message = chunk.message();
         ByteBuf buffer = connection.allocate(chunk.bytes());
         try {
             if (chunk.first()) {
                 buffer.writeByte(0).writeInt(message.available());
             }
-            byte[] bytes = READ_BUFFER.get();
-            while (buffer.isWritable()) {
-                buffer.writeBytes(bytes, 0, message.read(bytes, 0, Math.min(bytes.length, buffer.writableBytes())));
+            ByteBuffer target = buffer.nioBuffer(buffer.writerIndex(), buffer.writableBytes());
+            while (target.hasRemaining()) {
+                message.read(target);
             }
+            buffer.writerIndex(chunk.bytes());
             if (message.available() == 0) {
                 removeMessage();
             }
@@ -150,7 +151,7 @@ final class ResponseWriter {
 
     private synchronized void removeMessage() {
         prefixSent = false;
-        BudgetedCall.discard(messages.remove());
+        messages.remove().close();
     }
 
     private void endPumping() {

@@ -115,6 +115,11 @@ public final class Partition implements FollowerPartition {
         return context.id();
     }
 
+    /** The loop that runs this partition's callbacks. */
+    public Loop loop() {
+        return loop;
+    }
+
     /** A snapshot taken at the end of a recent loop iteration. */
     public PartitionStatus status() {
         return status;

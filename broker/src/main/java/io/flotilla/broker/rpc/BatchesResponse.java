@@ -2,7 +2,10 @@ package io.flotilla.broker.rpc;
 
 import com.google.protobuf.MessageLite;
 import io.flotilla.model.wire.RegionBytes;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A response that ends with stored batches. The transport closes the batches, or the queue if it drops the response.
@@ -23,24 +26,32 @@ public record BatchesResponse(MessageLite fields, RegionBytes batches) {
         return batches.sizeBytes() > 0;
     }
 
-    /** Merges this response with those at the head of the queue, up to the limit or the first that has batches. */
-    public BatchesResponse coalesce(Queue<BatchesResponse> waiting, int responsesMax) {
-        BatchesResponse next = waiting.peek();
-        if (next == null || hasBatches() || next.hasBatches()) {
+    /**
+     * Merges this response with those at the head of the queue, within the limits.
+     *
+     * @param withBatches whether responses with batches may be merged too
+     */
+    public BatchesResponse coalesce(Queue<BatchesResponse> waiting, int responsesMax, boolean withBatches) {
+        long bytes = sizeBytes();
+        if ((hasBatches() && !withBatches) || !fits(waiting.peek(), bytes, withBatches)) {
             return this;
         }
-        MessageLite.Builder all = fields.toBuilder();
-        int bytes = fields.getSerializedSize();
-        for (int responses = 1;
-                next != null && !next.hasBatches() && responses < responsesMax && bytes < MERGED_BYTES_MAX;
-                responses++) {
-            bytes += next.fields().getSerializedSize();
-            all.mergeFrom(next.fields());
-            next.batches().close(); // an empty slice may hold its log, too
-            waiting.remove();
-            next = waiting.peek();
+        MessageLite.Builder allFields = fields.toBuilder();
+        List<RegionBytes> allBatches = new ArrayList<>(List.of(batches)); // an empty slice may hold its log, too
+        while (allBatches.size() < responsesMax && fits(waiting.peek(), bytes, withBatches)) {
+            BatchesResponse next = waiting.remove();
+            bytes += next.sizeBytes();
+            allFields.mergeFrom(next.fields());
+            allBatches.add(next.batches());
         }
-        batches.close();
-        return of(all.build());
+        return new BatchesResponse(allFields.build(), RegionBytes.concat(allBatches));
+    }
+
+    private static boolean fits(@Nullable BatchesResponse next, long bytes, boolean withBatches) {
+        return next != null && (withBatches || !next.hasBatches()) && bytes + next.sizeBytes() <= MERGED_BYTES_MAX;
+    }
+
+    private long sizeBytes() {
+        return (long) fields.getSerializedSize() + batches.sizeBytes();
     }
 }

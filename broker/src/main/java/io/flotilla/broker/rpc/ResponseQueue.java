@@ -76,6 +76,21 @@ public final class ResponseQueue<A> {
         resume();
     }
 
+    /** Queues a response without sending it. The caller must then call {@link #resume} or {@link #sendOne}. */
+    public void enqueue(A response) {
+        waiting.add(response);
+    }
+
+    /** Sends one message on the calling thread, unless another thread is sending. The executor sends the rest. */
+    public void sendOne() {
+        if (waiting.isEmpty() || work.getAndIncrement() != 0) {
+            return;
+        }
+        if ((writeNext() && (!waiting.isEmpty() || finish != null)) || work.decrementAndGet() != 0) {
+            schedule();
+        }
+    }
+
     /** Sends a heartbeat as soon as the transport is ready. */
     public void addUrgent(A response) {
         urgent.add(response);
@@ -84,9 +99,12 @@ public final class ResponseQueue<A> {
 
     /** Retries sending, after the transport became ready or the stream received credit. */
     public void resume() {
-        if (work.getAndIncrement() != 0) {
-            return;
+        if (work.getAndIncrement() == 0) {
+            schedule();
         }
+    }
+
+    private void schedule() {
         try {
             executor.execute(this::work);
         } catch (RejectedExecutionException e) {
@@ -131,30 +149,37 @@ public final class ResponseQueue<A> {
     }
 
     private void write() {
-        while (true) {
-            Ending now = ending;
-            if (ended || now != null) {
-                end(now);
-                return;
-            }
-            if (!urgent.isEmpty() && call.isReady()) {
-                send(urgent.remove());
-                continue;
-            }
-            A next = waiting.peek();
-            if (next == null) {
-                Status well = finish;
-                if (well != null && waiting.isEmpty()) {
-                    end(new Ending(well, new Metadata(), true));
-                }
-                return;
-            }
-            if (!call.isReady() || !hooks.canSend(next)) {
-                return;
-            }
-            waiting.remove();
-            send(hooks.prepare(hooks.coalesce(next, waiting)));
+        boolean sent;
+        do {
+            sent = writeNext();
+        } while (sent);
+    }
+
+    /** Returns whether a message was sent. */
+    private boolean writeNext() {
+        Ending now = ending;
+        if (ended || now != null) {
+            end(now);
+            return false;
         }
+        if (!urgent.isEmpty() && call.isReady()) {
+            send(urgent.remove());
+            return true;
+        }
+        A next = waiting.peek();
+        if (next == null) {
+            Status well = finish;
+            if (well != null && waiting.isEmpty()) {
+                end(new Ending(well, new Metadata(), true));
+            }
+            return false;
+        }
+        if (!call.isReady() || !hooks.canSend(next)) {
+            return false;
+        }
+        waiting.remove();
+        send(hooks.prepare(hooks.coalesce(next, waiting)));
+        return true;
     }
 
     private void send(A response) {

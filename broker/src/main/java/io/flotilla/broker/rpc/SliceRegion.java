@@ -16,9 +16,9 @@ public record SliceRegion(LogSlice slice) implements RegionBytes {
     }
 
     @Override
-    public int read(int position, byte[] target, int length) throws IOException {
+    public int read(int position, ByteBuffer target) throws IOException {
         try {
-            return slice.read(position, ByteBuffer.wrap(target, 0, length));
+            return slice.read(position, target);
         } catch (LogTruncatedException | CorruptLogException | DiskException e) {
             throw new IOException(e.getMessage(), e);
         }

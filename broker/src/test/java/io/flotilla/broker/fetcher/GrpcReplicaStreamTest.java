@@ -141,7 +141,7 @@ class GrpcReplicaStreamTest {
         }
 
         @Override
-        public void onResponse(PartitionId partition, ReceivedResponse response) {
+        public void onResponse(PartitionId partition, ReceivedResponse response, Runnable release) {
             throw new AssertionError("nobody said anything");
         }
 

@@ -46,7 +46,7 @@ final class ScriptedTransport implements ReplicaTransport {
 
         void leaderAnswers(PartitionId partition, int bytes) {
             ReplicaResponseHeader header = new ReplicaResponseHeader(5, 1, 0, 0, 0, 0, null, null, null);
-            events.onResponse(partition, new ReceivedResponse(header, ByteBuffer.allocate(bytes)));
+            events.onResponse(partition, new ReceivedResponse(header, ByteBuffer.allocate(bytes)), () -> {});
         }
 
         void breaks() {

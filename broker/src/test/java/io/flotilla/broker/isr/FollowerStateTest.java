@@ -127,7 +127,7 @@ class FollowerStateTest {
     @Test
     void r10AnswersToAnEarlierStreamAreDiscarded() {
         logOf(20, 0).epoch(5, 0);
-        follower.onStreamOpened();
+        follower.startSession();
         assertThat(agreeing(20)).isInstanceOf(Discard.class);
     }
 

@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -218,11 +219,12 @@ class ClientTransportTest {
         }
 
         @Override
-        public int read(int position, byte[] target, int length) throws IOException {
+        public int read(int position, ByteBuffer target) throws IOException {
             if (position > readableBytes) {
                 throw new IOException("the log was truncated");
             }
-            System.arraycopy(bytes, position, target, 0, length);
+            int length = target.remaining();
+            target.put(bytes, position, length);
             return length;
         }
 

@@ -23,7 +23,7 @@ class FollowerReplicaTest {
         assertThat(partition.lastFetch().lastEpoch()).isEqualTo(EpochEnd.NO_EPOCH);
         partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
         assertThat(partition.log().logEnd()).isEqualTo(2);
-        assertThat(partition.asked.get(1).type()).isEqualTo(new ReplicaRequestType.Fetch(2, 0, EPOCH, 0, 1 << 20));
+        assertThat(partition.asked.get(1).type()).isEqualTo(new ReplicaRequestType.Fetch(2, 0, EPOCH, 0, 1 << 20, 16));
     }
 
     @Test

@@ -69,12 +69,14 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void idleFollowerLearnsTheWatermarkWithinATick() {
+    void idleFollowerLearnsTheWatermarkWithinTwoTicks() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.ALL, 1);
         var held = partition.fetchedBy(2, 1, EPOCH);
         assertThat(held.isSilent()).isTrue();
         assertThat(partition.after(50).status().highWatermark()).isEqualTo(1);
+        assertThat(held.isSilent()).as("the next records may still carry it").isTrue();
+        partition.after(50);
         assertThat(held.get().header().highWatermark()).isEqualTo(1);
         assertThat(partition.fetchedBy(2, 1, EPOCH).isSilent()).isTrue();
         partition.after(100);

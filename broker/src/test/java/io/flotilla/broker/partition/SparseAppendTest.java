@@ -139,7 +139,7 @@ class SparseAppendTest {
         ReplicaRequest fetch = follower.lastAsked();
         ReplicaResponseHeader sent = leader.fetchedBy(2, 0, -1).get().header();
         var header = new ReplicaResponseHeader(
-                7, fetch.session(), 0, 4, sent.logStart(), 0, null, null, null, sent.producerSnapshot());
+                7, fetch.session(), 0, 4, sent.logStart(), 0, null, null, null, sent.producerSnapshot(), false);
         follower.partition.onResponse(2, new ReceivedResponse(header, ByteBuffer.allocate(0)), () -> {});
         follower.settle().answeredFrom(2, logStart, 4, TestBatches.stored(2, 7, 1, 2));
 

@@ -6,6 +6,8 @@ import com.google.protobuf.ByteString;
 import io.flotilla.model.wire.RegionBytes;
 import io.flotilla.proto.internal.v1.FetchReplicaResponse;
 import io.flotilla.proto.internal.v1.ReplicaAnswer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -21,7 +23,7 @@ class BatchesResponseTest {
                 .addAnswers(ReplicaAnswer.newBuilder().setProducerSnapshot(ByteString.copyFrom(new byte[520_000])))
                 .build());
 
-        BatchesResponse merged = large.coalesce(new ArrayDeque<>(Collections.nCopies(50, large)), 1_024);
+        BatchesResponse merged = large.coalesce(new ArrayDeque<>(Collections.nCopies(50, large)), 1_024, false);
 
         assertThat(merged.fields().getSerializedSize()).isLessThan(ListenerOptions.MESSAGE_BYTES_MAX);
     }
@@ -29,23 +31,43 @@ class BatchesResponseTest {
     @Test
     void answersWithoutBatchesGoTogetherInTheirOrder() {
         var waiting = new ArrayDeque<>(List.of(answer(2), answer(3), withBatches(4), answer(5)));
-        assertThat(partitions(answer(1).coalesce(waiting, MANY))).containsExactly(1, 2, 3);
+        assertThat(partitions(answer(1).coalesce(waiting, MANY, false))).containsExactly(1, 2, 3);
         assertThat(waiting).extracting(BatchesResponseTest::partitions).containsExactly(List.of(4), List.of(5));
     }
 
     @Test
-    void anAnswerWithBatchesGoesAlone() {
+    void batchesAreNotMergedForAReleasedFollower() {
         var waiting = new ArrayDeque<>(List.of(answer(2)));
         BatchesResponse first = withBatches(1);
-        assertThat(first.coalesce(waiting, MANY)).isSameAs(first);
+        assertThat(first.coalesce(waiting, MANY, false)).isSameAs(first);
         assertThat(waiting).hasSize(1);
+    }
+
+    @Test
+    void batchesOfSeveralPartitionsAreMergedInOrder() throws IOException {
+        var waiting = new ArrayDeque<>(List.of(answer(2), withBatches(3), withBatches(4)));
+        BatchesResponse merged = withBatches(1).coalesce(waiting, MANY, true);
+
+        var bytes = new ByteArrayOutputStream();
+        merged.batches().writeTo(bytes, 0, new byte[16]);
+        assertThat(partitions(merged)).containsExactly(1, 2, 3, 4);
+        assertThat(bytes.toByteArray()).containsExactly(1, 3, 4);
+    }
+
+    @Test
+    void responseThatFillsAMessageIsNotMerged() {
+        var full = new BatchesResponse(answer(2).fields(), RegionBytes.of(ByteBuffer.allocate(1 << 20)));
+        var waiting = new ArrayDeque<>(List.of(full));
+
+        assertThat(partitions(withBatches(1).coalesce(waiting, MANY, true))).containsExactly(1);
+        assertThat(waiting).containsExactly(full);
     }
 
     @Test
     void oneMessageHoldsNoMoreThanItMay() {
         var waiting = new ArrayDeque<>(List.of(answer(2), answer(3), answer(4)));
-        assertThat(partitions(answer(1).coalesce(waiting, 3))).containsExactly(1, 2, 3);
-        assertThat(partitions(waiting.remove().coalesce(waiting, 3))).containsExactly(4);
+        assertThat(partitions(answer(1).coalesce(waiting, 3, false))).containsExactly(1, 2, 3);
+        assertThat(partitions(waiting.remove().coalesce(waiting, 3, false))).containsExactly(4);
     }
 
     private static BatchesResponse answer(int partition) {
@@ -55,7 +77,8 @@ class BatchesResponseTest {
     }
 
     private static BatchesResponse withBatches(int partition) {
-        return new BatchesResponse(answer(partition).fields(), RegionBytes.of(ByteBuffer.allocate(1)));
+        return new BatchesResponse(
+                answer(partition).fields(), RegionBytes.of(ByteBuffer.wrap(new byte[] {(byte) partition})));
     }
 
     private static List<Integer> partitions(BatchesResponse response) {

@@ -15,6 +15,7 @@ import io.flotilla.broker.log.directory.DirectorySpace;
 import io.flotilla.broker.log.segment.LogCorruption;
 import io.flotilla.broker.metadata.GrpcChannels;
 import io.flotilla.broker.metadata.ScheduledControlLoop;
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.context.PartitionConfig;
 import io.flotilla.broker.partition.context.PartitionListener;
@@ -63,6 +64,8 @@ import java.util.concurrent.ScheduledExecutorService;
  * controller is played by {@link TwoBrokers}.
  */
 public final class BrokerNode implements AutoCloseable, LastContactTimes, PartitionListener {
+    private static final MessagePool POOL = new MessagePool(1 << 20, 4);
+
     public static final int MESSAGE_BYTES_MAX = 2_000;
     static final long PROBE_MS = 20_000;
     public static final int PENDING_FETCHES_MAX = 32;
@@ -100,7 +103,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
         this.loop = new PartitionLoop(LoopSettings.defaults(), clock);
         this.fetcher = new ReplicaFetcher(new ReplicaFetcher.FetcherContext(
                 FetcherSettings.defaults(),
-                new GrpcReplicaTransport(channels),
+                new GrpcReplicaTransport(channels, POOL),
                 new ImagePeers(cluster::image, id, incarnation),
                 requested -> local(requested).map(found -> found),
                 controlLoop,
@@ -142,7 +145,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
         this.server = ListenerOptions.configure(
                         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                         List.of(
-                                new LogService(path, this::nextProducerId).definition(),
+                                new LogService(path, this::nextProducerId, POOL).definition(),
                                 replication(path, admission, cluster).definition()))
                 .build()
                 .start();

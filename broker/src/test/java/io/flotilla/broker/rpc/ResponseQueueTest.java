@@ -38,6 +38,23 @@ class ResponseQueueTest {
     }
 
     @Test
+    void callerSendsOneMessageAndTheExecutorTheRest() {
+        List<Runnable> tasks = new ArrayList<>();
+        var queue = new ResponseQueue<>(call, tasks::add, hooks);
+        queue.enqueue(answer(1));
+        queue.sendOne();
+        assertThat(tasks).isEmpty();
+
+        queue.enqueue(answer(2));
+        queue.enqueue(answer(3));
+        queue.sendOne();
+        queue.sendOne();
+        assertThat(sent()).containsExactly(1L, 2L);
+        tasks.forEach(Runnable::run);
+        assertThat(sent()).containsExactly(1L, 2L, 3L);
+    }
+
+    @Test
     void nothingGoesToATransportThatIsNotReady() {
         call.ready = false;
         writer.add(answer(1));

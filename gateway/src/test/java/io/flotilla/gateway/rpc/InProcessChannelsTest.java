@@ -15,6 +15,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -54,7 +55,9 @@ class InProcessChannelsTest {
         }
 
         @Override
-        public int read(int position, byte[] target, int length) {
+        public int read(int position, ByteBuffer target) {
+            int length = target.remaining();
+            target.put(new byte[length]);
             return length;
         }
 

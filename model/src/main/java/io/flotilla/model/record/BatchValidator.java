@@ -123,9 +123,8 @@ public final class BatchValidator {
     }
 
     private void checkPayload(BatchView batch) {
-        var payload = batch.codec() == Codec.NONE
-                ? new Decompression.Result(Decompression.onHeap(batch.payload()), true)
-                : Decompression.of(batch);
+        var payload =
+                batch.codec() == Codec.NONE ? new Decompression.Result(batch.payload(), true) : Decompression.of(batch);
         var scan = RecordScan.of(batch, payload.records());
         minTimestampMs = Math.min(minTimestampMs, scan.minTimestampMs());
         maxTimestampMs = Math.max(maxTimestampMs, scan.maxTimestampMs());

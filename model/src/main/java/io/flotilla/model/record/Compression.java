@@ -51,7 +51,7 @@ final class Compression {
     static Payload portable(BatchView batch, ByteBuffer records, int bytesMax) {
         try {
             if (batch.codec() == Codec.SNAPPY) {
-                return XerialSnappy.unframe(batch.payload(), records.limit());
+                return XerialSnappy.unframe(Decompression.onHeap(batch.payload()), records.limit());
             }
             var output = new PrefixedOutput(batch.sizeBytes());
             try (var stream = portableStream(batch, output)) {

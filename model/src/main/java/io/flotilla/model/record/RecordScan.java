@@ -16,8 +16,7 @@ final class RecordScan {
     private static final int UNUSUAL = -1;
     private static final int VARINT_BYTES_MAX = 10;
 
-    private final byte[] bytes;
-    private final ByteBuffer view;
+    private final ByteBuffer bytes;
     private final ProtoCursor cursor;
     private final long baseTimestampMs;
     private @Nullable Utf8Check utf8;
@@ -26,22 +25,21 @@ final class RecordScan {
     private long maxTimestampMs = Long.MIN_VALUE;
     private int firstKeyless = -1;
 
-    private RecordScan(byte[] bytes, long baseTimestampMs) {
+    private RecordScan(ByteBuffer bytes, long baseTimestampMs) {
         this.bytes = bytes;
-        this.view = ByteBuffer.wrap(bytes);
-        this.cursor = new ProtoCursor(view, 0, 0);
+        this.cursor = new ProtoCursor(bytes, 0, 0);
         this.baseTimestampMs = baseTimestampMs;
     }
 
     /**
-     * Scans the uncompressed payload of a batch, a heap buffer at position 0.
+     * Scans the uncompressed payload of a batch, a buffer at position 0.
      *
      * @throws CorruptBatchException BAD_RECORDS, naming the first invalid record
      */
     static RecordScan of(BatchView batch, ByteBuffer records) {
-        var scan = new RecordScan(records.array(), batch.baseTimestampMs());
+        var scan = new RecordScan(records, batch.baseTimestampMs());
         try {
-            scan.records(records.arrayOffset(), records.arrayOffset() + records.limit());
+            scan.records(0, records.limit());
         } catch (CorruptBatchException e) {
             throw CorruptBatchException.records("record " + scan.count + ": " + e.getMessage());
         }
@@ -82,24 +80,24 @@ final class RecordScan {
         int length = shortVarint(start + 1);
         int at = start + 1 + width(length);
         int end = at + value(length);
-        if (bytes[start] != RecordReader.RECORDS_TAG || end > limit) {
+        if (bytes.get(start) != RecordReader.RECORDS_TAG || end > limit) {
             return UNUSUAL;
         }
         int offsetDelta = 0;
         int timestampDelta = 0;
-        if (at < end && bytes[at] == RecordReader.OFFSET_DELTA_TAG) {
+        if (at < end && bytes.get(at) == RecordReader.OFFSET_DELTA_TAG) {
             offsetDelta = shortVarint(at + 1);
             at += 1 + width(offsetDelta);
         }
-        if (at < end && bytes[at] == RecordReader.TIMESTAMP_DELTA_TAG) {
+        if (at < end && bytes.get(at) == RecordReader.TIMESTAMP_DELTA_TAG) {
             timestampDelta = shortVarint(at + 1);
             at += 1 + width(timestampDelta);
         }
-        boolean hasKey = at < end && bytes[at] == RecordReader.KEY_TAG;
+        boolean hasKey = at < end && bytes.get(at) == RecordReader.KEY_TAG;
         if (hasKey) {
             at = endOfField(at);
         }
-        if (at < end && bytes[at] == RecordReader.VALUE_TAG) {
+        if (at < end && bytes.get(at) == RecordReader.VALUE_TAG) {
             at = endOfField(at);
         }
         if (timestampDelta == UNUSUAL || value(offsetDelta) != count || (at != end && !usualHeaders(at, end))) {
@@ -112,17 +110,17 @@ final class RecordScan {
     /** Whether the range is exactly a run of headers with ASCII keys. */
     private boolean usualHeaders(int start, int limit) {
         int at = start;
-        while (at < limit && bytes[at] == RecordReader.HEADERS_TAG) {
+        while (at < limit && bytes.get(at) == RecordReader.HEADERS_TAG) {
             int end = endOfField(at);
             int key = startOfValue(at);
-            if (end > limit || key >= end || bytes[key] != RecordReader.HEADER_KEY_TAG) {
+            if (end > limit || key >= end || bytes.get(key) != RecordReader.HEADER_KEY_TAG) {
                 return false;
             }
             at = endOfField(key);
             if (at > end || !isAscii(startOfValue(key), at)) {
                 return false;
             }
-            if (at < end && (bytes[at] != RecordReader.HEADER_VALUE_TAG || endOfField(at) != end)) {
+            if (at < end && (bytes.get(at) != RecordReader.HEADER_VALUE_TAG || endOfField(at) != end)) {
                 return false;
             }
             at = end;
@@ -141,18 +139,18 @@ final class RecordScan {
 
     /** Packs value and width. The value of {@link #UNUSUAL} is 2^30 - 1, which no length or offset check passes. */
     private int shortVarint(int at) {
-        if (at + 2 >= bytes.length) {
+        if (at + 2 >= bytes.limit()) {
             return UNUSUAL;
         }
-        int first = bytes[at];
+        int first = bytes.get(at);
         if (first >= 0) {
             return (first << 2) | 1;
         }
-        int second = bytes[at + 1];
+        int second = bytes.get(at + 1);
         if (second >= 0) {
             return (second << 9) | ((first & 0x7F) << 2) | 2;
         }
-        int third = bytes[at + 2];
+        int third = bytes.get(at + 2);
         return third < 0 ? UNUSUAL : (third << 16) | ((second & 0x7F) << 9) | ((first & 0x7F) << 2) | 3;
     }
 
@@ -256,7 +254,7 @@ final class RecordScan {
     private long varint() {
         int start = cursor.position();
         long value = cursor.readVarint();
-        if (cursor.position() - start == VARINT_BYTES_MAX && bytes[cursor.position() - 1] != 1) {
+        if (cursor.position() - start == VARINT_BYTES_MAX && bytes.get(cursor.position() - 1) != 1) {
             throw CorruptBatchException.records("a varint of 10 bytes must end in 0x01");
         }
         return value;
@@ -264,7 +262,7 @@ final class RecordScan {
 
     private boolean isAscii(int from, int to) {
         for (int at = from; at < to; at++) {
-            if (bytes[at] < 0) {
+            if (bytes.get(at) < 0) {
                 return false;
             }
         }
@@ -276,7 +274,7 @@ final class RecordScan {
             return;
         }
         if (utf8 == null) {
-            utf8 = new Utf8Check(StandardCharsets.UTF_8.newDecoder(), view.duplicate(), CharBuffer.allocate(64));
+            utf8 = new Utf8Check(StandardCharsets.UTF_8.newDecoder(), bytes.duplicate(), CharBuffer.allocate(64));
         }
         if (!utf8.isValid(from, to)) {
             throw CorruptBatchException.records("a header key is not valid UTF-8");

@@ -12,8 +12,9 @@ record BufferRegion(ByteBuffer buffer) implements RegionBytes {
     }
 
     @Override
-    public int read(int position, byte[] target, int length) {
-        buffer.get(position, target, 0, length);
+    public int read(int position, ByteBuffer target) {
+        int length = target.remaining();
+        target.put(buffer.slice(position, length));
         return length;
     }
 

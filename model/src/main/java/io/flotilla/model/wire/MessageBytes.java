@@ -2,17 +2,12 @@ package io.flotilla.model.wire;
 
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 
-/**
- * Takes an inbound message out of the transport's buffers into one array of its own: the one copy of the hot path's
- * inbound side. An array read costs the same as a loop over {@code HasByteBuffer} chunks, because both end in one copy
- * per chunk, and works with every transport.
- */
+/** Copies an inbound message out of the transport's buffers. */
 public final class MessageBytes {
     /** For interceptors. Unlike gRPC's useInputStreamMessages, it does not hide a stream behind a buffering wrapper. */
     public static final MethodDescriptor.Marshaller<InputStream> UNPARSED = new MethodDescriptor.Marshaller<>() {
@@ -51,22 +46,15 @@ public final class MessageBytes {
         }
     }
 
-    /** As {@link #owned}; a transport that loses a message ends the call with INTERNAL. */
-    public static byte[] taken(InputStream message) {
-        try {
-            return owned(message);
-        } catch (IOException e) {
-            throw Status.INTERNAL
-                    .withDescription("failed to read a message from the transport: " + e.getMessage())
-                    .withCause(e)
-                    .asRuntimeException();
-        }
+    /** Whether {@link #owned} would return the message without copying it. */
+    public static boolean isOnHeap(InputStream message) {
+        return message instanceof Buffered buffered && buffered.isUnread();
     }
 
     /** All that the stream still holds; the caller owns the array. The transport bounds its size. */
     public static byte[] owned(InputStream message) throws IOException {
-        if (message instanceof Buffered buffered && buffered.isUnread()) {
-            return buffered.take();
+        if (isOnHeap(message)) {
+            return ((Buffered) message).take();
         }
         if (!(message instanceof KnownLength)) {
             return message.readAllBytes();

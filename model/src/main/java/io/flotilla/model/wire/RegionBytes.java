@@ -3,6 +3,7 @@ package io.flotilla.model.wire;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * Stored batches that an outgoing message ends with. Belongs to the message that carries it: whoever drops the message
@@ -17,17 +18,22 @@ public interface RegionBytes extends AutoCloseable {
         return new BufferRegion(buffer.slice());
     }
 
+    /** The regions one after the other. Closing the result closes them all. */
+    static RegionBytes concat(List<RegionBytes> parts) {
+        return new ConcatenatedRegion(parts);
+    }
+
     /** Size of the region; fixed. */
     int sizeBytes();
 
     /**
-     * Copies bytes from {@code position} of the region to the front of {@code target}.
+     * Copies bytes from {@code position} of the region into the target, advancing the target's position.
      *
-     * @param length at most the target's length and what is left of the region
-     * @return how many bytes came, at least 1
+     * @param target has room for at least one byte, and for at most what is left of the region
+     * @return the number of bytes, at least 1
      * @throws IOException when the bytes cannot be read
      */
-    int read(int position, byte[] target, int length) throws IOException;
+    int read(int position, ByteBuffer target) throws IOException;
 
     /** Lets go of what holds the bytes, for example a segment; a second call does nothing. */
     @Override
@@ -37,7 +43,7 @@ public interface RegionBytes extends AutoCloseable {
     default int writeTo(OutputStream out, int position, byte[] chunk) throws IOException {
         int at = position;
         while (at < sizeBytes()) {
-            int read = read(at, chunk, Math.min(chunk.length, sizeBytes() - at));
+            int read = read(at, ByteBuffer.wrap(chunk, 0, Math.min(chunk.length, sizeBytes() - at)));
             if (read <= 0) {
                 throw new IOException("stored batches end at byte " + at + " instead of " + sizeBytes());
             }

@@ -5,6 +5,7 @@ import io.grpc.KnownLength;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.Objects;
 
 /**
@@ -55,26 +56,35 @@ public final class SplicedMessage extends InputStream implements Drainable, Know
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
         Objects.checkFromIndexSize(offset, length, target.length);
-        int wanted = Math.min(length, available());
+        return length == 0 ? 0 : read(ByteBuffer.wrap(target, offset, length));
+    }
+
+    /** Reads at least one byte into a target that has room. Returns the number of bytes, or -1 at the end. */
+    public int read(ByteBuffer target) throws IOException {
+        int wanted = Math.min(target.remaining(), available());
         if (wanted == 0) {
-            return length == 0 ? 0 : -1;
+            return -1;
         }
+        int read;
         if (position < fields.length) {
-            int copied = Math.min(wanted, fields.length - position);
-            System.arraycopy(fields, position, target, offset, copied);
-            position += copied;
-            return copied;
-        }
-        byte[] chunk = offset == 0 ? target : CHUNK.get();
-        int read = region.read(position - fields.length, chunk, Math.min(wanted, chunk.length));
-        if (read <= 0) {
-            throw new IOException("stored batches end early at byte " + (position - fields.length));
-        }
-        if (offset != 0) {
-            System.arraycopy(chunk, 0, target, offset, read);
+            read = Math.min(wanted, fields.length - position);
+            target.put(fields, position, read);
+        } else {
+            read = region.read(position - fields.length, target.slice(target.position(), wanted));
+            if (read <= 0) {
+                throw new IOException("stored batches end early at byte " + (position - fields.length));
+            }
+            target.position(target.position() + read);
         }
         position += read;
         return read;
+    }
+
+    @Override
+    public long skip(long bytes) {
+        int skipped = (int) Math.max(0, Math.min(bytes, available()));
+        position += skipped;
+        return skipped;
     }
 
     @Override

@@ -22,12 +22,15 @@ public record SplitMessage(ByteBuffer batches, ByteBuffer fields) {
     /** A tag of one byte and a length of at most five. */
     private static final int PREFIX_BYTES_MAX = 6;
 
+    private static final int READ_AHEAD_BYTES = 256;
+    private static final byte[] NO_BYTES = {};
+
     /**
-     * Splits a message; the parts share its array.
+     * Splits a message that starts at position 0; the parts share its memory.
      *
      * @throws InvalidProtocolBufferException when the bytes are no message
      */
-    public static SplitMessage of(byte[] message) throws InvalidProtocolBufferException {
+    public static SplitMessage of(ByteBuffer message) throws InvalidProtocolBufferException {
         try {
             return walk(message);
         } catch (InvalidProtocolBufferException e) {
@@ -44,8 +47,8 @@ public record SplitMessage(ByteBuffer batches, ByteBuffer fields) {
      *
      * @throws InvalidProtocolBufferException when the bytes before the batches are no message
      */
-    public static SplitMessage ofStored(byte[] message) throws InvalidProtocolBufferException {
-        CodedInputStream in = CodedInputStream.newInstance(message);
+    public static SplitMessage ofStored(ByteBuffer message) throws InvalidProtocolBufferException {
+        CodedInputStream in = decoder(message);
         try {
             while (!in.isAtEnd()) {
                 int start = in.getTotalBytesRead();
@@ -63,19 +66,24 @@ public record SplitMessage(ByteBuffer batches, ByteBuffer fields) {
         } catch (IOException e) {
             throw new InvalidProtocolBufferException(e);
         }
-        return cut(message, message.length);
+        return cut(message, message.limit());
     }
 
-    private static SplitMessage cut(byte[] message, int at) {
-        return new SplitMessage(
-                ByteBuffer.wrap(message, at, message.length - at).slice(),
-                ByteBuffer.wrap(message, 0, at).slice());
+    private static SplitMessage cut(ByteBuffer message, int at) {
+        return new SplitMessage(message.slice(at, message.limit() - at), message.slice(0, at));
     }
 
-    private static SplitMessage walk(byte[] message) throws IOException {
+    /** protobuf-java would copy a direct buffer to the heap. */
+    private static CodedInputStream decoder(ByteBuffer message) {
+        return message.hasArray()
+                ? CodedInputStream.newInstance(message)
+                : CodedInputStream.newInstance(new SplicedMessage(NO_BYTES, RegionBytes.of(message)), READ_AHEAD_BYTES);
+    }
+
+    private static SplitMessage walk(ByteBuffer message) throws IOException {
         Part batches = new Part(message);
         Part fields = new Part(message);
-        CodedInputStream in = CodedInputStream.newInstance(message);
+        CodedInputStream in = decoder(message);
         while (!in.isAtEnd()) {
             int start = in.getTotalBytesRead();
             int tag = in.readTag();
@@ -109,12 +117,12 @@ public record SplitMessage(ByteBuffer batches, ByteBuffer fields) {
 
     /** Pieces of the message, one after the other: a view while they lie side by side, a copy from then on. */
     private static final class Part {
-        private final byte[] message;
+        private final ByteBuffer message;
         private int start;
         private int end;
         private @Nullable ByteArrayOutputStream copied;
 
-        Part(byte[] message) {
+        Part(ByteBuffer message) {
             this.message = message;
         }
 
@@ -125,24 +133,28 @@ public record SplitMessage(ByteBuffer batches, ByteBuffer fields) {
             } else if (copied == null && from == end) {
                 end = to;
             } else {
-                copy().write(message, from, to - from);
+                copy().writeBytes(range(from, to));
             }
         }
 
         ByteArrayOutputStream copy() {
             ByteArrayOutputStream copy = copied;
             if (copy == null) {
-                copy = new ByteArrayOutputStream(message.length);
-                copy.write(message, start, end - start);
+                copy = new ByteArrayOutputStream(message.limit());
+                copy.writeBytes(range(start, end));
                 copied = copy;
             }
             return copy;
         }
 
+        private byte[] range(int from, int to) {
+            byte[] bytes = new byte[to - from];
+            message.get(from, bytes);
+            return bytes;
+        }
+
         ByteBuffer bytes() {
-            return copied == null
-                    ? ByteBuffer.wrap(message, start, end - start).slice()
-                    : ByteBuffer.wrap(copied.toByteArray());
+            return copied == null ? message.slice(start, end - start) : ByteBuffer.wrap(copied.toByteArray());
         }
     }
 }

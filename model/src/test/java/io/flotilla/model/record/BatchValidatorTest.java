@@ -172,8 +172,18 @@ class BatchValidatorTest {
         assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(count);
     }
 
+    /** Validates the batches on the heap, and checks that a copy in direct memory gets the same result. */
+    private static BatchValidator.Result validate(ByteBuffer batches, int limit) {
+        ByteBuffer direct = ByteBuffer.allocateDirect(batches.remaining())
+                .put(batches.duplicate())
+                .flip();
+        BatchValidator.Result result = BatchValidator.validate(batches, limit);
+        assertThat(BatchValidator.validate(direct, limit)).isEqualTo(result);
+        return result;
+    }
+
     private static BatchView accepted(ByteBuffer batches) {
-        var result = BatchValidator.validate(batches, LIMIT);
+        var result = validate(batches, LIMIT);
         assertThat(result).isInstanceOf(BatchValidator.Valid.class);
         ByteBuffer valid = ((BatchValidator.Valid) result).batches();
         assertThat(BatchCheck.producedRegion(valid)).isNull();
@@ -181,7 +191,7 @@ class BatchValidatorTest {
     }
 
     private static void assertInvalid(ByteBuffer batches, int limit, String... words) {
-        assertThat(BatchValidator.validate(batches, limit))
+        assertThat(validate(batches, limit))
                 .isInstanceOf(BatchValidator.Invalid.class)
                 .asString()
                 .contains(words)

@@ -83,11 +83,11 @@ class SplicedMessageTest {
         }
 
         @Override
-        public int read(int position, byte[] target, int length) throws IOException {
-            if (position + length > validBytes) {
+        public int read(int position, ByteBuffer target) throws IOException {
+            if (position + target.remaining() > validBytes) {
                 throw new EOFException("only " + validBytes + " bytes are there");
             }
-            return bytes.read(position, target, length);
+            return bytes.read(position, target);
         }
 
         @Override

@@ -26,7 +26,7 @@ class SplitMessageTest {
                 .setPartition(3)
                 .build();
         byte[] message = request.toByteArray();
-        SplitMessage split = SplitMessage.of(message);
+        SplitMessage split = SplitMessage.of(ByteBuffer.wrap(message));
         assertThat(bytes(split.batches())).isEqualTo(region(FIRST, SECOND));
         assertThat(split.batches().array()).isSameAs(message);
         assertThat(split.fields().array()).isSameAs(message);
@@ -36,7 +36,7 @@ class SplitMessageTest {
 
     @Test
     void fieldsOnBothSidesOfTheBatchesAreBroughtTogether() throws Exception {
-        SplitMessage split = SplitMessage.of(concat(hex("1007"), region(FIRST), hex("2003")));
+        SplitMessage split = SplitMessage.of(direct(concat(hex("1007"), region(FIRST), hex("2003"))));
         assertThat(bytes(split.batches())).isEqualTo(region(FIRST));
         assertThat(bytes(split.fields())).isEqualTo(hex("10072003"));
     }
@@ -47,7 +47,7 @@ class SplitMessageTest {
         for (int at = 1; at < batches.length; at++) {
             byte[] damaged = batches.clone();
             damaged[at] ^= (byte) 0x81;
-            SplitMessage split = SplitMessage.ofStored(concat(hex("10072003"), damaged));
+            SplitMessage split = SplitMessage.ofStored(direct(concat(hex("10072003"), damaged)));
             assertThat(bytes(split.fields())).isEqualTo(hex("10072003"));
             assertThat(bytes(split.batches())).isEqualTo(damaged);
         }
@@ -55,10 +55,10 @@ class SplitMessageTest {
 
     @Test
     void aStoredAnswerOfAnotherSerialiserIsSplitAsAnyMessage() throws Exception {
-        SplitMessage split = SplitMessage.ofStored(concat(region(FIRST), hex("10072003")));
+        SplitMessage split = SplitMessage.ofStored(direct(concat(region(FIRST), hex("10072003"))));
         assertThat(bytes(split.batches())).isEqualTo(region(FIRST));
         assertThat(bytes(split.fields())).isEqualTo(hex("10072003"));
-        assertThat(bytes(SplitMessage.ofStored(hex("1007")).fields())).isEqualTo(hex("1007"));
+        assertThat(bytes(SplitMessage.ofStored(direct(hex("1007"))).fields())).isEqualTo(hex("1007"));
     }
 
     @Test
@@ -102,11 +102,18 @@ class SplitMessageTest {
             assertThatThrownBy(() -> split(hex(hostile)))
                     .as(hostile)
                     .isInstanceOf(InvalidProtocolBufferException.class);
+            assertThatThrownBy(() -> SplitMessage.of(ByteBuffer.wrap(hex(hostile))))
+                    .as(hostile + " on the heap")
+                    .isInstanceOf(InvalidProtocolBufferException.class);
         }
     }
 
     private static ByteBuffer split(byte[] message) throws InvalidProtocolBufferException {
-        return SplitMessage.of(message).batches();
+        return SplitMessage.of(direct(message)).batches();
+    }
+
+    private static ByteBuffer direct(byte[] message) {
+        return ByteBuffer.allocateDirect(message.length).put(message).flip();
     }
 
     private static RecordBatch batch(String payload) {

@@ -13,6 +13,7 @@ import io.flotilla.broker.log.scrub.LogScrubber;
 import io.flotilla.broker.log.scrub.ReplicaComparator;
 import io.flotilla.broker.log.scrub.ScrubScheduler;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.broker.partition.context.Validators;
@@ -212,6 +213,8 @@ public final class NodeRunWiring {
                 /* readers= */ new TaskThread(process),
                 /* logFiles= */ new TaskThread(process, process.delays()::syncNanos),
                 new Validators(new TaskThread(process)),
+                // Small, so that slabs are reused at once and a use after release corrupts records.
+                new MessagePool(8 << 10, 2),
                 sender -> new WatchedLink(sender, this::asked),
                 listener -> new WatchedEvents(listener, this::dropped));
     }

@@ -120,15 +120,16 @@ public final class VerifiedSlice implements RegionBytes {
     }
 
     @Override
-    public int read(int position, byte[] target, int length) throws IOException {
+    public int read(int position, ByteBuffer target) throws IOException {
+        int length = target.remaining();
         if (Thread.currentThread().equals(verifier)
                 && window.generation == generation
                 && isInWindow(position, length)) {
-            window.bytes.get(position - windowStart, target, 0, length);
+            target.put(window.bytes.slice(position - windowStart, length));
             return length;
         }
         try {
-            return slice.read(position, ByteBuffer.wrap(target, 0, length));
+            return slice.read(position, target);
         } catch (LogTruncatedException | CorruptLogException | DiskException e) {
             throw new IOException(e.getMessage(), e);
         }

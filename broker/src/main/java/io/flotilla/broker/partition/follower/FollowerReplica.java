@@ -24,8 +24,11 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
-/** The follower role in one leader epoch. Keeps one fetch in flight; each response triggers the next. */
+/** The follower role in one leader epoch. Keeps one fetch in flight; its last response triggers the next. */
 public final class FollowerReplica implements ReplicaRole {
+    /** Bounds the responses that a stalled follower makes its leader queue for one partition. */
+    private static final int RESPONSES_PER_FETCH_MAX = 16;
+
     private final PartitionContext context;
     private final FollowerAssignment assignment;
     private final FollowerState state;
@@ -61,7 +64,8 @@ public final class FollowerReplica implements ReplicaRole {
                 lastReportedOffset,
                 context.log().lastEpoch(),
                 context.log().pendingDeletion().checkpointedStart(),
-                context.settings().replicaFetchBytesMax()));
+                context.settings().replicaFetchBytesMax(),
+                RESPONSES_PER_FETCH_MAX));
     }
 
     public boolean follows(FollowerAssignment other) {
@@ -73,7 +77,7 @@ public final class FollowerReplica implements ReplicaRole {
     @Override
     public void onStreamOpened(int leaderId) {
         if (leaderId == assignment.leaderId()) {
-            state.onStreamOpened();
+            state.startSession();
             sendFetch();
         }
     }
@@ -87,6 +91,15 @@ public final class FollowerReplica implements ReplicaRole {
         if (!ours) {
             return;
         }
+        retryAtNanos = Long.MAX_VALUE;
+        apply(response);
+        if (header.fetchContinues() && retryAtNanos != Long.MAX_VALUE) {
+            state.startSession(); // the responses that follow would leave a gap
+        }
+    }
+
+    private void apply(ReceivedResponse response) {
+        ReplicaResponseHeader header = response.header();
         if (header.error() != null) {
             backOff();
             return;
@@ -135,7 +148,11 @@ public final class FollowerReplica implements ReplicaRole {
             throw new DiskException(DiskException.Kind.FULL, context.space().lowSpaceMessage());
         } else if (!batches.hasRemaining() || append(batches)) {
             adoptLeaderOffsets(header);
-            sendFetch();
+            if (header.fetchContinues()) {
+                reportProgress();
+            } else {
+                sendFetch();
+            }
         } else {
             discard("the fetched batches do not continue the log at "
                     + context.log().logEnd());
@@ -208,6 +225,10 @@ public final class FollowerReplica implements ReplicaRole {
     @Override
     public void onSynced(long nowNanos) {
         state.onLog(context.followerLog());
+        reportProgress();
+    }
+
+    private void reportProgress() {
         if (context.reportedOffset() > lastReportedOffset) {
             lastReportedOffset = context.reportedOffset();
             send(new ReplicaRequestType.Report(lastReportedOffset));

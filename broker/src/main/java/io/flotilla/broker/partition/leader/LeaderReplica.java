@@ -157,14 +157,11 @@ public final class LeaderReplica implements ReplicaRole {
             begun = true;
             range = context.log().appendAsLeader(request.batches(), state.leaderEpoch(), appendTimeMs);
         } catch (DiskException failure) {
-            callback.onConsumed();
             Outcome outcome = begun ? failedWriteOutcome(request, failure) : Outcome.NOT_APPLIED;
             if (outcome == Outcome.NOT_APPLIED) {
                 context.rejectedProducers().add(request.batches());
             }
-            if (request.acks() != Acks.NONE) {
-                callback.onFailed(context.errors().storage(outcome, failure));
-            }
+            request.reject(callback, context.errors().storage(outcome, failure));
             if (!failure.isFull()) {
                 throw failure;
             }
@@ -477,7 +474,8 @@ public final class LeaderReplica implements ReplicaRole {
                 diverging,
                 epochEnd,
                 null,
-                producers);
+                producers,
+                false);
     }
 
     @Override

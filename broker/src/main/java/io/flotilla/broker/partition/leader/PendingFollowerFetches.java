@@ -10,10 +10,11 @@ import io.flotilla.broker.partition.replication.ReplicaResponse;
 import io.flotilla.broker.partition.replication.ReplicaResponseCallback;
 import io.flotilla.broker.partition.replication.ReplicaResponseHeader;
 import io.flotilla.model.error.FlotillaError;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Follower fetches that wait for records or offset updates. A follower's new fetch replaces its previous one. One per
@@ -24,7 +25,8 @@ final class PendingFollowerFetches {
             FollowerStream from,
             ReplicaRequest request,
             ReplicaRequestType.Fetch fetch,
-            ReplicaResponseCallback callback) {}
+            ReplicaResponseCallback callback,
+            long addedAtTick) {}
 
     /** The offsets last sent to a follower, with the stream and session they were sent in. */
     private record SentOffsets(long streamId, long session, long highWatermark, long logStart) {}
@@ -38,6 +40,8 @@ final class PendingFollowerFetches {
     /** By follower. */
     private final Map<Integer, SentOffsets> lastSent = new TreeMap<>();
 
+    private long ticks;
+
     PendingFollowerFetches(PartitionContext context, LeaderState leader) {
         this.context = context;
         this.leader = leader;
@@ -49,7 +53,7 @@ final class PendingFollowerFetches {
             ReplicaRequest request,
             ReplicaRequestType.Fetch fetch,
             ReplicaResponseCallback callback) {
-        delayed.put(from.brokerId(), new Pending(from, request, fetch, callback));
+        delayed.put(from.brokerId(), new Pending(from, request, fetch, callback, ticks));
     }
 
     void drop(int brokerId) {
@@ -67,7 +71,7 @@ final class PendingFollowerFetches {
     /** Whether a waiting follower has a stale high watermark or log start offset. */
     boolean hasOffsetUpdates() {
         for (Pending waiting : delayed.values()) {
-            if (needsOffsetUpdate(waiting, false)) {
+            if (needsLogStart(waiting, false) || needsHighWatermark(waiting)) {
                 return true;
             }
         }
@@ -81,27 +85,32 @@ final class PendingFollowerFetches {
      */
     void completeWithRecords(boolean awaitingRound) {
         long logEnd = context.log().logEnd();
-        for (Iterator<Pending> all = delayed.values().iterator(); all.hasNext(); ) {
-            Pending next = all.next();
-            boolean echo = awaitingRound && next.request().seenRound() < leader.round();
-            if (next.fetch().logEnd() < logEnd || echo) {
-                respond(next);
-                all.remove();
-            }
-        }
+        respondIf(next -> next.fetch().logEnd() < logEnd
+                || (awaitingRound && next.request().seenRound() < leader.round()));
     }
 
     /**
-     * Sends the high watermark and log start offset to waiting followers that are getting no records.
+     * Sends the high watermark and log start offset to waiting followers that are getting no records. Called every
+     * tick. A new high watermark waits a whole tick, since the next records carry it without another message.
      *
      * @param awaitingLogStart whether a request is waiting for followers to reach the leader's log start offset
      */
     void completeWithOffsets(boolean awaitingLogStart) {
-        for (Iterator<Pending> all = delayed.values().iterator(); all.hasNext(); ) {
-            Pending next = all.next();
-            if (needsOffsetUpdate(next, awaitingLogStart)) {
-                respond(next);
-                all.remove();
+        respondIf(next ->
+                needsLogStart(next, awaitingLogStart) || (next.addedAtTick() < ticks && needsHighWatermark(next)));
+        ticks++;
+    }
+
+    private void respondIf(Predicate<Pending> due) {
+        for (var all = delayed.entrySet().iterator(); all.hasNext(); ) {
+            Map.Entry<Integer, Pending> next = all.next();
+            if (due.test(next.getValue())) {
+                Pending rest = respond(next.getValue());
+                if (rest == null) {
+                    all.remove();
+                } else {
+                    next.setValue(rest);
+                }
             }
         }
     }
@@ -112,28 +121,59 @@ final class PendingFollowerFetches {
         all.forEach(waiting -> waiting.request().reject(waiting.callback(), error));
     }
 
-    private boolean needsOffsetUpdate(Pending waiting, boolean awaitingLogStart) {
+    private SentOffsets knownOffsets(Pending waiting) {
         SentOffsets last = lastSent.getOrDefault(waiting.from().brokerId(), NOTHING);
         boolean sameSession = last.streamId() == waiting.from().streamId()
                 && last.session() == waiting.request().session();
-        SentOffsets known = sameSession ? last : NOTHING;
-        long logStart = context.log().logStart();
-        boolean behind = waiting.fetch().logStart() < logStart;
-        boolean urgent =
-                awaitingLogStart || !leader.maximalIsr().contains(waiting.from().brokerId());
-        // A replica treats offsets below its log start as committed, so an empty one needs no update.
-        long knownCommitted = Math.max(known.highWatermark(), waiting.fetch().logStart());
-        return (behind && (known.logStart() < logStart || urgent))
-                || knownCommitted
-                        < Math.min(leader.highWatermark(), waiting.fetch().logEnd());
+        return sameSession ? last : NOTHING;
     }
 
-    private void respond(Pending waiting) {
+    private boolean needsLogStart(Pending waiting, boolean awaitingLogStart) {
+        long logStart = context.log().logStart();
+        return waiting.fetch().logStart() < logStart
+                && (knownOffsets(waiting).logStart() < logStart || awaitingLogStart || !isInSync(waiting));
+    }
+
+    private boolean needsHighWatermark(Pending waiting) {
+        // A replica treats offsets below its log start as committed, so an empty one needs no update.
+        long knownCommitted =
+                Math.max(knownOffsets(waiting).highWatermark(), waiting.fetch().logStart());
+        return knownCommitted < Math.min(leader.highWatermark(), waiting.fetch().logEnd());
+    }
+
+    private boolean isInSync(Pending waiting) {
+        return leader.maximalIsr().contains(waiting.from().brokerId());
+    }
+
+    /**
+     * Pipelines responses to an in-sync follower at the log end, within the fetch's limits. Only a new fetch reports
+     * the follower's log start offset and the round that it has seen.
+     */
+    private boolean continues(Pending waiting, LogSlice records) {
+        ReplicaRequestType.Fetch fetch = waiting.fetch();
+        return fetch.maxResponses() > 1
+                && records.length() < fetch.maxBytes() / 2
+                && records.nextOffset() == context.log().logEnd()
+                && fetch.logStart() >= context.log().logStart()
+                && waiting.request().seenRound() >= leader.round()
+                && isInSync(waiting);
+    }
+
+    /** Returns what stays pending. */
+    private @Nullable Pending respond(Pending waiting) {
         ReplicaRequestType.Fetch fetch = waiting.fetch();
         LogSlice records = context.log()
                 .view()
                 .read(fetch.logEnd(), fetch.maxBytes(), context.log().logEnd());
         FollowerStream from = waiting.from();
+        Pending rest = records != null && continues(waiting, records)
+                ? new Pending(
+                        from,
+                        waiting.request(),
+                        fetch.after(records.nextOffset(), records.length()),
+                        waiting.callback(),
+                        ticks)
+                : null;
         lastSent.put(
                 from.brokerId(),
                 new SentOffsets(
@@ -150,7 +190,10 @@ final class PendingFollowerFetches {
                 leader.round(),
                 null,
                 null,
-                null);
+                null,
+                null,
+                rest != null);
         waiting.callback().onResult(new ReplicaResponse(header, records));
+        return rest;
     }
 }

@@ -8,10 +8,21 @@ public sealed interface ReplicaRequestType {
      * @param reportedOffset its durable end on synced topics, its log end on replicated ones
      * @param lastEpoch the leader epoch of its last batch, -1 if there is none
      * @param logStart its durable log start offset
-     * @param maxBytes size limit of the response; the first batch is returned even if it is larger
+     * @param maxBytes size limit of all responses together; a response's first batch is returned even if it is larger
+     * @param maxResponses how many responses the leader may send before the next fetch; at least 1
      */
-    record Fetch(long logEnd, long reportedOffset, int lastEpoch, long logStart, int maxBytes)
-            implements ReplicaRequestType {}
+    record Fetch(long logEnd, long reportedOffset, int lastEpoch, long logStart, int maxBytes, int maxResponses)
+            implements ReplicaRequestType {
+        /** A fetch with one response. */
+        public Fetch(long logEnd, long reportedOffset, int lastEpoch, long logStart, int maxBytes) {
+            this(logEnd, reportedOffset, lastEpoch, logStart, maxBytes, 1);
+        }
+
+        /** What is left of this fetch after a response of so many bytes that ends at the offset. */
+        public Fetch after(long nextOffset, int bytes) {
+            return new Fetch(nextOffset, reportedOffset, lastEpoch, logStart, maxBytes - bytes, maxResponses - 1);
+        }
+    }
 
     /** Requests the end offset of an epoch in the leader's log. */
     record EpochEndOf(int requestedEpoch) implements ReplicaRequestType {}

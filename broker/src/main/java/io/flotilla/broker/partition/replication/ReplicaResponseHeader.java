@@ -10,11 +10,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param leaderEpoch the leader's epoch; the request's when an error is set
  * @param session echoed from the request
- * @param fetchOffset the log end offset in the request
+ * @param fetchOffset the log end offset in the request, or where the fetch's previous response ended
  * @param round the leader's confirmation round when it built the response
  * @param diverging where the follower's last epoch ends in the leader's log, if the logs diverge
  * @param epochEnd the result of an epoch end request
  * @param producerSnapshot producer state below the log start, for a follower that may have to restart there
+ * @param fetchContinues the fetch stays pending, and its next response starts where this one ends
  */
 public record ReplicaResponseHeader(
         int leaderEpoch,
@@ -26,7 +27,8 @@ public record ReplicaResponseHeader(
         @Nullable EpochEnd diverging,
         @Nullable EpochEnd epochEnd,
         @Nullable FlotillaError error,
-        @Nullable ByteBuffer producerSnapshot) {
+        @Nullable ByteBuffer producerSnapshot,
+        boolean fetchContinues) {
     public ReplicaResponseHeader(
             int leaderEpoch,
             long session,
@@ -37,6 +39,17 @@ public record ReplicaResponseHeader(
             @Nullable EpochEnd diverging,
             @Nullable EpochEnd epochEnd,
             @Nullable FlotillaError error) {
-        this(leaderEpoch, session, fetchOffset, highWatermark, logStart, round, diverging, epochEnd, error, null);
+        this(
+                leaderEpoch,
+                session,
+                fetchOffset,
+                highWatermark,
+                logStart,
+                round,
+                diverging,
+                epochEnd,
+                error,
+                null,
+                false);
     }
 }

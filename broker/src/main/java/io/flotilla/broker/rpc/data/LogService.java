@@ -4,6 +4,7 @@ import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.OffsetsApi;
 import io.flotilla.broker.api.data.ProduceApi;
 import io.flotilla.broker.api.data.ProducerIdSource;
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.rpc.BatchesResponse;
 import io.flotilla.broker.rpc.BatchesResponseMarshaller;
 import io.flotilla.broker.rpc.ListenerOptions;
@@ -19,12 +20,6 @@ import io.grpc.ServerServiceDefinition;
 
 /** Serves produce, fetch, offset and producer id requests over gRPC. Thread-safe; never blocks. */
 public final class LogService {
-    static final MethodDescriptor<RawProduceRequest, ProduceResponse> PRODUCE =
-            LogServiceGrpc.getProduceMethod().toBuilder(
-                            new ProduceRequestMarshaller(),
-                            LogServiceGrpc.getProduceMethod().getResponseMarshaller())
-                    .build();
-
     private static final MethodDescriptor<FetchRequest, BatchesResponse> FETCH =
             LogServiceGrpc.getFetchMethod().toBuilder(
                             LogServiceGrpc.getFetchMethod().getRequestMarshaller(), new BatchesResponseMarshaller())
@@ -32,9 +27,12 @@ public final class LogService {
 
     private final DataPath path;
     private final ProducerIdSource producerIds;
+    private final MessagePool pool;
     private final OffsetsApi offsets;
 
-    public LogService(DataPath path, ProducerIdSource producerIds) {
+    /** @param pool holds produce requests until they are appended */
+    public LogService(DataPath path, ProducerIdSource producerIds, MessagePool pool) {
+        this.pool = pool;
         this.path = path;
         this.producerIds = producerIds;
         this.offsets = new OffsetsApi(path);
@@ -46,11 +44,17 @@ public final class LogService {
                         .cancellable(
                                 LogServiceGrpc.getInitProducerMethod(),
                                 (request, caller) -> ProduceApi.initProducer(producerIds, caller))
-                        .stream(PRODUCE, this::produce)
+                        .stream(produceMethod(pool), this::produce)
                         .stream(FETCH, this::fetch)
                         .unary(LogServiceGrpc.getListOffsetsMethod(), offsets::listOffsets)
                         .unary(LogServiceGrpc.getOffsetsForLeaderEpochMethod(), offsets::offsetsForLeaderEpoch)
                         .build();
+    }
+
+    static MethodDescriptor<RawProduceRequest, ProduceResponse> produceMethod(MessagePool pool) {
+        var generated = LogServiceGrpc.getProduceMethod();
+        return generated.toBuilder(new ProduceRequestMarshaller(pool), generated.getResponseMarshaller())
+                .build();
     }
 
     private ServerCall.Listener<RawProduceRequest> produce(

@@ -1,8 +1,8 @@
 package io.flotilla.broker.rpc.data;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.model.wire.IncomingMarshaller;
-import io.flotilla.model.wire.MessageBytes;
 import io.flotilla.model.wire.SplitMessage;
 import io.flotilla.proto.v1.ProduceRequest;
 import java.io.InputStream;
@@ -12,14 +12,21 @@ import java.io.InputStream;
  * because gRPC would report an exception as a server error. Thread-safe.
  */
 final class ProduceRequestMarshaller extends IncomingMarshaller<RawProduceRequest> {
+    private final MessagePool pool;
+
+    ProduceRequestMarshaller(MessagePool pool) {
+        this.pool = pool;
+    }
+
     @Override
     public RawProduceRequest parse(InputStream stream) {
-        byte[] message = MessageBytes.taken(stream);
+        MessagePool.Lease message = pool.read(stream);
         try {
-            SplitMessage split = SplitMessage.of(message);
-            return new RawProduceRequest(ProduceRequest.parseFrom(split.fields()), split.batches(), message.length, "");
+            SplitMessage split = SplitMessage.of(message.bytes());
+            return new RawProduceRequest(ProduceRequest.parseFrom(split.fields()), split.batches(), message, "");
         } catch (InvalidProtocolBufferException e) {
-            return RawProduceRequest.malformed(message.length, "malformed ProduceRequest: " + e.getMessage());
+            message.close();
+            return RawProduceRequest.malformed("malformed ProduceRequest: " + e.getMessage());
         }
     }
 }

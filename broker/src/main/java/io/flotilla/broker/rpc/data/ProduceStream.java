@@ -3,6 +3,7 @@ package io.flotilla.broker.rpc.data;
 import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.ProduceApi;
 import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendResult;
 import io.flotilla.broker.rpc.ResponseQueue;
@@ -16,6 +17,7 @@ import io.flotilla.proto.v1.ProduceResponse;
 import io.grpc.ServerCall;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Adapts one Produce stream to {@link ProduceApi}. gRPC calls it on one thread; results arrive from partition loops and
@@ -133,12 +135,15 @@ final class ProduceStream extends ServerCall.Listener<RawProduceRequest>
         private final boolean expectsResponse;
         private final long arrivedNanos;
         private final Runnable releaseMemory = memory.retainRequest();
-        private boolean held = true;
+
+        /** Null once consumed: a request may wait long for its acknowledgement. */
+        private MessagePool.@Nullable Lease message;
 
         PendingProduce(RawProduceRequest request, long arrivedNanos) {
             this.arrivedNanos = arrivedNanos;
             this.correlationId = request.fields().getCorrelationId();
-            this.sizeBytes = request.sizeBytes();
+            this.message = request.message();
+            this.sizeBytes = message.bytes().limit();
             this.expectsResponse = request.fields().getAcks() != Acks.ACKS_NONE;
             heldBytes.addAndGet(sizeBytes);
             if (expectsResponse) {
@@ -148,8 +153,9 @@ final class ProduceStream extends ServerCall.Listener<RawProduceRequest>
 
         @Override
         public void onConsumed() {
-            if (held) {
-                held = false;
+            if (message != null) {
+                message.close();
+                message = null;
                 releaseMemory.run();
                 heldBytes.addAndGet(-sizeBytes);
                 maybeResume();

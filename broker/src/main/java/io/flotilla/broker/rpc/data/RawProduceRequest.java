@@ -1,5 +1,6 @@
 package io.flotilla.broker.rpc.data;
 
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.proto.v1.ProduceRequest;
 import java.nio.ByteBuffer;
 
@@ -9,13 +10,14 @@ import java.nio.ByteBuffer;
  *
  * @param fields the request without its batches
  * @param batches entries of field 1, framed canonically but unchecked
- * @param sizeBytes size of the message, which the batches keep in memory
+ * @param message holds the batches; the owner closes it
  * @param defect why the message could not be read; empty when it could
  */
-record RawProduceRequest(ProduceRequest fields, ByteBuffer batches, int sizeBytes, String defect) {
+record RawProduceRequest(ProduceRequest fields, ByteBuffer batches, MessagePool.Lease message, String defect) {
     /** A message that could not be parsed. */
-    static RawProduceRequest malformed(int sizeBytes, String defect) {
-        return new RawProduceRequest(ProduceRequest.getDefaultInstance(), ByteBuffer.allocate(0), sizeBytes, defect);
+    static RawProduceRequest malformed(String defect) {
+        return new RawProduceRequest(
+                ProduceRequest.getDefaultInstance(), ByteBuffer.allocate(0), MessagePool.unpooled(new byte[0]), defect);
     }
 
     boolean isMalformed() {

@@ -57,7 +57,8 @@ public final class ReplicaMessages {
                 fetch.getReportedOffset(),
                 fetch.getLastEpoch(),
                 fetch.getLogStartOffset(),
-                fetch.getMaxBytes());
+                fetch.getMaxBytes(),
+                Math.max(1, fetch.getMaxResponses()));
     }
 
     public static ReplicaPosition position(PartitionId partition, ReplicaRequest params) {
@@ -74,7 +75,8 @@ public final class ReplicaMessages {
                     .setReportedOffset(fetch.reportedOffset())
                     .setLastEpoch(fetch.lastEpoch())
                     .setLogStartOffset(fetch.logStart())
-                    .setMaxBytes(fetch.maxBytes()));
+                    .setMaxBytes(fetch.maxBytes())
+                    .setMaxResponses(fetch.maxResponses()));
         } else if (params.type() instanceof ReplicaRequestType.EpochEndOf epoch) {
             position.setEpoch(ReplicaEpochQuestion.newBuilder().setAskedEpoch(epoch.requestedEpoch()));
         } else if (params.type() instanceof ReplicaRequestType.Report report) {
@@ -89,7 +91,7 @@ public final class ReplicaMessages {
         return position.build();
     }
 
-    static ReplicaAnswer response(PartitionId partition, ReplicaResponseHeader header) {
+    static ReplicaAnswer response(PartitionId partition, ReplicaResponseHeader header, int batchesBytes) {
         ReplicaAnswer.Builder response = ReplicaAnswer.newBuilder()
                 .setTopicId(Ids.bytes(partition.topic()))
                 .setPartition(partition.partition())
@@ -98,7 +100,9 @@ public final class ReplicaMessages {
                 .setFetchOffset(header.fetchOffset())
                 .setHighWatermark(header.highWatermark())
                 .setLogStartOffset(header.logStart())
-                .setRound(header.round());
+                .setRound(header.round())
+                .setBatchesBytes(batchesBytes)
+                .setFetchContinues(header.fetchContinues());
         if (header.diverging() != null) {
             response.setDiverging(epochEnd(header.diverging()));
         }
@@ -133,7 +137,8 @@ public final class ReplicaMessages {
                 response.hasError() ? Errors.ofMessage(response.getError()) : null,
                 response.getProducerSnapshot().isEmpty()
                         ? null
-                        : response.getProducerSnapshot().asReadOnlyByteBuffer());
+                        : response.getProducerSnapshot().asReadOnlyByteBuffer(),
+                response.getFetchContinues());
     }
 
     private static io.flotilla.proto.internal.v1.EpochEnd epochEnd(EpochEnd end) {

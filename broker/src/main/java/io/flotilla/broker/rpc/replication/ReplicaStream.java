@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's end of a replica stream: passes a follower's requests to partitions, and sends responses while it has
- * credit. gRPC calls it on one thread, responses arrive from partition loops, and segments are read on the reader pool.
+ * credit. gRPC calls it on one thread, and responses arrive from partition loops. The reader pool sends them, unless
+ * they are small.
  */
 final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         implements ResponseQueue.Hooks<BatchesResponse> {
@@ -38,6 +39,9 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
             FetchReplicaResponse.newBuilder().setHeartbeat(true).build());
 
     private static final int RESPONSES_PER_MESSAGE_MAX = 1_024;
+
+    /** Up to this much, reading the batches on the partition loop costs less than waking a reader. */
+    private static final int ON_LOOP_BYTES_MAX = 32 << 10;
 
     private final ServerCall<FetchReplicaRequest, BatchesResponse> call;
     private final DataPath path;
@@ -48,9 +52,13 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
     /** Bytes of batches that may still be sent; negative after a response that exceeded it. */
     private final AtomicLong creditBytes = new AtomicLong();
 
+    /** Bytes of batches in queued responses. */
+    private final AtomicLong queuedBytes = new AtomicLong();
+
     private final AtomicBoolean closed = new AtomicBoolean();
 
     private volatile @Nullable FollowerStream follower;
+    private volatile boolean mergeBatches;
     private volatile long heardAtNanos;
     private volatile long writtenAtNanos;
 
@@ -98,6 +106,7 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         }
         FollowerStream admitted = streams.admit(open);
         creditBytes.set(open.getCreditBytes());
+        mergeBatches = open.getMergeBatches();
         follower = admitted;
         streams.opened(this, admitted);
         responses.addUrgent(HEARTBEAT);
@@ -118,25 +127,37 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         } else {
             requested.put(id, partition);
         }
-        partition.onReplicaRequest(from, params, response -> respond(id, response));
+        partition.onReplicaRequest(from, params, response -> respond(partition, response));
     }
 
-    private void respond(PartitionId id, ReplicaResponse response) {
+    private void respond(Partition partition, ReplicaResponse response) {
         RegionBytes batches = response.records() == null ? RegionBytes.NONE : new SliceRegion(response.records());
-        responses.add(new BatchesResponse(message(id, response.header()), batches));
+        queuedBytes.addAndGet(batches.sizeBytes());
+        responses.enqueue(
+                new BatchesResponse(message(partition.id(), response.header(), batches.sizeBytes()), batches));
+        // The other partitions of this iteration respond first, and share the message.
+        partition.loop().execute(this::sendQueued);
+    }
+
+    private void sendQueued() {
+        if (queuedBytes.get() <= ON_LOOP_BYTES_MAX) {
+            responses.sendOne();
+        } else {
+            responses.resume();
+        }
     }
 
     private void refuse(PartitionId id, ReplicaRequest params, FlotillaError error) {
         if (params.type() instanceof ReplicaRequestType.Fetch fetch) {
             ReplicaResponseHeader header = new ReplicaResponseHeader(
                     params.leaderEpoch(), params.session(), fetch.logEnd(), -1, -1, 0, null, null, error);
-            responses.add(BatchesResponse.of(message(id, header)));
+            responses.add(BatchesResponse.of(message(id, header, 0)));
         }
     }
 
-    private static FetchReplicaResponse message(PartitionId id, ReplicaResponseHeader header) {
+    private static FetchReplicaResponse message(PartitionId id, ReplicaResponseHeader header, int batchesBytes) {
         return FetchReplicaResponse.newBuilder()
-                .addAnswers(ReplicaMessages.response(id, header))
+                .addAnswers(ReplicaMessages.response(id, header, batchesBytes))
                 .build();
     }
 
@@ -202,16 +223,16 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         return !response.hasBatches() || creditBytes.get() > 0;
     }
 
-    /** Creating topics produces thousands of small responses at once. */
     @Override
     public BatchesResponse coalesce(BatchesResponse first, Queue<BatchesResponse> waiting) {
-        return first.coalesce(waiting, RESPONSES_PER_MESSAGE_MAX);
+        return first.coalesce(waiting, RESPONSES_PER_MESSAGE_MAX, mergeBatches && creditBytes.get() > 0);
     }
 
     @Override
     public void onWritten(BatchesResponse response) {
         long bytes = response.batches().sizeBytes();
         creditBytes.addAndGet(-bytes);
+        queuedBytes.addAndGet(-bytes);
         path.events().onSent(bytes);
         writtenAtNanos = path.clock().nanos();
     }

@@ -7,6 +7,7 @@ import io.flotilla.broker.api.data.MetadataPartitionResolver;
 import io.flotilla.broker.api.data.PartitionLookup;
 import io.flotilla.broker.api.data.StreamLimits;
 import io.flotilla.broker.metadata.SimulatedLoop;
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.rpc.Await;
 import io.flotilla.broker.rpc.FakeCall;
 import io.flotilla.broker.rpc.StubBatches;
@@ -36,7 +37,8 @@ class ProduceStreamTest {
     @TempDir
     Path directory;
 
-    private final FakeCall<RawProduceRequest, ProduceResponse> call = new FakeCall<>(LogService.PRODUCE);
+    private final FakeCall<RawProduceRequest, ProduceResponse> call =
+            new FakeCall<>(LogService.produceMethod(MessagePool.NONE));
     private final CountDownLatch loopHeld = new CountDownLatch(1);
     private TwoBrokers cluster;
 
@@ -93,7 +95,7 @@ class ProduceStreamTest {
                             .setTopic(TopicRef.newBuilder().setName("nothing"))
                             .build(),
                     ByteBuffer.allocate(0),
-                    REQUEST_BYTES,
+                    MessagePool.unpooled(new byte[REQUEST_BYTES]),
                     ""));
             assertThat(call.requested).hasValue(i);
         }
@@ -122,7 +124,7 @@ class ProduceStreamTest {
                         .addBatches(StubBatches.complete("value"))
                         .build()
                         .toByteArray()),
-                REQUEST_BYTES,
+                MessagePool.unpooled(new byte[REQUEST_BYTES]),
                 "");
     }
 

@@ -23,6 +23,7 @@ class ReplicaMessagesTest {
     void everyWishArrivesAsItWasSent() {
         for (ReplicaRequestType wish : List.of(
                 new ReplicaRequestType.Fetch(9, 8, 7, 6, 5),
+                new ReplicaRequestType.Fetch(9, 8, 7, 6, 5, 4),
                 new ReplicaRequestType.EpochEndOf(3),
                 new ReplicaRequestType.Report(12),
                 new ReplicaRequestType.CorruptionReport(0, 12),

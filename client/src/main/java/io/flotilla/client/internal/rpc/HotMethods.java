@@ -60,7 +60,7 @@ final class HotMethods {
         @Override
         public FetchFrame parse(InputStream stream) {
             try {
-                SplitMessage message = SplitMessage.ofStored(MessageBytes.owned(stream));
+                SplitMessage message = SplitMessage.ofStored(ByteBuffer.wrap(MessageBytes.owned(stream)));
                 return new FetchFrame(message.batches(), FetchResponse.parseFrom(message.fields()));
             } catch (IOException e) {
                 throw unreadable(e);
