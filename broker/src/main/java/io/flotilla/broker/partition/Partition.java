@@ -227,7 +227,14 @@ public final class Partition implements FollowerPartition {
 
     /** Applies a change of the topic's configuration. */
     public void configure(PartitionTopicConfig bounds) {
-        execute(() -> context.configure(bounds));
+        execute(() -> {
+            boolean durabilityChanged = bounds.durability() != context.durability();
+            context.configure(bounds);
+            if (durabilityChanged) { // changes the reported offset, and whether an fsync is due
+                guard(() -> role.onSynced(context.nowNanos()));
+                context.markDirty();
+            }
+        });
     }
 
     /** For controlled shutdown (R14): rejects writes, lets pending acknowledgements complete, then resigns. */

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.isr.EpochEnd;
 import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.partition.replication.ReplicaRequest;
 import io.flotilla.broker.partition.replication.ReplicaRequestType;
 import io.flotilla.broker.partition.request.DigestParams;
 import io.flotilla.broker.partition.request.DigestRange;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.Durability;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +35,14 @@ class FollowerReplicaTest {
         assertThat(partition.lastFetch().reportedOffset()).isZero();
         partition.syncsFinish();
         assertThat(partition.lastAsked().type()).isEqualTo(new ReplicaRequestType.Report(2));
+    }
+
+    @Test
+    void followerReportsItsLogEndWhenTheTopicBecomesReplicated() {
+        var partition = PartitionFixture.synced().holdingSyncs().follows(2, EPOCH);
+        partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
+        partition.partition.configure(new PartitionTopicConfig(Durability.REPLICATED, 1_000));
+        assertThat(partition.settle().lastAsked().type()).isEqualTo(new ReplicaRequestType.Report(2));
     }
 
     @Test
