@@ -136,13 +136,9 @@ public final class MessagePool {
         }
         Slab slab = current;
         if (slab == null || slabBytes - slab.usedBytes < bytes) {
-            slab = free.poll();
+            slab = free.isEmpty() ? newSlab() : free.pop();
             if (slab == null) {
-                if (slabs == slabsMax) {
-                    return null;
-                }
-                slab = new Slab(slabBytes);
-                slabs++;
+                return null;
             }
             current = slab;
         }
@@ -150,6 +146,19 @@ public final class MessagePool {
         slab.usedBytes += bytes;
         slab.leases++;
         return lease;
+    }
+
+    private @Nullable Slab newSlab() {
+        if (slabs == slabsMax) {
+            return null;
+        }
+        try {
+            slabs++;
+            return new Slab(slabBytes);
+        } catch (OutOfMemoryError noDirectMemory) {
+            slabs = slabsMax; // the JVM waits for a collection before each such failure
+            return null;
+        }
     }
 
     private synchronized void retain(Slab slab) {

@@ -2,6 +2,7 @@ package io.flotilla.broker.rpc.replication;
 
 import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.partition.Partition;
+import io.flotilla.broker.partition.loop.Loop;
 import io.flotilla.broker.partition.replication.FollowerStream;
 import io.flotilla.broker.partition.replication.ReplicaRequest;
 import io.flotilla.broker.partition.replication.ReplicaRequestType;
@@ -23,6 +24,7 @@ import io.grpc.ServerCall;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -54,6 +56,9 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
 
     /** Bytes of batches in queued responses. */
     private final AtomicLong queuedBytes = new AtomicLong();
+
+    /** The loops that have a task to send the queued responses. */
+    private final Set<Loop> sendScheduled = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -136,10 +141,14 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         responses.enqueue(
                 new BatchesResponse(message(partition.id(), response.header(), batches.sizeBytes()), batches));
         // The other partitions of this iteration respond first, and share the message.
-        partition.loop().execute(this::sendQueued);
+        Loop loop = partition.loop();
+        if (sendScheduled.add(loop)) {
+            loop.execute(() -> sendQueued(loop));
+        }
     }
 
-    private void sendQueued() {
+    private void sendQueued(Loop loop) {
+        sendScheduled.remove(loop);
         if (queuedBytes.get() <= ON_LOOP_BYTES_MAX) {
             responses.sendOne();
         } else {
