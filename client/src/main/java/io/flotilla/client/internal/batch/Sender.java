@@ -226,6 +226,7 @@ public final class Sender implements RecordRouter.Rejections {
         boolean awaited = settings.delivery().acks() != Acks.NONE;
         links.send(leader, command, awaited ? new Flight(lane, batch, leader.id(), id) : null);
         if (!awaited) {
+            links.flush(); // gRPC must have the batch before its records complete
             deliveries.acknowledgeUnanswered(lane, batch);
         }
     }
