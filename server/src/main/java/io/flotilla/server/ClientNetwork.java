@@ -5,12 +5,16 @@ import io.flotilla.broker.network.ClientTransport;
 import io.flotilla.broker.network.ConnectionQuotas;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.rpc.ListenerOptions;
+import io.flotilla.client.internal.rpc.FrameAligner;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.NetworkConfig;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.NetworkMetrics;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
@@ -88,7 +92,13 @@ final class ClientNetwork implements AutoCloseable {
 
     private ServerChannel serverSocket() {
         ServerChannel socket = Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
-        socket.pipeline().addLast(connections);
+        socket.pipeline().addLast(connections, new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object accepted) {
+                ((Channel) accepted).pipeline().addLast(FrameAligner.forServer());
+                context.fireChannelRead(accepted);
+            }
+        });
         return socket;
     }
 

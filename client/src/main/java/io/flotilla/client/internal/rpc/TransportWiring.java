@@ -28,7 +28,6 @@ public final class TransportWiring implements AutoCloseable {
     private static final int KEEPALIVE_TIMEOUT_S = 5;
 
     private final EventLoopGroup events;
-    private final Class<? extends Channel> channelType;
     private final String clientId;
     private final ChannelPool channels = new ChannelPool(this::connect);
 
@@ -38,12 +37,10 @@ public final class TransportWiring implements AutoCloseable {
      * @param clientId told to brokers as the user agent; empty for none
      */
     public TransportWiring(String clientId) {
-        boolean epoll = Epoll.isAvailable();
         var threads = new DefaultThreadFactory("flotilla-client-io", true);
         this.clientId = clientId;
         this.events = new MultiThreadIoEventLoopGroup(
-                1, threads, epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
-        this.channelType = epoll ? EpollSocketChannel.class : NioSocketChannel.class;
+                1, threads, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     }
 
     public ChannelPool channels() {
@@ -66,7 +63,7 @@ public final class TransportWiring implements AutoCloseable {
                 .usePlaintext()
                 .directExecutor()
                 .eventLoopGroup(events)
-                .channelType(channelType)
+                .channelFactory(TransportWiring::socket, InetSocketAddress.class)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(FetchTransport.MESSAGE_BYTES_MAX)
@@ -76,6 +73,12 @@ public final class TransportWiring implements AutoCloseable {
         return clientId.isEmpty()
                 ? builder.build()
                 : builder.userAgent(clientId).build();
+    }
+
+    private static Channel socket() {
+        Channel socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
+        socket.pipeline().addLast(FrameAligner.forClient());
+        return socket;
     }
 
     /** Names are resolved anew for each connection; an address needs no resolver. */
