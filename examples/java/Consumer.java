@@ -1,6 +1,5 @@
 import io.flotilla.proto.v1.*;
 import io.grpc.*;
-import java.util.concurrent.TimeUnit;
 
 /** Prints records as a member of a consumer group. Arguments: BROKER TOPIC GROUP */
 class Consumer {
@@ -16,7 +15,8 @@ class Consumer {
                 System.out.println(key + " " + record.getValue().toStringUtf8());
             }
             var ack = ConsumeRequest.newBuilder().setAck(response.getDeliveryId());
-            stream.write(ack.build(), 10, TimeUnit.SECONDS); // A broken stream can block a write.
+            // Without a timeout, a broken stream can block this write forever.
+            stream.write(ack.build(), 10, java.util.concurrent.TimeUnit.SECONDS);
         }
     }
 }

@@ -16,7 +16,6 @@ class ExampleRulesTest {
     private static final Path EXAMPLES = Path.of("..", "examples");
     private static final String ALLOWED_IMPORT = "(import|from) (sys|queue|grpc|flotilla\\.v1\\.\\w+)( import .*)?"
             + "|import .* from \"@grpc/.*"
-            + "|import java\\.util\\.concurrent\\.TimeUnit;"
             + "|import (io\\.grpc|com\\.google\\.protobuf|io\\.flotilla\\.proto\\.v1)\\..*";
 
     static List<Path> programs() throws IOException {
