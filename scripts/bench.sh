@@ -4,12 +4,14 @@
 # Usage: bench.sh list
 #        bench.sh NAME... [OPTION]...
 #        bench.sh machine [--duration S] [--output FILE]
+#        bench.sh report FILE [--plots DIR]
 #        bench.sh failover [NAME...] [--rounds N] [--system flotilla|kafka] [--base-port PORT]
 #        bench.sh gateway [--nodes N] [--rounds N] [--base-port PORT]
 #
 #   list              list the benchmarks; "groups" selects group-join and group-replace, "headline" the main
 #                     throughput and latency workloads
 #   machine           measure raw disk and loopback rates
+#   report            print a file written by --output as a Markdown table; --plots also draws it with gnuplot
 #   failover          measure failover under load against its targets (default: every NAME, 20 rounds each, Flotilla)
 #   gateway           compare PublishStream and Consume through a generated stub with the Java client
 #   --rounds N        rounds per system, run alternately (default 5); the medians are compared
@@ -45,8 +47,9 @@ require_build
 
 bench() { "$(java_command)" -Xmx256m -cp "$target/flotilla/lib/*:$FLOTILLA_LIB/*" io.flotilla.bench.Main "$@"; }
 
-if [ "$1" = list ]; then
-  bench list
+if [ "$1" = list ] || [ "$1" = report ]; then
+  if [[ " $* " == *" --plots"[\ =]* ]] && ! command -v gnuplot >/dev/null; then ensure_debian_packages gnuplot-nox >&2; fi
+  bench "$@"
   exit 0
 fi
 with_kafka=true

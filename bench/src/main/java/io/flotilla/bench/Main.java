@@ -1,6 +1,7 @@
 package io.flotilla.bench;
 
 import io.flotilla.bench.drive.DriveCommand;
+import io.flotilla.bench.report.ReportCommand;
 import io.flotilla.bench.workload.FailoverCommand;
 import io.flotilla.bench.workload.GatewayCommand;
 import io.flotilla.bench.workload.ListCommand;
@@ -23,6 +24,7 @@ import picocli.CommandLine.ParameterException;
             FailoverCommand.class,
             GatewayCommand.class,
             MachineCommand.class,
+            ReportCommand.class,
             DriveCommand.class,
             CommandLine.HelpCommand.class
         },

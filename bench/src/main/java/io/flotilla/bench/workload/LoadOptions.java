@@ -1,6 +1,8 @@
 package io.flotilla.bench.workload;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -38,6 +40,20 @@ final class LoadOptions {
         requireRange(command, "--partitions", partitions, 1, 10_000);
         requireRange(command, "--connections", connections, 1, 1_000);
         requireRange(command, "--rate", rate, 1, 1_000_000);
+    }
+
+    List<String> asArguments() {
+        List<String> arguments = new ArrayList<>(List.of("--warm-up=" + warmUp, "--duration=" + duration));
+        if (partitions != null) {
+            arguments.add("--partitions=" + partitions);
+        }
+        if (connections != 1) {
+            arguments.add("--connections=" + connections);
+        }
+        if (rate != null) {
+            arguments.add("--rate=" + rate);
+        }
+        return arguments;
     }
 
     static void requireRange(CommandLine command, String option, @Nullable Integer value, int min, int max) {

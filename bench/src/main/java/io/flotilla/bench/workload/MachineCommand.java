@@ -4,12 +4,8 @@ import io.flotilla.bench.drive.Latencies;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.ServerSocketChannel;
-import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -19,7 +15,6 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -53,11 +48,11 @@ public final class MachineCommand implements Callable<Integer> {
         append(4096, fsyncs);
         Map<String, Double> metrics = new TreeMap<>(fsyncs.percentiles("fsync"));
         metrics.put("disk_mb_per_s", append(16 * MIB, new Latencies()));
-        metrics.put("loopback_mb_per_s", loopback());
+        metrics.putAll(new Loopback(clock, duration).measure(place.work()));
         spec.commandLine().getOut().println("machine " + Results.format(metrics));
         Map<String, Object> result = new HashMap<>(metrics);
         result.put("workload", "machine");
-        results.append(spec.commandLine(), result);
+        results.append(result);
         return 0;
     }
 
@@ -81,33 +76,6 @@ public final class MachineCommand implements Callable<Integer> {
             }
             return channel.size() / 1e6 / secondsSince(start);
         }
-    }
-
-    /** Returns the MB/s of one TCP connection. */
-    private double loopback() throws IOException, InterruptedException, ExecutionException {
-        InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        try (ServerSocketChannel server = ServerSocketChannel.open().bind(address);
-                SocketChannel sender = SocketChannel.open(server.getLocalAddress());
-                SocketChannel receiver = server.accept()) {
-            FutureTask<Long> received = new FutureTask<>(() -> drain(receiver));
-            new Thread(received, "bench-receiver").start();
-            ByteBuffer block = ByteBuffer.allocateDirect(MIB);
-            long start = clock.nanos();
-            while (secondsSince(start) < duration) {
-                sender.write(block.clear());
-            }
-            sender.shutdownOutput();
-            return received.get() / 1e6 / secondsSince(start);
-        }
-    }
-
-    private static long drain(SocketChannel channel) throws IOException {
-        ByteBuffer block = ByteBuffer.allocateDirect(MIB);
-        long bytes = 0;
-        while (channel.read(block.clear()) >= 0) {
-            bytes += block.position();
-        }
-        return bytes;
     }
 
     private double secondsSince(long start) {

@@ -39,6 +39,10 @@ final class Place {
     @Option(names = "--work", required = true, hidden = true)
     private Path work = Path.of("");
 
+    List<String> jvmOptions() {
+        return jvmOptions;
+    }
+
     Path work() {
         return work;
     }

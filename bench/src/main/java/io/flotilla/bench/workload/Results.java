@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
 /** Appends results to a JSON Lines file as they arrive, so that an interrupted run keeps its completed rounds. */
@@ -24,9 +23,8 @@ final class Results {
         write("");
     }
 
-    void append(CommandLine command, Map<String, Object> result) throws IOException {
+    void append(Map<String, Object> result) throws IOException {
         Map<String, Object> line = new TreeMap<>(result);
-        line.put("arguments", command.getParseResult().originalArgs());
         line.put("java", Runtime.version().toString());
         line.put("cores", Runtime.getRuntime().availableProcessors());
         line.put("load", ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());

@@ -151,9 +151,17 @@ public final class RunCommand implements Callable<Integer> {
             result.put("value", figure.value());
             result.put("unit", workload.unit());
             result.put("broker_cpu_s", figure.cpuSeconds());
-            results.append(spec.commandLine(), result);
+            result.put("options", options());
+            results.append(result);
             return figure;
         }
+    }
+
+    /** The options that affect a result, as typed on the command line. */
+    private List<String> options() {
+        List<String> options = new ArrayList<>(load.asArguments());
+        place.jvmOptions().forEach(option -> options.add("--jvm-option=" + option));
+        return options;
     }
 
     private void say(String format, Object... values) {

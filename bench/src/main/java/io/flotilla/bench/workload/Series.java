@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** The rounds of one system. Used by one thread. */
-final class Series {
+public final class Series {
     private final List<Double> values = new ArrayList<>();
     private final List<Double> cpuSeconds = new ArrayList<>();
     private final Map<String, List<Double>> metrics = new TreeMap<>();
@@ -48,7 +48,7 @@ final class Series {
     }
 
     /** The middle value, or the mean of the two in the middle; NaN of none. */
-    static double median(List<Double> of) {
+    public static double median(List<Double> of) {
         if (of.isEmpty()) {
             return Double.NaN;
         }

@@ -1,0 +1,94 @@
+package io.flotilla.bench.report;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.workload.Series;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+
+/**
+ * All rounds of one workload that ran with the same options.
+ *
+ * @param rounds one line of the results file each
+ */
+record Measurement(String workload, List<String> options, List<JsonNode> rounds) {
+    /** The metric that the workload is ranked by. */
+    static final String VALUE = "value";
+
+    /** Reads what {@code --output} wrote, in order of first appearance. Skips blank lines and machine rates. */
+    static List<Measurement> read(Path file) throws IOException {
+        ObjectMapper json = new ObjectMapper();
+        Map<List<Object>, Measurement> all = new LinkedHashMap<>();
+        List<String> lines = Files.readAllLines(file);
+        for (int i = 0; i < lines.size(); i++) {
+            String invalid = file + ", line " + (i + 1) + ": not a result; pass a file written by --output";
+            JsonNode round;
+            try {
+                round = json.readTree(lines.get(i));
+            } catch (JsonProcessingException e) {
+                throw new IOException(invalid, e);
+            }
+            String workload = round.path("workload").asText();
+            if (round.isMissingNode() || workload.equals("machine")) {
+                continue;
+            }
+            if (!workload.matches("[a-z0-9-]+") || !round.path(VALUE).isNumber()) {
+                throw new IOException(invalid);
+            }
+            List<String> options = new ArrayList<>();
+            round.path("options").forEach(option -> options.add(option.asText()));
+            all.computeIfAbsent(
+                            List.of(workload, options), key -> new Measurement(workload, options, new ArrayList<>()))
+                    .rounds()
+                    .add(round);
+        }
+        return List.copyOf(all.values());
+    }
+
+    String unit() {
+        return rounds.get(0).path("unit").asText();
+    }
+
+    /** Ascending; empty if the variant did not run or has no such metric. */
+    List<Double> values(Variant variant, String metric) {
+        return rounds.stream()
+                .filter(round -> round.path("variant").asText().equals(variant.toString()) && round.has(metric))
+                .map(round -> round.get(metric).asDouble())
+                .sorted()
+                .toList();
+    }
+
+    /** NaN without values. */
+    double median(Variant variant, String metric) {
+        return Series.median(values(variant, metric));
+    }
+
+    /** The value of a numeric option such as {@code --partitions}, if it was given. */
+    OptionalInt option(String name) {
+        return options.stream()
+                .filter(option -> option.startsWith(name + "="))
+                .mapToInt(option -> Integer.parseInt(option.substring(name.length() + 1)))
+                .findFirst();
+    }
+
+    boolean overridesScale() {
+        return option("--partitions").isPresent() || option("--connections").isPresent();
+    }
+
+    boolean isLatency() {
+        return rounds.get(0).has("ack_p50_ms");
+    }
+
+    /** The prefix of the latency percentiles that the workload is about. */
+    String latencyMetric() {
+        return workload.startsWith("e2e-") ? "e2e" : "ack";
+    }
+}

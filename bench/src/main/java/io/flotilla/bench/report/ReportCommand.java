@@ -1,0 +1,56 @@
+package io.flotilla.bench.report;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Prints the table of a results file and draws its plots. */
+@Command(name = "report", description = "Print a results file as a Markdown table.", mixinStandardHelpOptions = true)
+public final class ReportCommand implements Callable<Integer> {
+    @Parameters(paramLabel = "FILE", description = "written by --output")
+    private Path file = Path.of("");
+
+    @Option(names = "--plots", paramLabel = "DIR", description = "also write SVG plots; needs gnuplot")
+    private @Nullable Path plots;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        List<Measurement> measurements = Measurement.read(file);
+        ResultTable.format(measurements).forEach(spec.commandLine().getOut()::println);
+        if (plots != null) {
+            Files.createDirectories(plots);
+            for (Map.Entry<String, String> plot : Plots.scripts(measurements).entrySet()) {
+                draw(plot.getValue(), plots.resolve(plot.getKey()));
+            }
+        }
+        return 0;
+    }
+
+    private static void draw(String script, Path svg) throws IOException, InterruptedException {
+        Process gnuplot = new ProcessBuilder("gnuplot")
+                .redirectOutput(svg.toFile())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        try (OutputStream input = gnuplot.getOutputStream()) {
+            input.write(script.getBytes(StandardCharsets.UTF_8));
+        }
+        if (gnuplot.waitFor() != 0) {
+            throw new IOException("gnuplot failed to draw " + svg);
+        }
+        Files.writeString(svg, Files.readString(svg).replace('\t', ' ')); // Checkstyle refuses tabs in docs
+    }
+}
