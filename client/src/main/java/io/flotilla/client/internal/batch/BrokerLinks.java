@@ -23,6 +23,8 @@ final class BrokerLinks {
 
     private static final long NOT_DUE = -1;
 
+    static final int BACKLOG_BATCHES = 256;
+
     private final ProduceTransport transport;
     private final Returns returns;
     private final Backoff.Limits pauses;
@@ -108,6 +110,11 @@ final class BrokerLinks {
     /** Whether a batch for this broker can be sent now; opens the stream where need be. */
     boolean isOpen(BrokerNode broker, long nowNanos) {
         return link(broker).open(nowNanos) != null;
+    }
+
+    /** Whether so many batches await the broker's response that one more would only queue. */
+    boolean isBacklogged(BrokerNode broker) {
+        return link(broker).flights.size() >= BACKLOG_BATCHES;
     }
 
     /** Nanoseconds until another attempt to reach the broker is due. */

@@ -111,12 +111,16 @@ final class Lane {
 
     /** Whether a batch need not wait for more records. */
     boolean isRipe(ProducerBatch batch, long nowNanos, boolean hurry) {
-        return hurry
-                || batch.isClosed()
-                || batch.isFull()
-                || batch.isAwaited()
-                || waiting.lastKey() != batch.ordinal
-                || lingerLeftNanos(batch, nowNanos) <= 0;
+        return hurry || !canGrow(batch) || lingerLeftNanos(batch, nowNanos) <= 0;
+    }
+
+    /** Whether a batch can take more records until the response to an earlier one arrives. */
+    boolean canGrowBehindInFlight(ProducerBatch batch) {
+        return !inFlight.isEmpty() && canGrow(batch);
+    }
+
+    private boolean canGrow(ProducerBatch batch) {
+        return !batch.isClosed() && !batch.isFull() && !batch.isAwaited() && waiting.lastKey() == batch.ordinal;
     }
 
     long lingerLeftNanos(ProducerBatch batch, long nowNanos) {

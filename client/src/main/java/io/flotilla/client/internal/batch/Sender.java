@@ -181,6 +181,10 @@ public final class Sender implements RecordRouter.Rejections {
                 leaderMissing = true;
                 return links.pauseLeftNanos(leader, now);
             }
+            // Nagle's rule, per partition: small batches cost a busy broker as much as full ones.
+            if (lane.canGrowBehindInFlight(batch) && links.isBacklogged(leader)) {
+                return NEVER;
+            }
             if (settings.delivery().idempotent() && !identify(lane)) {
                 identityMissing = true;
                 return NEVER;

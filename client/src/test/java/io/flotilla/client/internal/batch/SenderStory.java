@@ -19,6 +19,7 @@ import io.flotilla.model.image.Durability;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -35,6 +36,7 @@ final class SenderStory {
     private final Inbox inbox = new Inbox(1 << 20, 1, () -> {});
     private final Brokers brokers = new Brokers();
     private final Sender sender;
+    private final int partitions;
     private long nowNanos;
     private long revision = 1;
     private int epoch;
@@ -131,6 +133,11 @@ final class SenderStory {
     }
 
     SenderStory(int batchBytes) {
+        this(batchBytes, 2);
+    }
+
+    SenderStory(int batchBytes, int partitions) {
+        this.partitions = partitions;
         var delivery = new ProducerSettings.Delivery(
                 Acks.ALL,
                 true,
@@ -202,7 +209,8 @@ final class SenderStory {
                 true,
                 new MetadataUpdate.Brokers(List.of(new BrokerNode(1, BROKER, "", false)), List.of()),
                 new MetadataUpdate.Topics(
-                        List.of(new TopicView("songs", TOPIC, List.of(partition, partition), Map.of())), List.of())));
+                        List.of(new TopicView("songs", TOPIC, Collections.nCopies(partitions, partition), Map.of())),
+                        List.of())));
         advance();
         return this;
     }
