@@ -9,6 +9,7 @@ import java.util.concurrent.locks.LockSupport;
 /** Creates a topic on a cluster that may only be starting. */
 final class Creation {
     private static final long PAUSE_NANOS = 50_000_000;
+    private static final long POLL_NANOS = 100_000_000;
     private static final long PATIENCE_NANOS = 120_000_000_000L;
 
     private Creation() {}
@@ -30,6 +31,21 @@ final class Creation {
                 }
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
+        }
+    }
+
+    /** Waits until the leader of every partition returns its end offset. */
+    static void awaitServed(LoadAdmin admin, String topic, int partitions) {
+        while (!served(admin, topic, partitions)) {
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+    }
+
+    private static boolean served(LoadAdmin admin, String topic, int partitions) {
+        try {
+            return admin.servedPartitions(topic, partitions) == partitions;
+        } catch (RuntimeException notYet) {
+            return false;
         }
     }
 

@@ -24,7 +24,7 @@ final class Failures {
     void throwFirst() {
         Throwable failure = first.get();
         if (failure != null) {
-            throw new IllegalStateException("a record was not acknowledged", failure);
+            throw new IllegalStateException("a record was not acknowledged: " + failure, failure);
         }
     }
 }

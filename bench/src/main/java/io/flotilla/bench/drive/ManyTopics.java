@@ -1,17 +1,13 @@
 package io.flotilla.bench.drive;
 
 import io.flotilla.bench.load.LoadAdmin;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Many topics of many partitions, as the options say. */
 final class ManyTopics {
-    private static final long PAUSE_NANOS = 100_000_000;
-
     @Mixin
     DriveOptions options = new DriveOptions();
 
@@ -51,21 +47,6 @@ final class ManyTopics {
     }
 
     private void awaitServed(LoadAdmin admin, List<String> names) {
-        List<String> waiting = new ArrayList<>(names);
-        while (!waiting.isEmpty()) {
-            if (served(admin, waiting.get(0))) {
-                waiting.remove(0);
-            } else {
-                LockSupport.parkNanos(PAUSE_NANOS);
-            }
-        }
-    }
-
-    private boolean served(LoadAdmin admin, String topic) {
-        try {
-            return admin.servedPartitions(topic, options.partitions) == options.partitions;
-        } catch (RuntimeException notYet) {
-            return false;
-        }
+        names.forEach(name -> Creation.awaitServed(admin, name, options.partitions));
     }
 }

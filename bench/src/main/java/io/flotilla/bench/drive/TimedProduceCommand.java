@@ -1,5 +1,6 @@
 package io.flotilla.bench.drive;
 
+import io.flotilla.bench.load.LoadAdmin;
 import io.flotilla.bench.load.LoadClient;
 import io.flotilla.bench.load.LoadConsumer;
 import io.flotilla.bench.load.LoadProducer;
@@ -64,6 +65,10 @@ final class TimedProduceCommand implements Callable<Integer> {
         settings.put("batch.size", Integer.toString(batchBytes));
         settings.put("buffer.memory", Integer.toString(Math.max(BUFFER_BYTES / connections, 2 * batchBytes)));
         settings.put("compression.type", compression);
+        // Kafka's producer stalls until delivery.timeout.ms if a partition appears between its first two batches.
+        try (LoadAdmin admin = client.admin(options.bootstrap)) {
+            Creation.awaitServed(admin, options.topic, options.partitions);
+        }
         try {
             for (int i = 0; i < connections; i++) {
                 producers.add(client.producer(options.bootstrap, options.topic, settings));

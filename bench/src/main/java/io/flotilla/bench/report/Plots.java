@@ -55,7 +55,7 @@ final class Plots {
         }
         return figure(2, List.of("""
                 set style data histograms
-                set style histogram errorbars gap 1
+                set style histogram errorbars gap 1 lw 1
                 set style fill solid border lc rgb 'black'
                 set ylabel 'MB/s'
                 set yrange [0:*]
