@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.api.data.StreamLimits;
+import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.metadata.WatchManager;
 import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.log.disk.DiskProbe;
@@ -126,6 +127,11 @@ public final class Broker {
 
     public List<ServerServiceDefinition> internalServices() {
         return services.internal;
+    }
+
+    /** For callers that are not gRPC services. */
+    public GroupApi groupApi() {
+        return services.groups;
     }
 
     public BrokerLifecycle lifecycle() {

@@ -68,7 +68,8 @@ final class GroupEngine {
                 groups.membersMax(),
                 groups.offsets().metadataBytesMax(),
                 TimeUnit.MINUTES.toMillis(groups.offsets().retentionMinutes()),
-                groups.offsets().retentionCheckIntervalMs());
+                groups.offsets().retentionCheckIntervalMs(),
+                groups.classic());
     }
 
     /** Must hear of the metadata before those who look up coordinators in it. */

@@ -13,12 +13,14 @@ import io.flotilla.broker.group.Heartbeat;
 import io.flotilla.broker.group.JoinParams;
 import io.flotilla.broker.group.ListedGroup;
 import io.flotilla.broker.group.MemberStreamId;
+import io.flotilla.broker.group.classic.ClassicResponse;
 import io.flotilla.broker.partition.loop.LoopMember;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.RecordReader;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +46,7 @@ final class CoordinatorShard implements LoopMember {
     private final ShardLog log;
     private final ShardErrors errors;
     private final Streams streams = new Streams();
+    private final ParkedRequests parked = new ParkedRequests();
 
     private GroupTopics topics;
     private GroupCore core;
@@ -96,6 +99,7 @@ final class CoordinatorShard implements LoopMember {
         LOG.info("Resigned as group coordinator for {}, closing {} member streams: {}", id, streams.count(), reason);
         queue.end(reason);
         streams.endAll(reason);
+        parked.failAll(reason);
     }
 
     // ---- loading -------------------------------------------------------------------------------------------------
@@ -185,6 +189,7 @@ final class CoordinatorShard implements LoopMember {
         FlotillaError reason = errors.loading();
         queue.end(reason);
         streams.endAll(reason);
+        parked.failAll(reason);
         loadBeganNanos = nowNanos;
         loadLater();
     }
@@ -301,6 +306,14 @@ final class CoordinatorShard implements LoopMember {
         enqueueConfirmed(request.apply(core, now()), reply);
     }
 
+    /** As {@link #submit}, for a request that a later decision may complete. */
+    void submitParked(
+            long requestId,
+            BiFunction<GroupCore, EventTime, Decision<Optional<ClassicResponse>>> request,
+            ResultCallback<ClassicResponse> reply) {
+        submit(request, parked.park(requestId, reply));
+    }
+
     /** The metadata changed in a way that groups may care for. */
     void topicsChanged(GroupTopics now) {
         topics = now;
@@ -344,6 +357,7 @@ final class CoordinatorShard implements LoopMember {
                     reply.onFailure(refused.error());
                 }
                 streams.push(decision.notifications());
+                parked.push(decision.notifications());
             }
 
             @Override

@@ -18,6 +18,7 @@ import io.flotilla.broker.group.MemberStreamId;
 import io.flotilla.broker.group.NamedPartitions;
 import io.flotilla.broker.group.OffsetCommit;
 import io.flotilla.broker.group.OffsetResult;
+import io.flotilla.broker.group.classic.ClassicResponse;
 import io.flotilla.broker.metadata.MetadataChange;
 import io.flotilla.broker.metadata.MetadataListener;
 import io.flotilla.broker.partition.loop.Loop;
@@ -225,7 +226,17 @@ public final class GroupCoordinatorService implements MetadataListener {
         }
     }
 
-    private <R> void submit(
+    /** As {@link #submit}, for a JoinGroup or SyncGroup request that a later decision may complete. */
+    public void submitParked(
+            String group,
+            long requestId,
+            BiFunction<GroupCore, EventTime, Decision<Optional<ClassicResponse>>> request,
+            ResultCallback<ClassicResponse> reply) {
+        with(group, shard -> shard.submitParked(requestId, request, reply), reply::onFailure);
+    }
+
+    /** Has the group's core decide on a request, and replies once the decision is committed. */
+    public <R> void submit(
             String group, BiFunction<GroupCore, EventTime, Decision<R>> request, ResultCallback<R> reply) {
         with(group, shard -> shard.submit(request, reply), reply::onFailure);
     }

@@ -30,6 +30,12 @@ public final class OffsetsPartitions {
         return topic(image.get());
     }
 
+    /** The feature level, which decides what records the topic may hold; 0 before any metadata. */
+    public int featureLevel() {
+        MetadataImage now = image.get();
+        return now.revision() > 0 ? now.featureLevel() : 0;
+    }
+
     static Optional<TopicImage> topic(MetadataImage image) {
         return image.topics().named(InternalTopics.CONSUMER_OFFSETS);
     }

@@ -5,6 +5,7 @@ import static io.flotilla.model.error.ErrorCode.OFFSET_METADATA_TOO_LARGE;
 import static io.flotilla.model.error.ErrorCode.STALE_MEMBER_EPOCH;
 import static io.flotilla.model.error.ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
@@ -14,6 +15,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** How far groups have come: commits, resets and reads of offsets. Stateless. */
@@ -54,6 +58,31 @@ final class CommittedOffsets {
                     .toList();
         }
         entries.forEach(entry -> put(group, entry, context, builder, nowMs));
+        return results;
+    }
+
+    static List<OffsetResult> delete(
+            Group group,
+            List<NamedPartitions> named,
+            Set<TopicId> subscribed,
+            GroupContext context,
+            DecisionBuilder builder) {
+        List<OffsetResult> results = new ArrayList<>();
+        for (NamedPartitions partitions : named) {
+            TopicImage topic = context.topics().find(partitions.topic());
+            for (int partition : partitions.partitions()) {
+                var entry = new OffsetCommit.Entry(
+                        partitions.topic(), partition, OptionalLong.empty(), OptionalInt.empty(), "");
+                Optional<FlotillaError> error = validate(entry, context);
+                if (error.isEmpty() && topic != null && subscribed.contains(topic.id())) {
+                    error = Optional.of(GroupRequestValidation.error(
+                            ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, "the group subscribes to topic " + topic.name()));
+                } else if (error.isEmpty()) {
+                    put(group.name(), entry, context, builder, 0);
+                }
+                results.add(new OffsetResult(partitions.topic(), partition, error));
+            }
+        }
         return results;
     }
 

@@ -1,15 +1,29 @@
 package io.flotilla.broker.group;
 
 import io.flotilla.broker.group.GroupDescription.Member;
+import io.flotilla.broker.group.classic.ClassicGroup;
+import io.flotilla.broker.group.classic.ClassicMember;
+import io.flotilla.broker.group.classic.ClassicState;
+import io.flotilla.broker.group.classic.ConsumerProtocol;
+import io.flotilla.broker.group.classic.Generation;
+import io.flotilla.model.id.TopicId;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 
 /** Groups as operators see them. Stateless. */
 final class Descriptions {
     private Descriptions() {}
 
     static GroupDescription describe(Group group, GroupContext context) {
+        ClassicGroup classic = group.classic();
+        if (classic != null) {
+            return describe(group, classic.current(), context);
+        }
         List<Member> members = new ArrayList<>();
         group.members().forEach((memberId, member) -> members.add(describe(group, memberId, member, context)));
         StoredHeader header = group.header();
@@ -20,12 +34,88 @@ final class Descriptions {
                 group.assignmentEpoch(),
                 header == null ? "" : header.assignor(),
                 members,
-                CommittedOffsets.all(group, context));
+                CommittedOffsets.all(group, context),
+                classicView(group, false));
+    }
+
+    /** The generation stands for every epoch. Only consumers have partitions that can be shown. */
+    private static GroupDescription describe(Group group, Generation generation, GroupContext context) {
+        boolean consumers = generation.protocolType().equals(ConsumerProtocol.TYPE);
+        List<Member> members = new ArrayList<>();
+        for (ClassicMember member : generation.members()) {
+            List<TopicPartitions> assigned = consumers ? assigned(member, context) : List.of();
+            SortedSet<String> topics = consumers ? subscription(member).orElseGet(TreeSet::new) : new TreeSet<>();
+            members.add(new Member(
+                    member.id(),
+                    member.instanceId(),
+                    Optional.empty(),
+                    member.client().id(),
+                    member.client().host(),
+                    generation.id(),
+                    new Subscription(topics, Optional.empty()),
+                    assigned,
+                    assigned,
+                    true));
+        }
+        members.sort(Comparator.comparing(Member::memberId));
+        return new GroupDescription(
+                group.name(),
+                group.state(),
+                generation.id(),
+                generation.id(),
+                generation.protocol(),
+                members,
+                CommittedOffsets.all(group, context),
+                classicView(group, true));
+    }
+
+    private static List<TopicPartitions> assigned(ClassicMember member, GroupContext context) {
+        List<NamedPartitions> named = new ArrayList<>();
+        ConsumerProtocol.partitions(member.assignment())
+                .ifPresent(topics -> topics.forEach((topic, partitions) ->
+                        named.add(new NamedPartitions(new NamedTopic(topic, Optional.empty()), partitions))));
+        return context.topics().names(context.topics().existing(named));
+    }
+
+    /** A consumer names the same topics for each of its assignors. */
+    private static Optional<SortedSet<String>> subscription(ClassicMember member) {
+        return ConsumerProtocol.topics(member.protocols().get(0).metadata());
+    }
+
+    private static Optional<ClassicView> classicView(Group group, boolean withMembers) {
+        ClassicGroup classic = group.classic();
+        if (classic == null && group.header() != null) {
+            return Optional.empty();
+        }
+        if (classic != null && withMembers) {
+            return Optional.of(new ClassicView(classic.state(), classic.current()));
+        }
+        return Optional.of(new ClassicView(
+                classic == null ? ClassicState.EMPTY : classic.state(),
+                new Generation(classic == null ? "" : classic.protocolType(), 0, "", "", List.of(), 0)));
+    }
+
+    /** The topics that members subscribe to; empty if some member is no consumer. */
+    static Optional<SortedSet<TopicId>> subscribedTopics(Group group, GroupContext context) {
+        List<Subscription> subscriptions = new ArrayList<>(group.subscriptions());
+        ClassicGroup classic = group.classic();
+        if (classic != null) {
+            for (ClassicMember member : classic.current().members()) {
+                Optional<SortedSet<String>> topics = subscription(member);
+                if (topics.isEmpty() || !classic.protocolType().equals(ConsumerProtocol.TYPE)) {
+                    return Optional.empty();
+                }
+                subscriptions.add(new Subscription(topics.get(), Optional.empty()));
+            }
+        }
+        SortedSet<TopicId> topics = new TreeSet<>();
+        subscriptions.forEach(subscription -> topics.addAll(context.patterns().resolve(subscription)));
+        return Optional.of(topics);
     }
 
     static List<ListedGroup> list(Set<GroupState> states, GroupContext context) {
         return context.groups().all().stream()
-                .map(group -> new ListedGroup(group.name(), group.state()))
+                .map(group -> new ListedGroup(group.name(), group.state(), classicView(group, false)))
                 .filter(listed -> states.isEmpty() || states.contains(listed.state()))
                 .toList();
     }
@@ -43,6 +133,6 @@ final class Descriptions {
                 terms.subscription(),
                 context.topics().names(member.held()),
                 context.topics().names(group.target(memberId)),
-                session != null && session.isConnected());
+                session != null && session.isLive());
     }
 }

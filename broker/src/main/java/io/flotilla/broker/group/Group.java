@@ -1,6 +1,9 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.classic.ClassicGroup;
+import io.flotilla.broker.group.classic.Generation;
 import io.flotilla.model.id.PartitionId;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
@@ -14,6 +17,13 @@ import org.jspecify.annotations.Nullable;
 final class Group {
     private final String name;
     private @Nullable StoredHeader header;
+
+    /** Set for a classic group, which has no {@link #members}. */
+    private @Nullable Generation storedGeneration;
+
+    /** Runs ahead of the stored generation during a rebalance; null until the group is loaded. */
+    private @Nullable ClassicGroup classic;
+
     private final SortedMap<String, StoredMember> members = new TreeMap<>();
     private final SortedMap<String, PartitionSet> targets = new TreeMap<>();
     private final NavigableMap<PartitionId, StoredOffset> offsets = new TreeMap<>();
@@ -54,6 +64,59 @@ final class Group {
                 .toList();
     }
 
+    @Nullable
+    Generation storedGeneration() {
+        return storedGeneration;
+    }
+
+    @Nullable
+    ClassicGroup classic() {
+        return classic;
+    }
+
+    void resume(ClassicGroup running) {
+        classic = running;
+    }
+
+    /** Whether clients of either protocol use the group. */
+    boolean isActive() {
+        return hasMembers() || (classic != null && classic.isActive());
+    }
+
+    int memberCount() {
+        return members.size() + (classic == null ? 0 : classic.memberCount());
+    }
+
+    /** When the last member of either protocol left; Long.MIN_VALUE if it never had one. */
+    long emptySinceMs() {
+        return Math.max(
+                header == null ? Long.MIN_VALUE : header.emptySinceMs(),
+                storedGeneration == null ? Long.MIN_VALUE : storedGeneration.emptySinceMs());
+    }
+
+    /** Deletes what an empty group has besides its offsets. */
+    List<StateChange> tombstones() {
+        List<StateChange> tombstones = new ArrayList<>();
+        if (storedGeneration != null) {
+            tombstones.add(new StateChange.Classic(name, null));
+        }
+        if (header != null) {
+            tombstones.add(new StateChange.Header(name, null));
+        }
+        return tombstones;
+    }
+
+    /** Whether a member has exactly its current target. */
+    boolean isReconciled(String memberId) {
+        StoredMember member = members.get(memberId);
+        return member != null
+                && member.epoch() == epoch()
+                && epoch() == assignmentEpoch()
+                && member.revoking().isEmpty()
+                && member.assigned().equals(target(memberId));
+    }
+
+    /** Does not count classic members. */
     boolean hasMembers() {
         return !members.isEmpty();
     }
@@ -109,6 +172,14 @@ final class Group {
     }
 
     GroupState state() {
+        if (classic != null) {
+            return switch (classic.state()) {
+                case EMPTY -> GroupState.EMPTY;
+                case PREPARING_REBALANCE -> GroupState.ASSIGNING;
+                case COMPLETING_REBALANCE -> GroupState.RECONCILING;
+                case STABLE -> GroupState.STABLE;
+            };
+        }
         if (members.isEmpty()) {
             return GroupState.EMPTY;
         }
@@ -120,7 +191,11 @@ final class Group {
 
     /** Whether nothing is known of the group: it does not exist. */
     boolean hasNoState() {
-        return header == null && members.isEmpty() && targets.isEmpty() && offsets.isEmpty();
+        return header == null
+                && storedGeneration == null
+                && members.isEmpty()
+                && targets.isEmpty()
+                && offsets.isEmpty();
     }
 
     void apply(StateChange change) {
@@ -132,6 +207,9 @@ final class Group {
             put(targets, now.memberId(), now.value());
         } else if (change instanceof StateChange.Offset now) {
             put(offsets, now.partition(), now.value());
+        } else if (change instanceof StateChange.Classic now) {
+            storedGeneration = now.value();
+            classic = storedGeneration == null ? null : classic;
         }
     }
 

@@ -1,15 +1,19 @@
 package io.flotilla.broker.group;
 
 import io.flotilla.broker.group.Decision.Nothing;
+import io.flotilla.broker.group.classic.ClassicJoin;
+import io.flotilla.broker.group.classic.ClassicResponse;
+import io.flotilla.broker.group.classic.ClassicSync;
+import io.flotilla.broker.group.classic.MemberIdentity;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.TopicId;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -31,6 +35,7 @@ public final class GroupCore {
     private static final long ASSIGNMENT_RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final OffsetExpiry expiry = new OffsetExpiry();
+    private final ClassicGroups classic;
     private GroupContext context;
     private boolean loaded;
 
@@ -56,6 +61,7 @@ public final class GroupCore {
                 GroupTopics.NONE,
                 new TopicPatterns(GroupTopics.NONE),
                 List.copyOf(assignors));
+        this.classic = new ClassicGroups(context.groups(), settings);
     }
 
     /**
@@ -80,6 +86,7 @@ public final class GroupCore {
         context = context.with(topics);
         DecisionBuilder builder = new DecisionBuilder(context.groups());
         for (Group group : List.copyOf(context.groups().all())) {
+            classic.restore(group, now);
             GroupRefresh.run(group, context, builder, now);
         }
         expiry.start(context.settings(), now.nanos());
@@ -113,7 +120,7 @@ public final class GroupCore {
     public Decision<Assignment> join(JoinParams join, EventTime now) {
         Optional<FlotillaError> refusal = GroupRequestValidation.join(join, context)
                 .or(() -> MemberValidation.validateJoin(join, context, now.nanos()))
-                .or(() -> admit(join));
+                .or(() -> Admission.join(join, context));
         if (refusal.isPresent()) {
             return DecisionBuilder.reject(refusal.get());
         }
@@ -133,7 +140,7 @@ public final class GroupCore {
         Optional<FlotillaError> refusal = heartbeat
                 .subscription()
                 .flatMap(subscription -> GroupRequestValidation.subscription(subscription)
-                        .or(() -> admit(session.group(), session.memberId(), subscription)));
+                        .or(() -> Admission.subscription(session.group(), session.memberId(), subscription, context)));
         if (refusal.isPresent()) {
             return DecisionBuilder.reject(refusal.get());
         }
@@ -169,6 +176,39 @@ public final class GroupCore {
         }
     }
 
+    /** Kafka's ConsumerGroupHeartbeat. Refused as {@link #join} is. */
+    public Decision<Assignment> poll(ConsumerHeartbeat heartbeat, EventTime now) {
+        return new PollingMembers(context, now).heartbeat(heartbeat);
+    }
+
+    /**
+     * Kafka's JoinGroup. Without a result the request is parked, and a later decision has a
+     * {@link MemberNotification.Responded} for it.
+     *
+     * @param requestId unique among requests and member streams; at least 1
+     */
+    public Decision<Optional<ClassicResponse>> joinClassic(
+            String group, ClassicJoin join, long requestId, EventTime now) {
+        return classic.join(group, join, requestId, now);
+    }
+
+    /** Kafka's SyncGroup, which may be parked as in {@link #joinClassic}. */
+    public Decision<Optional<ClassicResponse>> syncClassic(
+            String group, ClassicSync sync, long requestId, EventTime now) {
+        return classic.sync(group, sync, requestId, now);
+    }
+
+    /** Kafka's Heartbeat. */
+    public Decision<Nothing> heartbeatClassic(String group, MemberIdentity member, int generation, EventTime now) {
+        return classic.heartbeat(group, member, generation, now);
+    }
+
+    /** Kafka's LeaveGroup; the result has each member's error. */
+    public Decision<List<Optional<FlotillaError>>> leaveClassic(
+            String group, List<MemberIdentity> members, EventTime now) {
+        return classic.leave(group, members, now);
+    }
+
     /**
      * Does what is due: targets, members whose time is over, offsets that expired. Does at most a bounded amount, and
      * has a deadline in the past when there is more.
@@ -188,6 +228,7 @@ public final class GroupCore {
                 assign(timer.group(), builder, now);
             }
         }
+        classic.tick(builder, now);
         expiry.run(context, builder, now);
         return builder.done();
     }
@@ -196,7 +237,7 @@ public final class GroupCore {
      * When to call {@link #tick} next, nanoseconds of {@link EventTime}; Long.MAX_VALUE when nothing will ever be due.
      */
     public long nextDeadlineNanos() {
-        long sessions = context.sessions().nextNanos();
+        long sessions = Math.min(context.sessions().nextNanos(), classic.nextNanos());
         return context.groups().all().isEmpty() ? sessions : Math.min(sessions, expiry.nextNanos());
     }
 
@@ -208,11 +249,12 @@ public final class GroupCore {
      * cannot know). An entry is refused with UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, OFFSET_METADATA_TOO_LARGE or
      * INVALID_REQUEST.
      */
-    public Decision<List<OffsetResult>> commit(OffsetCommit commit, EventTime now) {
+    public Decision<List<OffsetResult>> commit(OffsetCommit sent, EventTime now) {
+        OffsetCommit commit = new PollingMembers(context, now).inCurrentEpoch(sent);
         Optional<FlotillaError> refusal = GroupRequestValidation.group(commit.group())
                 .or(() -> GroupRequestValidation.offsetCount(commit.offsets().size()))
                 .or(() ->
-                        MemberValidation.validateCommit(commit, context.groups().named(commit.group())))
+                        MemberValidation.validateCommit(commit, context.groups().named(commit.group()), now.nanos()))
                 .or(() -> usage().checkGroup(context.groups().named(commit.group())));
         if (refusal.isPresent()) {
             return DecisionBuilder.reject(refusal.get());
@@ -240,7 +282,7 @@ public final class GroupCore {
     /** As {@link #fetchOffsets}, and restarts the retention period of the named partitions' offsets. */
     public Decision<List<FetchedOffset>> renewOffsets(String group, List<NamedPartitions> wanted, EventTime now) {
         Group known = context.groups().named(group);
-        if (known == null || known.hasMembers() || wanted.isEmpty()) {
+        if (known == null || known.isActive() || wanted.isEmpty()) {
             return fetchOffsets(group, wanted);
         }
         DecisionBuilder builder = new DecisionBuilder(context.groups());
@@ -279,28 +321,25 @@ public final class GroupCore {
         if (known == null) {
             return DecisionBuilder.reject(notFound(group));
         }
-        if (known.hasMembers()) {
+        if (known.memberCount() > 0) {
             return DecisionBuilder.reject(nonEmpty(known));
         }
         DecisionBuilder builder = new DecisionBuilder(context.groups());
-        boolean hadHeader = known.header() != null;
         List.copyOf(known.offsets().keySet())
                 .forEach(partition -> builder.add(new StateChange.Offset(group, partition, null)));
-        if (hadHeader) {
-            builder.add(new StateChange.Header(group, null));
-        }
+        known.tombstones().forEach(builder::add);
         return builder.done();
     }
 
     /**
      * Sets or takes away offsets of a group without members: all, or none where one entry is refused. Refused as
-     * {@link #validateCommit} is, and with NON_EMPTY_GROUP.
+     * {@link #commit} is, and with NON_EMPTY_GROUP.
      */
     public Decision<List<OffsetResult>> reset(String group, List<OffsetCommit.Entry> offsets, EventTime now) {
         Group known = context.groups().named(group);
         Optional<FlotillaError> refusal =
                 GroupRequestValidation.group(group).or(() -> GroupRequestValidation.offsetCount(offsets.size()));
-        if (refusal.isEmpty() && known != null && known.hasMembers()) {
+        if (refusal.isEmpty() && known != null && known.memberCount() > 0) {
             refusal = Optional.of(nonEmpty(known));
         }
         refusal = refusal.or(() -> usage().checkGroup(known))
@@ -310,6 +349,22 @@ public final class GroupCore {
         }
         DecisionBuilder builder = new DecisionBuilder(context.groups());
         return builder.build(CommittedOffsets.reset(group, offsets, context, builder, now.wallMs()));
+    }
+
+    /**
+     * Kafka's OffsetDelete: keeps the offsets of subscribed topics. Refused with GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP.
+     */
+    public Decision<List<OffsetResult>> deleteOffsets(String group, List<NamedPartitions> partitions) {
+        Group known = context.groups().named(group);
+        if (known == null) {
+            return DecisionBuilder.reject(GroupRequestValidation.group(group).orElseGet(() -> notFound(group)));
+        }
+        Optional<SortedSet<TopicId>> subscribed = Descriptions.subscribedTopics(known, context);
+        if (subscribed.isEmpty()) {
+            return DecisionBuilder.reject(nonEmpty(known));
+        }
+        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        return builder.build(CommittedOffsets.delete(known, partitions, subscribed.get(), context, builder));
     }
 
     /** The state that survives, as records: replaying them into another core gives an equal state. For tests. */
@@ -326,25 +381,6 @@ public final class GroupCore {
 
     private GroupUsage usage() {
         return context.groups().usage();
-    }
-
-    private Optional<FlotillaError> admit(JoinParams join) {
-        Group group = context.groups().named(join.group());
-        String replaced = Objects.requireNonNullElse(MemberValidation.instanceOwner(join, group), join.memberId());
-        return usage().checkGroup(group).or(() -> admit(join.group(), replaced, join.subscription()));
-    }
-
-    private Optional<FlotillaError> admit(String name, String memberId, Subscription subscription) {
-        Group group = context.groups().named(name);
-        StoredMember stored = group == null ? null : group.member(memberId);
-        if (stored != null && stored.config().subscription().equals(subscription)) {
-            return Optional.empty();
-        }
-        return usage().admitMember(
-                        name,
-                        stored,
-                        subscription,
-                        TargetAssignments.subscribedPartitions(List.of(subscription), context));
     }
 
     private void assign(String name, DecisionBuilder builder, EventTime now) {
@@ -372,7 +408,7 @@ public final class GroupCore {
     private static FlotillaError nonEmpty(Group group) {
         return GroupRequestValidation.error(
                 ErrorCode.NON_EMPTY_GROUP,
-                "group " + group.name() + " has " + group.members().size()
+                "group " + group.name() + " has " + group.memberCount()
                         + " members; stop them, and wait until the group is empty");
     }
 }

@@ -11,6 +11,7 @@ import java.util.Optional;
  * @param assignor the assignor that computed it; empty before the first time
  * @param members in the order of their ids
  * @param offsets in the order of topic ids and partitions
+ * @param classic absent if its last members were native or KIP-848 consumers
  */
 public record GroupDescription(
         String group,
@@ -19,7 +20,8 @@ public record GroupDescription(
         int assignmentEpoch,
         String assignor,
         List<Member> members,
-        List<FetchedOffset> offsets) {
+        List<FetchedOffset> offsets,
+        Optional<ClassicView> classic) {
     public GroupDescription {
         members = List.copyOf(members);
         offsets = List.copyOf(offsets);

@@ -64,6 +64,10 @@ final class GroupRecordSerde {
                                 topic(key.getOffset().getTopicId()),
                                 key.getOffset().getPartition()),
                         value == null ? null : offset(value.getOffset())));
+            case CLASSIC ->
+                Optional.of(new StateChange.Classic(
+                        key.getClassic().getGroup(),
+                        value == null ? null : GenerationSerde.decode(value.getClassic())));
             case KIND_NOT_SET -> Optional.empty();
         };
     }
@@ -72,6 +76,8 @@ final class GroupRecordSerde {
         GroupRecordKey.Builder key = GroupRecordKey.newBuilder();
         if (change instanceof StateChange.Header) {
             key.setGroup(GroupKey.newBuilder().setGroup(change.group()));
+        } else if (change instanceof StateChange.Classic) {
+            key.setClassic(GroupKey.newBuilder().setGroup(change.group()));
         } else if (change instanceof StateChange.Member member) {
             key.setMember(GroupMemberKey.newBuilder().setGroup(change.group()).setMemberId(member.memberId()));
         } else if (change instanceof StateChange.Target target) {
@@ -89,6 +95,9 @@ final class GroupRecordSerde {
         GroupRecordValue.Builder value = GroupRecordValue.newBuilder();
         if (change instanceof StateChange.Header header && header.value() != null) {
             return value.setGroup(message(header.value())).build();
+        }
+        if (change instanceof StateChange.Classic classic && classic.value() != null) {
+            return value.setClassic(GenerationSerde.encode(classic.value())).build();
         }
         if (change instanceof StateChange.Member member && member.value() != null) {
             return value.setMember(message(member.value())).build();

@@ -29,6 +29,11 @@ public final class GroupRequestValidation {
     }
 
     static Optional<FlotillaError> join(JoinParams join, GroupContext context) {
+        return member(join, context).or(() -> subscription(join.subscription()));
+    }
+
+    /** Checks a join except for its subscription. */
+    static Optional<FlotillaError> member(JoinParams join, GroupContext context) {
         return group(join.group())
                 .or(() -> request(length("the member id", join.memberId(), 1, MEMBER_ID_BYTES_MAX)))
                 .or(() -> request(
@@ -38,8 +43,7 @@ public final class GroupRequestValidation {
                 .or(() -> request(negative("member epoch", join.memberEpoch())))
                 .or(() -> request(negative("rebalance timeout", join.rebalanceTimeoutMs())))
                 .or(() -> sessionTimeout(join.sessionTimeoutMs(), context.settings()))
-                .or(() -> assignor(join.assignor(), context))
-                .or(() -> subscription(join.subscription()));
+                .or(() -> assignor(join.assignor(), context));
     }
 
     public static Optional<FlotillaError> subscription(Subscription subscription) {
@@ -47,6 +51,11 @@ public final class GroupRequestValidation {
             return Optional.of(
                     error(INVALID_REQUEST, "the subscription is empty; name topics or give a regular expression"));
         }
+        return topics(subscription);
+    }
+
+    /** Checks a subscription that may be empty. */
+    static Optional<FlotillaError> topics(Subscription subscription) {
         if (subscription.topics().size() > SUBSCRIBED_TOPICS_MAX) {
             return Optional.of(error(
                     INVALID_REQUEST,

@@ -1,5 +1,7 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.classic.ClassicSettings;
+
 /**
  * The limits and times of consumer groups. Names in parentheses are those of server.properties.
  *
@@ -25,7 +27,8 @@ public record GroupSettings(
         int membersMax,
         int offsetMetadataBytesMax,
         long offsetsRetentionMs,
-        long offsetsRetentionCheckIntervalMs) {
+        long offsetsRetentionCheckIntervalMs,
+        ClassicSettings classic) {
     /** How long a member whose stream broke may take to come back, milliseconds. */
     public static final int RETURN_GRACE_MS = 2_000;
     /** How long a member may take to give partitions up, unless it names another time, milliseconds. */
@@ -53,7 +56,17 @@ public record GroupSettings(
      * rebalance delay (0.2 s; Kafka 3 s), and the members of a group (1,000; Kafka any number).
      */
     public static GroupSettings defaults() {
-        return new GroupSettings(10_000, 6_000, 60_000, 3_000, 200, 1_000, 4_096, 7L * 24 * 3_600_000, 600_000);
+        return new GroupSettings(
+                10_000,
+                6_000,
+                60_000,
+                3_000,
+                200,
+                1_000,
+                4_096,
+                7L * 24 * 3_600_000,
+                600_000,
+                ClassicSettings.DEFAULTS);
     }
 
     private static void require(boolean holds, String what) {

@@ -1,5 +1,6 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.classic.ClassicGroup;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import java.util.Map;
@@ -34,9 +35,18 @@ final class GroupUsage {
 
     private final Map<String, Allowance> allowances = new TreeMap<>();
 
+    private final Map<String, ClassicUse> classic = new TreeMap<>();
     private long groups;
     private long memberBytes;
     private long offsetBytes;
+
+    /** The heap of a classic group, and of its average member. */
+    private record ClassicUse(long bytes, long memberBytes) {
+        static final ClassicUse NONE = new ClassicUse(0, 0);
+
+        /** A rebalance holds the stored generation besides the next one. */
+        static final int COPIES = 2;
+    }
 
     /**
      * What a group may hold regardless of the limit. A failover can put a broker over its limit, and consumers must
@@ -56,8 +66,9 @@ final class GroupUsage {
         void update() {
             if (overflowsSeen != quota.memberBytes().overflows()) {
                 overflowsSeen = quota.memberBytes().overflows();
-                allowedBytes =
-                        Math.max(allowedBytes, heldBytes() + memberSizes().max().orElse(0));
+                long largestMember = Math.max(
+                        memberSizes().max().orElse(0), classicUse(group.name()).memberBytes());
+                allowedBytes = Math.max(allowedBytes, heldBytes() + largestMember);
             }
         }
 
@@ -68,7 +79,8 @@ final class GroupUsage {
 
         private long heldBytes() {
             return (long) PARTITION_BYTES * reserved.getOrDefault(group.name(), 0)
-                    + memberSizes().sum();
+                    + memberSizes().sum()
+                    + classicUse(group.name()).bytes();
         }
 
         private LongStream memberSizes() {
@@ -98,6 +110,26 @@ final class GroupUsage {
             String group, @Nullable StoredMember replaced, Subscription subscription, int partitions) {
         int needed = Math.max(partitions, reserved.getOrDefault(group, 0));
         return tryReserve(group, needed, bytes(subscription) - bytes(replaced));
+    }
+
+    Optional<FlotillaError> admitClassic(String group, long growthBytes) {
+        return tryReserve(group, 0, ClassicUse.COPIES * growthBytes);
+    }
+
+    /** Accounts for the size of a classic group after an input. */
+    void chargeClassic(Group group, ClassicGroup now) {
+        allowances.computeIfAbsent(group.name(), name -> new Allowance(group)).update();
+        long bytes = ClassicUse.COPIES * now.sizeBytes();
+        add(0, bytes - classicUse(group.name()).bytes(), 0);
+        if (bytes == 0) {
+            classic.remove(group.name());
+        } else {
+            classic.put(group.name(), new ClassicUse(bytes, bytes / Math.max(1, now.memberCount())));
+        }
+    }
+
+    private ClassicUse classicUse(String group) {
+        return classic.getOrDefault(group, ClassicUse.NONE);
     }
 
     /** Sets the group's reservation to the partitions of its next assignment; false if they do not fit. */
@@ -149,6 +181,9 @@ final class GroupUsage {
                     .computeIfAbsent(group.name(), name -> new Allowance(group))
                     .update();
             add(0, bytes(member.value()) - bytes(group.member(member.memberId())), 0);
+        } else if (change instanceof StateChange.Classic tombstone && tombstone.value() == null) {
+            add(0, -classicUse(group.name()).bytes(), 0); // member ids that never joined
+            classic.remove(group.name());
         } else if (change instanceof StateChange.Offset offset) {
             StoredOffset value = offset.value();
             add(0, 0, offsetGrowth(group, offset.partition(), value == null ? null : value.metadata()));

@@ -56,6 +56,9 @@ final class Groups {
             if (group.header() != null) {
                 changes.add(new StateChange.Header(name, group.header()));
             }
+            if (group.storedGeneration() != null) {
+                changes.add(new StateChange.Classic(name, group.storedGeneration()));
+            }
             group.members().forEach((id, member) -> changes.add(new StateChange.Member(name, id, member)));
             group.targets().forEach((id, target) -> changes.add(new StateChange.Target(name, id, target)));
             group.offsets()

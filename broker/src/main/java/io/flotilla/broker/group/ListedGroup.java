@@ -1,4 +1,10 @@
 package io.flotilla.broker.group;
 
-/** A group and how far it is. */
-public record ListedGroup(String group, GroupState state) {}
+import java.util.Optional;
+
+/**
+ * A group and its state.
+ *
+ * @param classic absent if its last members were native or KIP-848 consumers
+ */
+public record ListedGroup(String group, GroupState state, Optional<ClassicView> classic) {}

@@ -7,6 +7,9 @@ import static io.flotilla.model.error.ErrorCode.STALE_MEMBER_EPOCH;
 import static io.flotilla.model.error.ErrorCode.UNKNOWN_MEMBER_ID;
 import static io.flotilla.model.error.ErrorCode.UNRELEASED_INSTANCE_ID;
 
+import io.flotilla.broker.group.classic.ClassicGroup;
+import io.flotilla.broker.group.classic.MemberIdentity;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +22,9 @@ final class MemberValidation {
     /** Why a hello that keeps the limits is refused. */
     static Optional<FlotillaError> validateJoin(JoinParams join, GroupContext context, long nowNanos) {
         Group group = context.groups().named(join.group());
+        if (group != null && group.memberCount() > 0 && !group.hasMembers()) {
+            return Optional.of(otherProtocol(join.group()));
+        }
         StoredMember member = group == null ? null : group.member(join.memberId());
         if (join.memberEpoch() > 0) {
             return member == null || group == null
@@ -48,16 +54,21 @@ final class MemberValidation {
     }
 
     /** Why a commit is refused as a whole. */
-    static Optional<FlotillaError> validateCommit(OffsetCommit commit, @Nullable Group group) {
+    static Optional<FlotillaError> validateCommit(OffsetCommit commit, @Nullable Group group, long nowNanos) {
         if (commit.memberId().isEmpty()) {
-            return group == null || !group.hasMembers()
+            return group == null || group.memberCount() == 0
                     ? Optional.empty()
                     : Optional.of(GroupRequestValidation.error(
                             UNKNOWN_MEMBER_ID,
                             "group " + commit.group() + " has "
-                                    + group.members().size()
+                                    + group.memberCount()
                                     + " members and only members may commit; stop them, or pass a member"
                                     + " id and epoch"));
+        }
+        ClassicGroup classic = group == null ? null : group.classic();
+        if (classic != null) {
+            var sender = new MemberIdentity(commit.memberId(), commit.instanceId());
+            return classic.validateCommit(sender, commit.memberEpoch(), nowNanos);
         }
         StoredMember member = group == null ? null : group.member(commit.memberId());
         if (member == null) {
@@ -78,6 +89,13 @@ final class MemberValidation {
                                 FENCED_MEMBER_EPOCH,
                                 "member " + commit.memberId() + " committed with epoch " + commit.memberEpoch()
                                         + ", ahead of its current epoch " + member.epoch() + "; rejoin with epoch 0"));
+    }
+
+    static FlotillaError otherProtocol(String group) {
+        return GroupRequestValidation.error(
+                ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
+                "Kafka clients with group.protocol=classic cannot share group " + group
+                        + " with other clients; stop its members first, or use another group");
     }
 
     static FlotillaError unknownMember(String group, String memberId) {
@@ -115,13 +133,13 @@ final class MemberValidation {
         long graceMs = session.wasHeard()
                 ? 0
                 : GroupSettings.RETURN_GRACE_MS - TimeUnit.NANOSECONDS.toMillis(nowNanos - session.startNanos());
-        if (!session.isConnected() && graceMs <= 0) {
+        if (!session.isLive() && graceMs <= 0) {
             return Optional.empty();
         }
         FlotillaError refusal = GroupRequestValidation.error(
                 UNRELEASED_INSTANCE_ID,
                 "instance id " + join.instanceId().orElse("") + " is in use by member " + owner
                         + ", which is still active");
-        return Optional.of(session.isConnected() ? refusal : refusal.withRetryAfterMs(graceMs));
+        return Optional.of(session.isLive() ? refusal : refusal.withRetryAfterMs(graceMs));
     }
 }

@@ -62,6 +62,14 @@ final class Membership {
         context.sessions().schedule(session);
     }
 
+    /** A polling member's heartbeat is also its only chance to move towards its target. */
+    void poll(Heartbeat heartbeat, Session session) {
+        heartbeat(heartbeat, session);
+        if (!group(session).isReconciled(session.memberId())) {
+            Reconciliation.run(builder, group(session), context, now.nanos());
+        }
+    }
+
     void leave(Session session, boolean releaseInstanceId) {
         Group group = group(session);
         StoredMember member = member(group, session);
@@ -98,7 +106,7 @@ final class Membership {
         Group group = group(session);
         StoredMember member = member(group, session);
         if (session.expiryNanos() <= now.nanos()) {
-            String silence = session.isConnected()
+            String silence = session.isLive()
                     ? "sent no heartbeat for " + member.config().sessionTimeoutMs() + " ms"
                     : "disconnected and did not reconnect";
             remove(group, session.memberId(), removed(session, silence));
@@ -137,6 +145,9 @@ final class Membership {
         boolean first = before == null || !before.hasMembers();
         StoredHeader next = (header == null ? StoredHeader.begun(now.wallMs()) : header).nextEpoch();
         builder.add(new StateChange.Header(name, next));
+        if (before != null && before.storedGeneration() != null) {
+            builder.add(new StateChange.Classic(name, null));
+        }
         builder.add(new StateChange.Member(name, memberId, StoredMember.joining(terms, next.epoch())));
         targetsDue(name, first ? context.settings().initialRebalanceDelayMs() : 0);
     }

@@ -67,7 +67,7 @@ final class NewPartitionOffsets {
         if (group.hasMembers()) {
             group.subscriptions()
                     .forEach(subscription -> topics.addAll(context.patterns().resolve(subscription)));
-        } else if (group.header() != null) {
+        } else if (group.header() != null && group.storedGeneration() == null) {
             group.offsets().keySet().forEach(partition -> topics.add(partition.topic()));
         }
         return topics;

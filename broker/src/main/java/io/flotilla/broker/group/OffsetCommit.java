@@ -1,6 +1,7 @@
 package io.flotilla.broker.group;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
@@ -11,7 +12,13 @@ import java.util.OptionalLong;
  * @param memberEpoch the epoch that the member was told last; of no meaning from outside
  * @param offsets 1 to 10,000
  */
-public record OffsetCommit(String group, String memberId, int memberEpoch, List<Entry> offsets) {
+public record OffsetCommit(
+        String group, String memberId, Optional<String> instanceId, int memberEpoch, List<Entry> offsets) {
+    /** Only classic members name their instance. */
+    public OffsetCommit(String group, String memberId, int memberEpoch, List<Entry> offsets) {
+        this(group, memberId, Optional.empty(), memberEpoch, offsets);
+    }
+
     public OffsetCommit {
         offsets = List.copyOf(offsets);
     }

@@ -35,7 +35,7 @@ final class OffsetExpiry {
             if (builder.size() >= GroupSettings.RECORDS_PER_TICK_MAX) {
                 return;
             }
-            if (!group.hasMembers()) {
+            if (!group.isActive()) {
                 expire(group, now.wallMs() - context.settings().offsetsRetentionMs(), builder);
             }
             lookedAt = group.name();
@@ -59,8 +59,7 @@ final class OffsetExpiry {
 
     /** @param untilMs what was committed, and which groups were empty, at or before then is forgotten */
     private static void expire(Group group, long untilMs, DecisionBuilder builder) {
-        StoredHeader header = group.header();
-        if (header != null && header.emptySinceMs() > untilMs) {
+        if (group.emptySinceMs() > untilMs) {
             return;
         }
         List<PartitionId> expired = new ArrayList<>();
@@ -71,8 +70,8 @@ final class OffsetExpiry {
         });
         boolean bare = expired.size() == group.offsets().size();
         expired.forEach(partition -> builder.add(new StateChange.Offset(group.name(), partition, null)));
-        if (bare && header != null) {
-            builder.add(new StateChange.Header(group.name(), null));
+        if (bare) {
+            group.tombstones().forEach(builder::add);
         }
     }
 }

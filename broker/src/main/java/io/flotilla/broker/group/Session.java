@@ -5,6 +5,10 @@ import org.jspecify.annotations.Nullable;
 /** What is known of a living member and never logged: its stream, and when it was heard. One thread. */
 final class Session {
     static final long NEVER = Long.MAX_VALUE;
+
+    /** The connection of a polling member while its heartbeat is handled. No stream has this number. */
+    static final long POLL = 0;
+
     private static final long NO_CONNECTION = -1;
 
     private final String group;
@@ -14,6 +18,7 @@ final class Session {
     private String host = "";
     private boolean heard;
     private boolean gone;
+    private boolean polls;
     /** When the member is removed unless it is heard. */
     private long expiryNanos;
     /** When the member is removed unless it has given up what it is to give up; {@link #NEVER} for nothing. */
@@ -48,6 +53,31 @@ final class Session {
 
     boolean isConnected() {
         return connection != NO_CONNECTION;
+    }
+
+    /** Whether the member has a stream, or polls and has not left. */
+    boolean isLive() {
+        return isConnected() || polls;
+    }
+
+    /** Unlike a new stream, a heartbeat may cross an assignment, so the member is taken to own what it was given. */
+    void beginPoll(String peerHost, StoredMember member) {
+        if (!polls) {
+            owned = member.held();
+        }
+        connection = POLL;
+        host = peerHost;
+        heard = true;
+        onAssignmentSent(member, false);
+    }
+
+    boolean polls() {
+        return polls;
+    }
+
+    void endPoll() {
+        connection = NO_CONNECTION;
+        polls = true;
     }
 
     boolean isOn(long someConnection) {
@@ -123,6 +153,7 @@ final class Session {
     /** What it is to give up by a date it still is: breaking streams wins no time. */
     void disconnect() {
         connection = NO_CONNECTION;
+        polls = false;
         host = "";
     }
 

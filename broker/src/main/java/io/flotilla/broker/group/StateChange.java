@@ -1,5 +1,6 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.classic.Generation;
 import io.flotilla.model.id.PartitionId;
 import org.jspecify.annotations.Nullable;
 
@@ -8,6 +9,8 @@ sealed interface StateChange {
     String group();
 
     record Header(String group, @Nullable StoredHeader value) implements StateChange {}
+
+    record Classic(String group, @Nullable Generation value) implements StateChange {}
 
     record Member(String group, String memberId, @Nullable StoredMember value) implements StateChange {}
 

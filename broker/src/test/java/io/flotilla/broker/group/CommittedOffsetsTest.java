@@ -189,7 +189,9 @@ class CommittedOffsetsTest {
     @Test
     void groupsAreListedByState() {
         story.commits("", 0, offset("orders", 0, 8));
-        assertThat(listed(Set.of())).containsExactly(new ListedGroup(GROUP, GroupState.EMPTY));
+        assertThat(listed(Set.of()))
+                .extracting(ListedGroup::group, ListedGroup::state)
+                .containsExactly(tuple(GROUP, GroupState.EMPTY));
         assertThat(listed(Set.of(GroupState.STABLE))).isEmpty();
         joined();
         assertThat(listed(Set.of(GroupState.STABLE))).hasSize(1);

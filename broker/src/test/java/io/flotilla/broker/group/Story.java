@@ -2,6 +2,7 @@ package io.flotilla.broker.group;
 
 import io.flotilla.broker.group.Decision.Accepted;
 import io.flotilla.broker.group.Decision.Rejected;
+import io.flotilla.broker.group.classic.ClassicResponse;
 import io.flotilla.model.error.FlotillaError;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,6 +25,9 @@ final class Story {
     final Map<Long, Assignment> told = new TreeMap<>();
 
     final Map<Long, FlotillaError> ended = new TreeMap<>();
+    /** The responses to parked classic requests. */
+    final Map<Long, ClassicResponse> responses = new TreeMap<>();
+
     private final GroupSettings settings;
     private GroupCore core;
     private long nowMs = 1_000_000;
@@ -51,7 +55,8 @@ final class Story {
                 5,
                 some.offsetMetadataBytesMax(),
                 some.offsetsRetentionMs(),
-                some.offsetsRetentionCheckIntervalMs());
+                some.offsetsRetentionCheckIntervalMs(),
+                some.classic());
     }
 
     static List<Assignor> assignors() {
@@ -273,6 +278,8 @@ final class Story {
                 told.put(push.connection(), assigned.assignment());
             } else if (push instanceof MemberNotification.Ended end) {
                 ended.put(push.connection(), end.error());
+            } else if (push instanceof MemberNotification.Responded responded) {
+                responses.put(push.connection(), responded.response());
             }
         }
         return decision;

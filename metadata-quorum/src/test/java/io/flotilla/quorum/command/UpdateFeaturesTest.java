@@ -36,15 +36,15 @@ class UpdateFeaturesTest {
         assertThat(Decisions.decide(low, raise.build(), 1))
                 .isInstanceOfSatisfying(
                         Decision.Accepted.class,
-                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(5)));
+                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(6)));
     }
 
     @Test
     void aBrokerThatDoesNotUnderstandALevelStandsInItsWay() {
-        UpdateFeaturesResponse refused = update(6);
+        UpdateFeaturesResponse refused = update(7);
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 5, not 6");
+        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 6, not 7");
     }
 
     private UpdateFeaturesResponse update(int level) {

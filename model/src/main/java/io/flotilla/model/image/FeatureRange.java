@@ -3,7 +3,7 @@ package io.flotilla.model.image;
 /** Feature levels that a process understands, both ends included. */
 public record FeatureRange(int min, int max) {
     /** What this version understands. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 5);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 6);
 
     /** From this level on: planned changes of partitions, and configs of brokers that change while they run. */
     public static final int OPERATIONS = 2;
@@ -19,6 +19,9 @@ public record FeatureRange(int min, int max) {
 
     /** From this level on: log directories commit through a write-ahead journal. */
     public static final int COMMIT_JOURNAL = 5;
+
+    /** From this level on: the offsets topic holds groups of Kafka's classic protocol. */
+    public static final int CLASSIC_GROUPS = 6;
 
     public FeatureRange {
         if (min < 1 || max < min) {

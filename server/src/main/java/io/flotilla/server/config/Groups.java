@@ -1,5 +1,6 @@
 package io.flotilla.server.config;
 
+import io.flotilla.broker.group.classic.ClassicSettings;
 import java.util.List;
 
 /**
@@ -8,7 +9,13 @@ import java.util.List;
  * @param initialRebalanceDelayMs how long a group that was empty waits for more members
  * @param membersMax of one group
  */
-public record Groups(Offsets offsets, Sessions sessions, int initialRebalanceDelayMs, int membersMax, Quota quota) {
+public record Groups(
+        Offsets offsets,
+        Sessions sessions,
+        int initialRebalanceDelayMs,
+        int membersMax,
+        Quota quota,
+        ClassicSettings classic) {
     private static final int DEFAULT_HEAP_DIVISOR = 16;
 
     /** Limits on all groups that this broker coordinates. */
@@ -51,7 +58,11 @@ public record Groups(Offsets offsets, Sessions sessions, int initialRebalanceDel
                 new Quota(
                         properties.number(ServerKey.GROUP_COORDINATOR_MAX_GROUPS),
                         heapBytes(properties, ServerKey.GROUP_COORDINATOR_MEMBERS_MAX_BYTES),
-                        heapBytes(properties, ServerKey.GROUP_COORDINATOR_OFFSETS_MAX_BYTES)));
+                        heapBytes(properties, ServerKey.GROUP_COORDINATOR_OFFSETS_MAX_BYTES)),
+                new ClassicSettings(
+                        properties.number(ServerKey.GROUP_MIN_SESSION_TIMEOUT_MS),
+                        properties.number(ServerKey.GROUP_MAX_SESSION_TIMEOUT_MS),
+                        properties.number(ServerKey.GROUP_MAX_SIZE)));
     }
 
     private static long heapBytes(ServerProperties properties, ServerKey key) {
@@ -62,6 +73,12 @@ public record Groups(Offsets offsets, Sessions sessions, int initialRebalanceDel
     /** What does not fit together, in words for people. */
     static void check(ServerProperties properties, List<String> problems) {
         Sessions sessions = of(properties).sessions();
+        ClassicSettings classic = of(properties).classic();
+        if (properties.isValid(ServerKey.GROUP_MIN_SESSION_TIMEOUT_MS, ServerKey.GROUP_MAX_SESSION_TIMEOUT_MS)
+                && classic.sessionTimeoutMsMin() > classic.sessionTimeoutMsMax()) {
+            problems.add("group.min.session.timeout.ms=" + classic.sessionTimeoutMsMin()
+                    + " must be at most group.max.session.timeout.ms=" + classic.sessionTimeoutMsMax());
+        }
         if (!properties.isValid(ServerKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS)) {
             return;
         }

@@ -71,13 +71,19 @@ public enum ServerKey {
             "connections.max.idle.ms",
             "600000",
             ValueCheck.positiveOrUnlimited(Long.MAX_VALUE),
-            "idle time after which a client connection with no RPC is closed; -1 for never"),
+            "idle time after which a client connection with no request is closed; -1 for never"),
     CONNECTIONS_MAX_STALL_MS(
             "connections.max.stall.ms",
             "10000",
             ValueCheck.between(100, Integer.MAX_VALUE),
             "under memory pressure, a client that stops reading responses or sending a request for "
                     + "this long is disconnected"),
+    KAFKA_FETCH_COMPRESSION_TYPE(
+            "kafka.fetch.compression.type",
+            "uncompressed",
+            ValueCheck.oneOf("uncompressed", "producer"),
+            "how Kafka consumers receive compressed batches; producer compresses them again with their codec, which"
+                    + " saves bandwidth and costs CPU"),
     CONTROLLER_QUORUM_VOTERS(
             "controller.quorum.voters",
             "",
@@ -111,6 +117,16 @@ public enum ServerKey {
             ValueCheck.notBlank().and(ValueCheck.path()),
             "comma-separated directories for partition logs; required on brokers"),
     NUM_PARTITIONS("num.partitions", "1", ValueCheck.between(1, 100_000), "default partition count of new topics"),
+    AUTO_CREATE_TOPICS_ENABLE(
+            "auto.create.topics.enable",
+            "true",
+            ValueCheck.oneOf("true", "false"),
+            "create a missing topic when a Kafka client asks for its metadata; gRPC clients never create one"),
+    DELETE_TOPIC_ENABLE(
+            "delete.topic.enable",
+            "true",
+            ValueCheck.oneOf("true", "false"),
+            "whether this broker accepts requests to delete topics"),
     MAX_BROKER_PARTITIONS(
             "max.broker.partitions",
             BrokerConfigKey.MAX_BROKER_PARTITIONS.defaultValue(),
@@ -355,6 +371,21 @@ public enum ServerKey {
             "2147483647",
             ValueCheck.between(1, Integer.MAX_VALUE),
             "maximum members per group"),
+    GROUP_MIN_SESSION_TIMEOUT_MS(
+            "group.min.session.timeout.ms",
+            "6000",
+            ValueCheck.between(1, Integer.MAX_VALUE),
+            "minimum session timeout of a member that uses Kafka's classic protocol"),
+    GROUP_MAX_SESSION_TIMEOUT_MS(
+            "group.max.session.timeout.ms",
+            "1800000",
+            ValueCheck.between(1, Integer.MAX_VALUE),
+            "maximum session timeout of a member that uses Kafka's classic protocol"),
+    GROUP_MAX_SIZE(
+            "group.max.size",
+            "2147483647",
+            ValueCheck.between(1, Integer.MAX_VALUE),
+            "maximum members per group of Kafka's classic protocol"),
     GROUP_COORDINATOR_MAX_GROUPS(
             "group.coordinator.max.groups",
             "20000",

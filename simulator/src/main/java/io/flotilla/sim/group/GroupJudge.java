@@ -100,7 +100,10 @@ public final class GroupJudge implements Witness {
         RecordReader records = RecordReader.of(batch.view());
         while (records.next()) {
             if (records.offset() >= due) {
-                GroupLine.of(records).map(this::withAuthor).ifPresent(this::take);
+                GroupLine.of(records)
+                        .filter(line -> !line.group().equals(Groups.CLASSIC))
+                        .map(this::withAuthor)
+                        .ifPresent(this::take);
             }
         }
     }
@@ -162,6 +165,10 @@ public final class GroupJudge implements Witness {
                         topic.id(),
                         (group.hashCode() & Integer.MAX_VALUE)
                                 % topic.partitions().size()));
+    }
+
+    boolean isJudged(String group) {
+        return placeOf(group).filter(this::isPromised).isPresent();
     }
 
     boolean isSteady(PartitionId place) {

@@ -86,7 +86,7 @@ sealed interface GroupLine {
                         value.getOffset().getOffset(),
                         author(value.getOffset().getMetadata()),
                         value.getOffset().getMetadata().endsWith(LATE)));
-            case TARGET, KIND_NOT_SET -> Optional.empty();
+            case TARGET, CLASSIC, KIND_NOT_SET -> Optional.empty();
         };
     }
 

@@ -19,6 +19,13 @@ import java.util.stream.IntStream;
  * until everything is healed.
  */
 public final class Groups {
+    /** The groups of Kafka's two protocols, whose members read no records. */
+    static final String CLASSIC = "classic";
+
+    private static final String POLLING = "polling";
+    private static final int KAFKA_ONE_IN = 3;
+    private static final int KAFKA_MEMBERS = 3;
+
     private static final int HOST = 200;
     private static final int ONLOOKER_HOST = 300;
     private static final int LIFE_MS_MAX = 30_000;
@@ -32,6 +39,7 @@ public final class Groups {
 
     private final Load load;
     private final GroupJudge judge;
+    private final GenerationsFence fence;
     private final Random random;
     private final boolean withStubs;
     private final List<Place> places = new ArrayList<>();
@@ -57,12 +65,18 @@ public final class Groups {
         this.withStubs = withStubs;
         this.load = load;
         this.judge = judge;
+        this.fence = new GenerationsFence(() -> judge.isJudged(CLASSIC));
         this.random = load.world().random("groups");
         int groups = 1 + random.nextInt(2);
         for (int number = 0; number < groups; number++) {
             int members = 2 + random.nextInt(3);
             for (int i = 0; i < members; i++) {
                 begin("group" + number, HOST + places.size());
+            }
+        }
+        if (load.world().random("kafka members").nextInt(KAFKA_ONE_IN) == 0) {
+            for (int i = 0; i < 2 * KAFKA_MEMBERS; i++) {
+                begin(i < KAFKA_MEMBERS ? CLASSIC : POLLING, HOST + places.size());
             }
         }
         if (load.world().random("onlookers").nextInt(WATCHED_ONE_IN) == 0) {
@@ -83,7 +97,17 @@ public final class Groups {
     }
 
     private Member start(MemberId id) {
-        return withStubs && random.nextInt(3) > 0 ? new StubMember(load, judge, id) : new GroupMember(load, judge, id);
+        return switch (id.group()) {
+            case CLASSIC -> new ClassicConsumer(load, fence, id);
+            case POLLING -> new PollingMember(load, judge, id);
+            default ->
+                withStubs && random.nextInt(3) > 0 ? new StubMember(load, judge, id) : new GroupMember(load, judge, id);
+        };
+    }
+
+    /** Assignments that reached members of the classic group. */
+    public int classicGenerations() {
+        return fence.generations();
     }
 
     /** Machines of members, and of those who ask about groups. */
@@ -201,6 +225,18 @@ public final class Groups {
 
     private Optional<String> unsettled(
             String group, List<Member> members, Set<PartitionId> partitions, ToLongFunction<PartitionId> end) {
+        if (group.equals(CLASSIC)) {
+            var plans = members.stream()
+                    .map(member -> ((ClassicConsumer) member).plan())
+                    .distinct()
+                    .toList();
+            return plans.size() == 1
+                            && plans.get(0)
+                                    .filter(plan -> plan.members().size() == members.size())
+                                    .isPresent()
+                    ? Optional.empty()
+                    : Optional.of("the members of " + group + " work on " + plans);
+        }
         TreeMap<PartitionId, Integer> readers = new TreeMap<>();
         members.forEach(member -> member.reads().forEach(partition -> readers.merge(partition, 1, Integer::sum)));
         for (PartitionId partition : partitions) {
@@ -209,7 +245,7 @@ public final class Groups {
                 return Optional.of(count + " members of " + group + " read " + partition);
             }
             long committed = judge.committed(group, partition).orElse(Long.MAX_VALUE);
-            if (committed < end.applyAsLong(partition)) {
+            if (committed < end.applyAsLong(partition) && !group.equals(POLLING)) {
                 return Optional.of(group + " has committed " + partition + " to " + committed + " of "
                         + end.applyAsLong(partition));
             }

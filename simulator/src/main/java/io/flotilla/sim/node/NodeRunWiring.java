@@ -1,6 +1,7 @@
 package io.flotilla.sim.node;
 
 import io.flotilla.broker.group.GroupSettings;
+import io.flotilla.broker.group.classic.ClassicSettings;
 import io.flotilla.broker.log.LogConfig;
 import io.flotilla.broker.log.RetentionPolicy;
 import io.flotilla.broker.log.cleaner.LogCleaner;
@@ -162,9 +163,9 @@ public final class NodeRunWiring {
             voter.start();
         }
         around.network().wire().listen(Node.internalEndpoint(node.id()), process, internal);
-        around.network()
-                .wire()
-                .listen(Node.clientEndpoint(node.id()), process, streamMemory.intercept(made.clientServices()));
+        List<ServerServiceDefinition> client = new ArrayList<>(streamMemory.intercept(made.clientServices()));
+        client.add(around.network().wire().apiCalls().serve(made.groupApi()));
+        around.network().wire().listen(Node.clientEndpoint(node.id()), process, client);
         scheduleMaintenance(made);
         made.start();
     }
@@ -226,7 +227,17 @@ public final class NodeRunWiring {
      */
     private GroupSettings groupSettings() {
         int sessionMs = around.world().random("sessions of members").nextBoolean() ? 10_000 : 4_000;
-        return new GroupSettings(sessionMs, 1_000, 60_000, 1_000, 200, 100, 4_096, 8_000, 2_000);
+        return new GroupSettings(
+                sessionMs,
+                1_000,
+                60_000,
+                1_000,
+                200,
+                100,
+                4_096,
+                8_000,
+                2_000,
+                new ClassicSettings(1_000, 60_000, 100));
     }
 
     private void asked(PartitionId partition, ReplicaRequest question) {

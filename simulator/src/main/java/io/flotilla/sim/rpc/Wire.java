@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** All listeners and connections of a simulated network. Owned by its world's thread. */
 public final class Wire {
+    private final ApiCalls apiCalls = new ApiCalls();
     private static final String HOST = "node";
 
     private final World world;
@@ -100,5 +101,9 @@ public final class Wire {
 
     void closed(WireConnection connection) {
         connections.remove(connection);
+    }
+
+    public ApiCalls apiCalls() {
+        return apiCalls;
     }
 }

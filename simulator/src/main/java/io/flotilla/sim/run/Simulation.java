@@ -199,6 +199,7 @@ public final class Simulation {
             counts.set("groups: partitions begun", each.begun());
             counts.set("gateway: records confirmed", each.confirmedRecords());
         });
+        clients.groups().ifPresent(groups -> counts.set("groups: classic generations", groups.classicGenerations()));
         clients.gateway().ifPresent(stubs -> stubs.count(counts::set));
         counts.set("partitions given up", cluster.budget().givenUp());
         return new Outcome(

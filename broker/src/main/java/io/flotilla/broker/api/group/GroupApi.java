@@ -58,6 +58,11 @@ public final class GroupApi {
         this.endpoints = endpoints;
     }
 
+    /** The requests of Kafka's group protocols. */
+    public KafkaGroupApi kafka() {
+        return new KafkaGroupApi(shards, connectionIds::incrementAndGet, places::featureLevel);
+    }
+
     public MemberConnection connect(CallContext caller) {
         return new MemberConnection(
                 shards, new JoinParams.Peer(connectionIds.incrementAndGet(), caller.clientId(), caller.host()));

@@ -1,0 +1,239 @@
+package io.flotilla.broker.group;
+
+import io.flotilla.broker.group.Decision.Nothing;
+import io.flotilla.broker.group.classic.ClassicEffects;
+import io.flotilla.broker.group.classic.ClassicGroup;
+import io.flotilla.broker.group.classic.ClassicJoin;
+import io.flotilla.broker.group.classic.ClassicMember;
+import io.flotilla.broker.group.classic.ClassicResponse;
+import io.flotilla.broker.group.classic.ClassicSettings;
+import io.flotilla.broker.group.classic.ClassicSync;
+import io.flotilla.broker.group.classic.Generation;
+import io.flotilla.broker.group.classic.MemberIdentity;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the classic groups of one offsets partition: their records, timers and share of the quota. One thread. */
+final class ClassicGroups {
+    /** Kafka Streams derives long client ids from the application id. */
+    private static final int NAME_BYTES_MAX = 1_024;
+
+    private final Groups groups;
+    private final GroupSettings settings;
+
+    /** At most one entry per group, never later than its next deadline. */
+    private final NavigableSet<Timer> timers =
+            new TreeSet<>(Comparator.comparingLong(Timer::nanos).thenComparing(Timer::group));
+
+    private final Map<String, Timer> timerByGroup = new TreeMap<>();
+
+    private record Timer(long nanos, String group) {}
+
+    ClassicGroups(Groups groups, GroupSettings settings) {
+        this.groups = groups;
+        this.settings = settings;
+    }
+
+    /** Resumes the stored generation of a loaded group, if it has one. */
+    void restore(Group group, EventTime now) {
+        Generation stored = group.storedGeneration();
+        if (stored != null) {
+            group.resume(newGroup(stored, now));
+            afterInput(group.name());
+        }
+    }
+
+    private ClassicGroup newGroup(Generation stored, EventTime now) {
+        return new ClassicGroup(stored, settings.classic(), settings.initialRebalanceDelayMs(), now.nanos());
+    }
+
+    Decision<Optional<ClassicResponse>> join(String name, ClassicJoin join, long requestId, EventTime now) {
+        Group group = groups.named(name);
+        Optional<FlotillaError> error = GroupRequestValidation.group(name)
+                .or(() -> validate(join))
+                .or(() -> groups.usage().checkGroup(group));
+        if (error.isEmpty() && group != null && group.hasMembers()) {
+            error = Optional.of(MemberValidation.otherProtocol(name));
+        }
+        if (error.isPresent()) {
+            return DecisionBuilder.reject(error.get());
+        }
+        var effects = new Effects(name, requestId, new DecisionBuilder(groups), now);
+        ClassicGroup classic = find(name);
+        if (classic != null) {
+            classic.join(join, requestId, effects);
+        } else {
+            var first = new Generation(join.protocolType(), 0, "", "", List.of(), now.wallMs());
+            ClassicGroup created = newGroup(first, now);
+            created.join(join, requestId, effects);
+            if (created.isActive()) {
+                effects.store(first);
+                Objects.requireNonNull(groups.named(name)).resume(created);
+            }
+        }
+        afterInput(name);
+        return effects.builder.build(effects.response);
+    }
+
+    private Optional<FlotillaError> validate(ClassicJoin join) {
+        ClassicMember member = join.member();
+        ClassicSettings limits = settings.classic();
+        int timeoutMs = member.sessionTimeoutMs();
+        if (timeoutMs < limits.sessionTimeoutMsMin() || timeoutMs > limits.sessionTimeoutMsMax()) {
+            return Optional.of(FlotillaError.notApplied(
+                    ErrorCode.INVALID_SESSION_TIMEOUT,
+                    "the session timeout is " + timeoutMs + " ms; use group.min.session.timeout.ms="
+                            + limits.sessionTimeoutMsMin() + " to group.max.session.timeout.ms="
+                            + limits.sessionTimeoutMsMax()));
+        }
+        int protocols = member.protocols().size();
+        if (join.protocolType().isEmpty() || protocols == 0 || protocols > ClassicSettings.PROTOCOLS_MAX) {
+            return Optional.of(FlotillaError.notApplied(
+                    ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
+                    "a member needs a protocol type and 1 to " + ClassicSettings.PROTOCOLS_MAX + " protocols, not "
+                            + protocols));
+        }
+        return Stream.concat(
+                        Stream.of(
+                                join.protocolType(),
+                                member.client().id(),
+                                member.instanceId().orElse("")),
+                        member.protocols().stream().map(ClassicMember.Protocol::name))
+                .map(GroupRequestValidation::bytes)
+                .filter(bytes -> bytes > NAME_BYTES_MAX)
+                .findFirst()
+                .map(bytes -> FlotillaError.notApplied(
+                        ErrorCode.INVALID_REQUEST,
+                        "a client id, instance id or protocol has " + bytes + " bytes; use at most " + NAME_BYTES_MAX));
+    }
+
+    Decision<Optional<ClassicResponse>> sync(String name, ClassicSync sync, long requestId, EventTime now) {
+        ClassicGroup classic = find(name);
+        if (classic == null) {
+            return notFound(name);
+        }
+        var effects = new Effects(name, requestId, new DecisionBuilder(groups), now);
+        classic.sync(sync, requestId, effects);
+        afterInput(name);
+        return effects.builder.build(effects.response);
+    }
+
+    Decision<Nothing> heartbeat(String name, MemberIdentity member, int generation, EventTime now) {
+        ClassicGroup classic = find(name);
+        if (classic == null) {
+            return notFound(name);
+        }
+        return classic.heartbeat(member, generation, now.nanos())
+                .<Decision<Nothing>>map(DecisionBuilder::reject)
+                .orElseGet(() -> DecisionBuilder.readOnly(Nothing.NOTHING));
+    }
+
+    Decision<List<Optional<FlotillaError>>> leave(String name, List<MemberIdentity> members, EventTime now) {
+        ClassicGroup classic = find(name);
+        if (classic == null) {
+            return notFound(name);
+        }
+        var effects = new Effects(name, Effects.NO_REQUEST, new DecisionBuilder(groups), now);
+        List<Optional<FlotillaError>> errors = classic.leave(members, effects);
+        afterInput(name);
+        return effects.builder.build(errors);
+    }
+
+    void tick(DecisionBuilder builder, EventTime now) {
+        while (nextNanos() <= now.nanos() && builder.size() < GroupSettings.RECORDS_PER_TICK_MAX) {
+            String name = timers.first().group();
+            ClassicGroup classic = find(name);
+            if (classic != null) {
+                classic.tick(new Effects(name, Effects.NO_REQUEST, builder, now));
+            }
+            afterInput(name);
+        }
+    }
+
+    long nextNanos() {
+        return timers.isEmpty() ? Long.MAX_VALUE : timers.first().nanos();
+    }
+
+    private void afterInput(String name) {
+        Timer old = timerByGroup.remove(name);
+        if (old != null) {
+            timers.remove(old);
+        }
+        Group group = groups.named(name);
+        ClassicGroup classic = find(name);
+        if (group != null && classic != null) {
+            groups.usage().chargeClassic(group, classic);
+            var timer = new Timer(classic.nextDeadlineNanos(), name);
+            if (timer.nanos() != Long.MAX_VALUE) {
+                timers.add(timer);
+                timerByGroup.put(name, timer);
+            }
+        }
+    }
+
+    private @Nullable ClassicGroup find(String name) {
+        Group group = groups.named(name);
+        return group == null ? null : group.classic();
+    }
+
+    private static <R> Decision<R> notFound(String name) {
+        return DecisionBuilder.reject(GroupRequestValidation.group(name).orElseGet(ClassicGroup::unknownMember));
+    }
+
+    /** The response to the input's own request is its result, which waits until the leadership is confirmed. */
+    private final class Effects implements ClassicEffects {
+        static final long NO_REQUEST = -1;
+
+        private final String group;
+        private final long ownRequestId;
+        private final DecisionBuilder builder;
+        private final EventTime now;
+        private Optional<ClassicResponse> response = Optional.empty();
+
+        Effects(String group, long ownRequestId, DecisionBuilder builder, EventTime now) {
+            this.group = group;
+            this.ownRequestId = ownRequestId;
+            this.builder = builder;
+            this.now = now;
+        }
+
+        @Override
+        public long nowNanos() {
+            return now.nanos();
+        }
+
+        @Override
+        public long wallMs() {
+            return now.wallMs();
+        }
+
+        @Override
+        public void store(Generation generation) {
+            builder.add(new StateChange.Classic(group, generation));
+        }
+
+        @Override
+        public void respond(long requestId, ClassicResponse result) {
+            if (requestId == ownRequestId) {
+                response = Optional.of(result);
+            } else {
+                builder.push(new MemberNotification.Responded(requestId, result));
+            }
+        }
+
+        @Override
+        public Optional<FlotillaError> checkGrowth(long bytes) {
+            return groups.usage().admitClassic(group, bytes);
+        }
+    }
+}

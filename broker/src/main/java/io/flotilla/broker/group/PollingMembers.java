@@ -1,0 +1,104 @@
+package io.flotilla.broker.group;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/**
+ * Handles the heartbeats of Kafka's KIP-848 consumers, which share groups with native members. Such a member counts as
+ * connected only during its heartbeat, so its epoch and assignment change only when the response can report them.
+ * Serves one decision.
+ */
+record PollingMembers(GroupContext context, EventTime now) {
+    /** The heartbeat interval of a member that waits for partitions, which no stream can push to it. */
+    private static final int REBALANCING_INTERVAL_MS = 200;
+
+    private static final Subscription NO_TOPICS = new Subscription(new TreeSet<>(), Optional.empty());
+
+    Decision<Assignment> heartbeat(ConsumerHeartbeat heartbeat) {
+        if (heartbeat.memberEpoch() == ConsumerHeartbeat.JOIN) {
+            return join(heartbeat.asJoin(heartbeat.options().instanceId(), heartbeat.subscription(NO_TOPICS)));
+        }
+        Group group = context.groups().named(heartbeat.group());
+        StoredMember member = group == null ? null : group.member(heartbeat.memberId());
+        Session session = context.sessions().of(heartbeat.group(), heartbeat.memberId());
+        if (member == null || session == null || session.isConnected()) {
+            return DecisionBuilder.reject(MemberValidation.unknownMember(heartbeat.group(), heartbeat.memberId()));
+        }
+        var builder = new DecisionBuilder(context.groups());
+        if (heartbeat.memberEpoch() < 0) {
+            new Membership(context, builder, now).leave(session, heartbeat.memberEpoch() == ConsumerHeartbeat.LEAVE);
+            return builder.build(new Assignment(heartbeat.memberEpoch(), List.of(), 0, 0, false));
+        }
+        Subscription subscription = heartbeat.subscription(member.config().subscription());
+        Optional<FlotillaError> error =
+                validate(heartbeat.asJoin(member.config().instanceId(), subscription), member, session);
+        if (error.isPresent()) {
+            return DecisionBuilder.reject(error.get());
+        }
+        session.beginPoll(heartbeat.options().host(), member);
+        new Membership(context, builder, now)
+                .poll(
+                        new Heartbeat(
+                                new MemberStreamId(heartbeat.group(), heartbeat.memberId(), Session.POLL),
+                                heartbeat.owned(),
+                                Optional.of(subscription)),
+                        session);
+        return builder.build(endPoll(session));
+    }
+
+    /**
+     * A commit can cross the heartbeat that raises its member's epoch, and Kafka's consumer does not retry it. So the
+     * previous epoch is accepted; a partition that another member holds is still refused.
+     */
+    OffsetCommit inCurrentEpoch(OffsetCommit commit) {
+        Session session = context.sessions().of(commit.group(), commit.memberId());
+        Group group = context.groups().named(commit.group());
+        StoredMember member = group == null ? null : group.member(commit.memberId());
+        return session != null && session.polls() && member != null && commit.memberEpoch() == member.previousEpoch()
+                ? new OffsetCommit(commit.group(), commit.memberId(), member.epoch(), commit.offsets())
+                : commit;
+    }
+
+    private Optional<FlotillaError> validate(JoinParams rejoin, StoredMember member, Session session) {
+        if (session.hasLeft()) {
+            return Optional.of(GroupRequestValidation.error(
+                    ErrorCode.FENCED_MEMBER_EPOCH, "member " + rejoin.memberId() + " has left; join with epoch 0"));
+        }
+        return MemberValidation.validateJoin(rejoin, context, now.nanos())
+                .or(() -> rejoin.subscription().equals(member.config().subscription())
+                        ? Optional.empty()
+                        : GroupRequestValidation.topics(rejoin.subscription()))
+                .or(() -> Admission.subscription(rejoin.group(), rejoin.memberId(), rejoin.subscription(), context));
+    }
+
+    private Decision<Assignment> join(JoinParams join) {
+        Optional<FlotillaError> error = GroupRequestValidation.member(join, context)
+                .or(() -> GroupRequestValidation.topics(join.subscription()))
+                .or(() -> MemberValidation.validateJoin(join, context, now.nanos()))
+                .or(() -> Admission.join(join, context));
+        if (error.isPresent()) {
+            return DecisionBuilder.reject(error.get());
+        }
+        var builder = new DecisionBuilder(context.groups());
+        new Membership(context, builder, now).handleJoin(join);
+        return builder.build(endPoll(Objects.requireNonNull(context.sessions().of(join.group(), join.memberId()))));
+    }
+
+    /** Every response carries the assignment, so a lost one needs no repair. */
+    private Assignment endPoll(Session session) {
+        session.endPoll();
+        Group group = Objects.requireNonNull(context.groups().named(session.group()));
+        StoredMember member = Objects.requireNonNull(group.member(session.memberId()));
+        int intervalMs = context.settings().heartbeatIntervalMs();
+        return new Assignment(
+                member.epoch(),
+                context.topics().names(member.assigned()),
+                group.isReconciled(session.memberId()) ? intervalMs : Math.min(intervalMs, REBALANCING_INTERVAL_MS),
+                member.config().sessionTimeoutMs(),
+                false);
+    }
+}

@@ -1,0 +1,18 @@
+package io.flotilla.broker.group.classic;
+
+/**
+ * The limits of classic groups.
+ *
+ * @param sessionTimeoutMsMin group.min.session.timeout.ms
+ * @param sessionTimeoutMsMax group.max.session.timeout.ms
+ * @param membersMax group.max.size
+ */
+public record ClassicSettings(int sessionTimeoutMsMin, int sessionTimeoutMsMax, int membersMax) {
+    /** Kafka's defaults. */
+    public static final ClassicSettings DEFAULTS = new ClassicSettings(6_000, 1_800_000, Integer.MAX_VALUE);
+
+    /** The members and assignments of one group. They are one record, which must fit in a batch. */
+    public static final int GROUP_BYTES_MAX = 8 << 20;
+
+    public static final int PROTOCOLS_MAX = 32;
+}

@@ -1,0 +1,18 @@
+package io.flotilla.broker.group.classic;
+
+import java.util.List;
+
+/**
+ * What survives a failover: the last generation that had an assignment or no members.
+ *
+ * @param protocolType "consumer", "connect" and so on
+ * @param protocol the one that the members chose; empty without members
+ * @param leader a member's id; empty without members
+ * @param emptySinceMs when the last member left, in milliseconds since the Unix epoch
+ */
+public record Generation(
+        String protocolType, int id, String protocol, String leader, List<ClassicMember> members, long emptySinceMs) {
+    public Generation {
+        members = List.copyOf(members);
+    }
+}

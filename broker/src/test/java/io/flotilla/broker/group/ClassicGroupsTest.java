@@ -1,0 +1,226 @@
+package io.flotilla.broker.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.broker.group.classic.ClassicJoin;
+import io.flotilla.broker.group.classic.ClassicMember;
+import io.flotilla.broker.group.classic.ClassicResponse;
+import io.flotilla.broker.group.classic.ClassicResponse.Failed;
+import io.flotilla.broker.group.classic.ClassicResponse.Joined;
+import io.flotilla.broker.group.classic.ClassicResponse.Synced;
+import io.flotilla.broker.group.classic.ClassicSync;
+import io.flotilla.broker.group.classic.MemberIdentity;
+import io.flotilla.model.error.ErrorCode;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class ClassicGroupsTest {
+    private static final int SESSION_MS = 10_000;
+    private static final int REBALANCE_MS = 30_000;
+
+    private final Story story = Story.begun();
+    private long requests = 1_000;
+
+    @Test
+    void aFollowerGetsItsAssignmentOnlyAfterTheLeadersSync() {
+        stable("a");
+        long b = join("b", "", null, "range");
+        assertThat(heartbeat("a", 1)).isEqualTo(ErrorCode.REBALANCE_IN_PROGRESS);
+        Joined leader = joined(join("a", "a", null, "range"));
+        assertThat(leader.generation().members()).hasSize(2);
+        assertThat(joined(b).generation().members()).isEmpty();
+
+        long follower = sync("b", 2);
+        assertThat(story.responses).doesNotContainKey(follower);
+        sync("a", 2, "a", "b");
+
+        assertThat(assignment(follower)).isEqualTo("for b");
+    }
+
+    @Test
+    void aStableGenerationSurvivesAFailoverAndAnIncompleteOneDoesNot() {
+        stable("a");
+        join("b", "", null, "range");
+        join("a", "a", null, "range");
+
+        story.failOver();
+
+        assertThat(error(sync("b", 2))).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+        assertThat(error(sync("a", 2, "a", "b"))).isEqualTo(ErrorCode.ILLEGAL_GENERATION);
+        assertThat(assignment(sync("a", 1))).isEqualTo("for a");
+    }
+
+    @Test
+    void aMemberThatHeartbeatsButDoesNotRejoinIsRemovedAfterTheRebalanceTimeout() {
+        stable("a");
+        long b = join("b", "", null, "range");
+        for (int ms = 5_000; ms < REBALANCE_MS; ms += 5_000) {
+            story.after(5_000);
+            heartbeat("a", 1);
+        }
+        assertThat(story.responses).doesNotContainKey(b);
+
+        story.after(5_000);
+
+        assertThat(joined(b).generation().leader()).isEqualTo("b");
+        assertThat(heartbeat("a", 1)).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+    }
+
+    @Test
+    void aLeaderThatNeverSyncsReleasesItsFollowers() {
+        stable("a");
+        join("b", "", null, "range");
+        join("a", "a", null, "range");
+        long follower = sync("b", 2);
+
+        story.after(SESSION_MS);
+
+        assertThat(error(follower)).isEqualTo(ErrorCode.REBALANCE_IN_PROGRESS);
+    }
+
+    @Test
+    void aRestartedStaticLeaderKeepsItsAssignmentAndFencesTheOldProcess() {
+        join("old", "", "pod-0", "range");
+        sync("old", 1, "old");
+
+        Joined restarted = joined(join("new", "", "pod-0", "range"));
+        story.failOver();
+
+        assertThat(restarted.skipAssignment()).isTrue();
+        assertThat(assignment(sync("new", 1))).isEqualTo("for old");
+        var old = new MemberIdentity("old", Optional.of("pod-0"));
+        assertThat(Story.refusal(story.core().heartbeatClassic(Story.GROUP, old, 1, story.now()))
+                        .code())
+                .isEqualTo(ErrorCode.FENCED_INSTANCE_ID);
+    }
+
+    @Test
+    void theGroupUsesAProtocolThatAllSupport() {
+        join("a", "", null, "sticky", "range");
+        assertThat(error(join("c", "", null, "other"))).isEqualTo(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+        long b = join("b", "", null, "range");
+        join("a", "a", null, "sticky", "range");
+
+        assertThat(joined(b).generation().protocol()).isEqualTo("range");
+    }
+
+    @Test
+    void onlyMembersOfTheCurrentGenerationCommit() {
+        stable("a");
+        join("b", "", null, "range");
+        story.commits("a", 1, Story.offset("orders", 0, 5));
+        join("a", "a", null, "range");
+
+        assertThat(Stream.of(commit("a", 1), commit("a", 2), commit("", -1)))
+                .containsExactly(
+                        ErrorCode.ILLEGAL_GENERATION, ErrorCode.REBALANCE_IN_PROGRESS, ErrorCode.UNKNOWN_MEMBER_ID);
+        assertThat(story.committed("orders", 0)).isEqualTo(5);
+    }
+
+    @Test
+    void aGroupChangesProtocolOnlyWhileEmptyAndKeepsItsOffsets() {
+        stable("a");
+        story.commits("a", 1, Story.offset("orders", 0, 5));
+        assertThat(Story.refusal(story.core().join(story.hello("n", 0, "orders"), story.now()))
+                        .code())
+                .isEqualTo(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+
+        story.after(SESSION_MS).joins("n", "orders");
+
+        assertThat(error(join("b", "", null, "range"))).isEqualTo(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+        assertThat(story.failOver().described().classic()).isEmpty();
+        assertThat(story.committed("orders", 0)).isEqualTo(5);
+    }
+
+    @Test
+    void anEmptyGroupExpiresAndReturnsItsQuota() {
+        GroupQuota quota = GroupQuota.of(10, 3_000, 1_000);
+        story.failOverTo(quota);
+        stable("a");
+        assertThat(error(join("b", "", null, "range"))).isEqualTo(ErrorCode.POLICY_VIOLATION);
+
+        story.after(TimeUnit.DAYS.toMillis(8));
+
+        assertThat(story.core().snapshot()).isEmpty();
+        assertThat(List.of(quota.groups().used(), quota.memberBytes().used())).containsOnly(0L);
+    }
+
+    @Test
+    void aMemberIdThatNeverJoinsDoesNotHoldTheGroup() {
+        GroupQuota quota = GroupQuota.unlimited();
+        story.failOverTo(quota);
+        join("pending", "", null, "range");
+
+        story.take(story.core().delete(Story.GROUP));
+
+        assertThat(story.core().snapshot()).isEmpty();
+        assertThat(quota.memberBytes().used()).isZero();
+        assertThat(error(join("", "pending", null, "range"))).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+    }
+
+    private void stable(String id) {
+        join(id, "", null, "range");
+        sync(id, 1, id);
+    }
+
+    private long join(String newId, String id, String instance, String... protocols) {
+        var member = new ClassicMember(
+                id,
+                Optional.ofNullable(instance),
+                new ClassicMember.Client("client", "host"),
+                SESSION_MS,
+                REBALANCE_MS,
+                Stream.of(protocols)
+                        .map(name -> new ClassicMember.Protocol(name, ByteString.EMPTY))
+                        .toList(),
+                ByteString.EMPTY);
+        var join = new ClassicJoin("consumer", member, newId, newId.equals("pending"), true);
+        return sent(story.core().joinClassic(Story.GROUP, join, ++requests, story.now()));
+    }
+
+    private long sync(String id, int generation, String... assignees) {
+        Map<String, ByteString> assignments = new TreeMap<>();
+        Stream.of(assignees).forEach(each -> assignments.put(each, ByteString.copyFromUtf8("for " + each)));
+        var sync = new ClassicSync(
+                new MemberIdentity(id, Optional.empty()), generation, Optional.empty(), Optional.empty(), assignments);
+        return sent(story.core().syncClassic(Story.GROUP, sync, ++requests, story.now()));
+    }
+
+    private long sent(Decision<Optional<ClassicResponse>> decision) {
+        if (story.take(decision).result() instanceof Decision.Accepted<Optional<ClassicResponse>> accepted) {
+            accepted.value().ifPresent(response -> story.responses.put(requests, response));
+        } else {
+            story.responses.put(requests, new Failed(Story.refusal(decision)));
+        }
+        return requests;
+    }
+
+    private ErrorCode heartbeat(String id, int generation) {
+        var member = new MemberIdentity(id, Optional.empty());
+        return Story.refusal(story.core().heartbeatClassic(Story.GROUP, member, generation, story.now()))
+                .code();
+    }
+
+    private ErrorCode commit(String id, int generation) {
+        return Story.refusal(story.commits(id, generation, Story.offset("orders", 0, 9)))
+                .code();
+    }
+
+    private Joined joined(long request) {
+        return (Joined) story.responses.get(request);
+    }
+
+    private String assignment(long request) {
+        return ((Synced) story.responses.get(request)).assignment().toStringUtf8();
+    }
+
+    private ErrorCode error(long request) {
+        return ((Failed) story.responses.get(request)).error().code();
+    }
+}

@@ -1,0 +1,78 @@
+package io.flotilla.sim.group;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.broker.group.classic.ClassicMember;
+import io.flotilla.broker.group.classic.Generation;
+import io.flotilla.sim.check.Violation;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+
+/**
+ * A classic group's generations fence each other: once any member has a newer assignment, the coordinator neither hands
+ * out an older one nor accepts commits under it. No member gets two assignments in one generation. One thread.
+ */
+final class GenerationsFence {
+    private final BooleanSupplier judged;
+    private final List<Plan> plans = new ArrayList<>();
+
+    /** When each plan first reached a member, which proves that it was committed by then. */
+    private final Map<Integer, Long> receivedNanos = new TreeMap<>();
+
+    /** An assignment that a leader made. */
+    record Plan(int number, int generation, List<String> members, long madeNanos) {}
+
+    /** @param judged whether the group's log has kept its promises */
+    GenerationsFence(BooleanSupplier judged) {
+        this.judged = judged;
+    }
+
+    ByteString newPlan(Generation generation, long nowNanos) {
+        List<String> members =
+                generation.members().stream().map(ClassicMember::id).toList();
+        plans.add(new Plan(plans.size(), generation.id(), members, nowNanos));
+        return ByteString.copyFromUtf8(Integer.toString(plans.size() - 1));
+    }
+
+    Plan onSynced(ByteString assignment, int generation, long sentNanos, long nowNanos) {
+        check(!assignment.isEmpty(), "a member of generation " + generation + " got no assignment");
+        if (assignment.isEmpty()) {
+            return new Plan(-1, generation, List.of(), nowNanos);
+        }
+        Plan plan = plans.get(Integer.parseInt(assignment.toStringUtf8()));
+        receivedNanos.putIfAbsent(plan.number(), nowNanos);
+        check(plan.generation() == generation, "a member of generation " + generation + " got " + plan);
+        for (int number : receivedNanos.keySet()) {
+            Plan other = plans.get(number);
+            check(
+                    number == plan.number()
+                            || other.generation() != generation
+                            || Collections.disjoint(other.members(), plan.members()),
+                    "one generation has both " + plan + " and " + other);
+        }
+        requireCurrent("a SyncGroup", plan, sentNanos);
+        return plan;
+    }
+
+    /** A plan that was made after another had been received is later in the log. */
+    void requireCurrent(String request, Plan plan, long sentNanos) {
+        long committedNanos = receivedNanos.getOrDefault(plan.number(), Long.MAX_VALUE);
+        receivedNanos.forEach((number, nanos) -> check(
+                nanos >= sentNanos || plans.get(number).madeNanos() <= committedNanos,
+                request + " under " + plan + " succeeded, although a member already had plan " + number));
+    }
+
+    /** Assignments that reached members. */
+    int generations() {
+        return receivedNanos.size();
+    }
+
+    private void check(boolean holds, String violation) {
+        if (!holds && judged.getAsBoolean()) {
+            throw new Violation("GenerationsFence", violation);
+        }
+    }
+}

@@ -1,0 +1,129 @@
+package io.flotilla.sim.rpc;
+
+import io.flotilla.broker.api.group.GroupApi;
+import io.flotilla.broker.rpc.ServiceBuilder;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.sim.world.OsProcess;
+import io.flotilla.sim.world.World;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.Marshaller;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.stub.ServerCalls;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/**
+ * Carries calls of the request layer over the simulated network, in place of Kafka's wire format. The objects stay in a
+ * table, and only their keys travel. One per world.
+ */
+public final class ApiCalls {
+    private static final String SERVICE = "flotilla.sim.ApiCalls";
+
+    private final List<Object> objects = new ArrayList<>();
+    private final MethodDescriptor<Object, Object> method = MethodDescriptor.newBuilder(new ByKey(), new ByKey())
+            .setType(MethodDescriptor.MethodType.UNARY)
+            .setFullMethodName(SERVICE + "/Call")
+            .build();
+
+    /** Runs on the broker. */
+    public interface Request<R> {
+        CompletionStage<R> run(GroupApi api);
+    }
+
+    private final class ByKey implements Marshaller<Object> {
+        @Override
+        public InputStream stream(Object value) {
+            objects.add(value);
+            return new ByteArrayInputStream(ByteBuffer.allocate(Integer.BYTES)
+                    .putInt(objects.size() - 1)
+                    .array());
+        }
+
+        @Override
+        public Object parse(InputStream key) {
+            try {
+                return objects.get(new DataInputStream(key).readInt());
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    public ServerServiceDefinition serve(GroupApi api) {
+        return ServerServiceDefinition.builder(SERVICE)
+                .addMethod(
+                        method,
+                        ServerCalls.asyncUnaryCall((request, observer) -> ServiceBuilder.respond(
+                                observer, () -> ((Request<?>) request).run(api).<Object>thenApply(result -> result))))
+                .build();
+    }
+
+    /** A client that stays with one broker until that fails or is not the coordinator. */
+    public final class Client {
+        private static final int TIMEOUT_MS = 8_000;
+
+        private final OsProcess process;
+        private final Random random;
+        private final List<ManagedChannel> channels;
+        private int broker;
+
+        public Client(Wire wire, List<Endpoint> brokers, OsProcess process, Random random) {
+            this.process = process;
+            this.random = random;
+            this.channels = brokers.stream()
+                    .map(endpoint -> wire.channel(process, endpoint))
+                    .toList();
+        }
+
+        /** Exactly one of the callbacks runs, unless the process ends. */
+        public <R> void call(Request<R> request, Consumer<R> onResponse, Consumer<ErrorCode> onError) {
+            ClientCall<Object, Object> call = channels.get(broker).newCall(method, CallOptions.DEFAULT);
+            var listener = new ClientCall.Listener<Object>() {
+                private boolean done;
+
+                @Override
+                @SuppressWarnings("unchecked") // the request returned it
+                public void onMessage(Object response) {
+                    done = true;
+                    onResponse.accept((R) response);
+                }
+
+                @Override
+                public void onClose(Status status, Metadata trailers) {
+                    if (!done) {
+                        done = true;
+                        ErrorCode code = StatusErrors.ofFailure(status.asRuntimeException(trailers))
+                                .code();
+                        broker = code.mayPass() ? random.nextInt(channels.size()) : broker;
+                        onError.accept(code);
+                    }
+                }
+            };
+            call.start(listener, new Metadata());
+            call.request(1);
+            call.sendMessage(request);
+            call.halfClose();
+            process.at(TIMEOUT_MS * World.MS, () -> {
+                if (!listener.done) {
+                    call.cancel("timed out", null);
+                }
+            });
+        }
+    }
+}
