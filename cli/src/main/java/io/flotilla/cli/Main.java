@@ -13,6 +13,7 @@ import io.flotilla.cli.group.ConsumerGroupsCommand;
 import io.flotilla.cli.node.ConfigCommand;
 import io.flotilla.cli.node.DumpLogCommand;
 import io.flotilla.cli.node.ServerCommand;
+import io.flotilla.cli.node.StorageCommand;
 import io.flotilla.cli.reassign.BrokersCommand;
 import io.flotilla.cli.reassign.ReassignPartitionsCommand;
 import io.flotilla.cli.topic.DeleteRecordsCommand;
@@ -28,6 +29,7 @@ import io.flotilla.server.ServerProcess;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Map;
 import picocli.AutoComplete.GenerateCompletion;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -59,6 +61,7 @@ import picocli.CommandLine.HelpCommand;
             DumpLogCommand.class,
             ClusterCommand.class,
             ConfigCommand.class,
+            StorageCommand.class,
             ServerCommand.class,
             RehearseCommand.class,
             HelpCommand.class,
@@ -77,7 +80,7 @@ public final class Main {
     /** Runs one command; returns its exit code. */
     static int run(String... args) {
         if (isPlainServer(args)) {
-            return ServerProcess.run(Path.of(args[1]), System.getenv());
+            return ServerProcess.run(Path.of(args[1]), Map.of(), System.getenv());
         }
         ServerProcess.bridgeLogs();
         CommandLine commandLine = commandLine();
@@ -95,11 +98,12 @@ public final class Main {
 
     /** What every start of a node says; reading the commands' annotations would cost it a fifth of its CPU time. */
     private static boolean isPlainServer(String... args) {
-        return args.length == 2 && args[0].equals("server") && !args[1].startsWith("-");
+        return args.length == 2 && args[0].equals("server") && !args[1].matches("-.*|stop|status");
     }
 
     public static CommandLine commandLine() {
         CommandLine commandLine = CommandErrors.newCommandLine(new Main());
+        OlderOptions.addTo(commandLine);
         commandLine.setOut(new PrintWriter(System.out, false, StandardCharsets.UTF_8));
         commandLine.setErr(new PrintWriter(System.err, true, StandardCharsets.UTF_8));
         commandLine.setCaseInsensitiveEnumValuesAllowed(true);

@@ -47,6 +47,7 @@ class DocumentationTest {
                 "examples/README.md",
                 "docs/installation.md",
                 "docs/consumer-groups.md",
+                "docs/migrating-from-kafka.md",
                 "docs/monitoring.md"
             })
     void commandsAreAccepted(String page) throws IOException {

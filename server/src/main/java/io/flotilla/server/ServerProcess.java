@@ -40,17 +40,18 @@ public final class ServerProcess {
     /**
      * Starts the node and returns when it has stopped.
      *
-     * @param environment overrides of the file, such as FLOTILLA_LOG_DIRS
+     * @param overrides of the file, from the command line
+     * @param environment overrides of both, such as FLOTILLA_LOG_DIRS
      * @return exit code: 0 after a clean stop, 1 when the node could not start
      */
-    public static int run(Path file, Map<String, String> environment) {
+    public static int run(Path file, Map<String, String> overrides, Map<String, String> environment) {
         bridgeLogs();
         spreadConnections();
         FatalFaultHandler faultHandler = new FatalFaultHandler();
         Thread.setDefaultUncaughtExceptionHandler(faultHandler);
         CountDownLatch stopped = new CountDownLatch(1);
         try {
-            Node node = new Node(NodeConfig.load(file, environment));
+            Node node = new Node(NodeConfig.load(file, overrides, environment));
             Runtime.getRuntime()
                     .addShutdownHook(new Thread(
                             () -> {

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** How every tool finds its cluster. */
@@ -40,14 +41,17 @@ public final class ClusterOptions {
     @Option(names = "--command-config", paramLabel = "FILE", description = "client properties file")
     private @Nullable Path commandConfig;
 
-    @Option(
-            names = "--zookeeper",
-            hidden = true,
-            description = "rejected: Flotilla does not use ZooKeeper; use --bootstrap-server")
-    private @Nullable String zookeeper;
-
     /** Read once, since it may be a pipe. */
     private @Nullable PropertiesFile file;
+
+    /** Fails while parsing, before the missing --bootstrap-server would. */
+    @Option(names = "--zookeeper", hidden = true, description = "rejected: use --bootstrap-server")
+    @SuppressWarnings("DoNotCallSuggester") // picocli calls it
+    void zookeeper(String ignored) {
+        throw new ParameterException(
+                spec.commandLine(),
+                "--zookeeper: Flotilla needs no ZooKeeper; use --bootstrap-server with a broker's address");
+    }
 
     /** The contents of --command-config; empty without that option. */
     public Map<String, String> fileValues() throws IOException {
@@ -74,9 +78,6 @@ public final class ClusterOptions {
     private Map<String, String> merge(
             Map<String, String> overrides, Set<String> ownKeys, Consumer<Map<String, String>> validator)
             throws IOException, CommandFailure {
-        if (zookeeper != null) {
-            throw new CommandFailure("--zookeeper: Flotilla needs no ZooKeeper; use --bootstrap-server");
-        }
         Map<String, String> config = new TreeMap<>(fileValues());
         config.keySet().removeIf(key -> !ownKeys.contains(key) && isClientKey(key));
         config.put(ClientConfig.BOOTSTRAP_SERVERS, bootstrapServer);

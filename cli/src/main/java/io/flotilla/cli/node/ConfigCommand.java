@@ -2,16 +2,19 @@ package io.flotilla.cli.node;
 
 import io.flotilla.cli.common.Table;
 import io.flotilla.server.config.ConfigException;
+import io.flotilla.server.config.ConfigMigration;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.ServerKey;
+import io.flotilla.server.input.InputFileException;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** Checks and documents server.properties without starting anything. */
-@Command(name = "config", description = "Check a server.properties file, or list its keys.")
+@Command(name = "config", description = "Check or migrate a server.properties file, or list its keys.")
 public final class ConfigCommand {
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -25,6 +28,28 @@ public final class ConfigCommand {
                     .getOut()
                     .println(file + " is valid: node " + config.nodeId() + " of cluster " + config.clusterId());
             config.remarks().forEach(remark -> spec.commandLine().getOut().println("warning: " + remark));
+            spec.commandLine().getOut().flush();
+            return 0;
+        } catch (ConfigException e) {
+            spec.commandLine().getErr().println(e.getMessage());
+            return 1;
+        }
+    }
+
+    @Command(name = "migrate", description = "Print a Kafka broker's file as Flotilla's, with each change explained.")
+    int migrate(
+            @Parameters(paramLabel = "FILE", description = "Kafka's server.properties, for ZooKeeper or KRaft")
+                    Path file,
+            @Option(
+                            names = "--voters",
+                            paramLabel = "ID@HOST:PORT,...",
+                            defaultValue = "",
+                            description =
+                                    "the brokers that replace ZooKeeper, each with a free port; default: this one")
+                    String voters)
+            throws InputFileException {
+        try {
+            spec.commandLine().getOut().print(ConfigMigration.migrate(file, voters));
             spec.commandLine().getOut().flush();
             return 0;
         } catch (ConfigException e) {

@@ -1,25 +1,92 @@
 package io.flotilla.cli.node;
 
+import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.server.ServerProcess;
+import io.flotilla.server.config.ConfigException;
+import io.flotilla.server.config.NodeConfig;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
-/** Runs a node in the foreground until it is told to stop. */
+/** Runs a node, in the foreground or as a daemon, and stops or finds the nodes that run from a file. */
 @Command(
         name = "server",
         description = "Run a node. On SIGTERM or SIGINT it transfers leadership and shuts down.",
+        customSynopsis = {
+            "flotilla server [-daemon] FILE [--override KEY=VALUE]...",
+            "       flotilla server stop|status FILE [--override KEY=VALUE]..."
+        },
         mixinStandardHelpOptions = true)
 public final class ServerCommand implements Callable<Integer> {
+    /** As an LSB init script's status. */
+    private static final int NOT_RUNNING = 3;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec spec;
+
+    /** Not subcommands, because a file may be named stop. */
     @Parameters(
             paramLabel = "FILE",
-            description = "the server.properties file; environment variables such as FLOTILLA_LOG_DIRS override it")
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private Path file;
+            arity = "1..2",
+            hideParamSyntax = true,
+            description = "the server.properties file; environment variables such as FLOTILLA_LOG_DIRS override it."
+                    + " stop and status apply to this user's nodes that run from it; status exits with 3 if none does")
+    private List<String> arguments = List.of();
+
+    @Option(
+            names = {"-daemon", "--daemon"},
+            description = "run in the background, and log to server-ID.log in $LOG_DIR (default: logs)")
+    private boolean daemon;
+
+    @Option(
+            names = "--override",
+            paramLabel = "KEY=VALUE",
+            description = "override a key of the file; with stop and status, select the nodes started with it")
+    private Map<String, String> overrides = new LinkedHashMap<>();
 
     @Override
-    public Integer call() {
-        return ServerProcess.run(file, System.getenv());
+    public Integer call() throws IOException, InterruptedException, CommandFailure {
+        Path file = Path.of(arguments.get(arguments.size() - 1));
+        String action = arguments.get(0);
+        if (arguments.size() == 1 && (Files.exists(file) || !action.matches("stop|status"))) {
+            return daemon ? startDaemon(file) : ServerProcess.run(file, overrides, System.getenv());
+        }
+        if (arguments.size() == 1 || daemon || !action.matches("stop|status")) {
+            throw new ParameterException(spec.commandLine(), "expected [-daemon] FILE, stop FILE or status FILE");
+        }
+        List<ProcessHandle> nodes = NodeProcesses.find(file, overrides);
+        if (nodes.isEmpty()) {
+            say("no node runs from " + file);
+            return action.equals("stop") ? 1 : NOT_RUNNING;
+        }
+        if (action.equals("stop")) {
+            NodeProcesses.stop(nodes);
+        }
+        nodes.forEach(node -> say("process " + node.pid() + (action.equals("stop") ? " has stopped" : " is running")));
+        return 0;
+    }
+
+    private int startDaemon(Path file) throws IOException, InterruptedException, CommandFailure {
+        try {
+            say(NodeProcesses.start(file, overrides, NodeConfig.load(file, overrides, System.getenv())));
+            return 0;
+        } catch (ConfigException e) {
+            throw new CommandFailure(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void say(String line) {
+        spec.commandLine().getOut().println(line);
     }
 }

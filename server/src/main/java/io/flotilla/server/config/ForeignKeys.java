@@ -1,50 +1,85 @@
 package io.flotilla.server.config;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.regex.Pattern;
 
-/** Keys that users bring along from Kafka and that mean nothing here, with what to do instead. */
+/** Kafka's broker keys that Flotilla does not have. Tuning keys are ignored with a warning; all others are refused. */
 final class ForeignKeys {
-    private static final Map<String, String> REPLACED = Map.of(
-            "zookeeper.connect", "Flotilla needs no ZooKeeper; name the Raft voters in controller.quorum.voters",
-            "zookeeper.connection.timeout.ms", "Flotilla needs no ZooKeeper; remove it",
-            "zookeeper.session.timeout.ms", "Flotilla needs no ZooKeeper; use broker.session.timeout.ms",
-            "port", "use listeners",
-            "host.name", "use listeners",
-            "advertised.host.name", "use advertised.listeners",
-            "log.dir", "use log.dirs",
-            "controller.listener.names", "the INTERNAL listener serves the controller; remove it",
-            "inter.broker.listener.name", "the INTERNAL listener serves brokers; remove it");
+    private static final String MIGRATE = "; 'flotilla config migrate' converts the file";
 
-    /** Kafka's keys whose feature this version does not have yet. */
-    private static final Set<String> NOT_IN_THIS_VERSION = Set.of(
-            "auto.create.topics.enable",
-            "compression.type",
-            "delete.topic.enable",
-            "log.flush.interval.messages",
-            "log.flush.interval.ms",
-            "num.io.threads",
-            "num.network.threads",
-            "num.replica.fetchers",
-            "replica.fetch.max.bytes",
-            "replica.fetch.wait.max.ms",
-            "socket.receive.buffer.bytes",
-            "socket.request.max.bytes",
-            "socket.send.buffer.bytes",
-            "transaction.state.log.min.isr",
-            "transaction.state.log.replication.factor");
+    private static final Map<String, String> REPLACED = Map.of(
+            "zookeeper.connect", "Flotilla needs no ZooKeeper; name the voters in controller.quorum.voters" + MIGRATE,
+            "port", "use listeners" + MIGRATE,
+            "host.name", "use listeners" + MIGRATE,
+            "advertised.host.name", "use advertised.listeners" + MIGRATE,
+            "advertised.port", "use advertised.listeners" + MIGRATE,
+            "inter.broker.listener.name", "it needs controller.listener.names, as in Kafka" + MIGRATE,
+            "listener.security.protocol.map", "it needs controller.listener.names, as in Kafka" + MIGRATE);
+
+    private static final Pattern SECURITY = Pattern.compile("(ssl|sasl|security|authorizer|principal|delegation\\.token"
+            + "|listener\\.name|password\\.encoder)\\..*|super\\.users|allow\\.everyone\\.if\\.no\\.acl\\.found"
+            + "|.*\\.policy\\.class\\.name|connections\\.max\\.reauth\\.ms");
+
+    /** Without effect, by the reason. */
+    private static final Map<String, String> IGNORED = Map.of(
+            "Flotilla sizes its own threads, queues and socket buffers",
+            """
+            background.threads num.io.threads num.network.threads num.replica.fetchers
+            num.replica.alter.log.dirs.threads group.coordinator.threads queued.max.requests queued.max.request.bytes
+            socket.listen.backlog.size socket.receive.buffer.bytes socket.send.buffer.bytes
+            replica.socket.receive.buffer.bytes offsets.load.buffer.size log.cleaner.io.buffer.size
+            log.cleaner.io.buffer.load.factor fetch.purgatory.purge.interval.requests
+            producer.purgatory.purge.interval.requests max.incremental.fetch.session.cache.slots""",
+            "the limit is fixed; see docs/limits.md",
+            "socket.request.max.bytes fetch.max.bytes",
+            "Flotilla's replication and quorum have their own timing and sizes",
+            """
+            replica.fetch.backoff.ms replica.fetch.max.bytes replica.fetch.min.bytes replica.fetch.response.max.bytes
+            replica.fetch.wait.max.ms replica.socket.timeout.ms replica.high.watermark.checkpoint.interval.ms
+            controlled.shutdown.max.retries controlled.shutdown.retry.backoff.ms controller.socket.timeout.ms
+            controller.quorum.election.backoff.max.ms controller.quorum.fetch.timeout.ms
+            controller.quorum.request.timeout.ms controller.quorum.retry.backoff.ms request.timeout.ms
+            offsets.commit.timeout.ms offsets.commit.required.acks""",
+            "log.durability decides when records are fsynced",
+            """
+            log.flush.interval.messages log.flush.interval.ms log.flush.scheduler.interval.ms
+            log.flush.offset.checkpoint.interval.ms log.flush.start.offset.checkpoint.interval.ms""",
+            "Flotilla has its own storage format, and keeps each producer's codec",
+            """
+            compression.type log.index.interval.bytes log.index.size.max.bytes log.preallocate log.roll.jitter.ms
+            log.roll.jitter.hours log.message.format.version log.message.downconversion.enable
+            inter.broker.protocol.version offsets.topic.compression.codec offsets.topic.segment.bytes""",
+            "node ids are never generated",
+            "broker.id.generation.enable reserved.broker.max.id",
+            "Flotilla has no transactions or share groups",
+            """
+            transaction.max.timeout.ms transaction.state.log.min.isr transaction.state.log.num.partitions
+            transaction.state.log.replication.factor transaction.state.log.segment.bytes transactional.id.expiration.ms
+            share.coordinator.state.topic.min.isr share.coordinator.state.topic.num.partitions
+            share.coordinator.state.topic.replication.factor""",
+            "both of Kafka's consumer protocols are always available",
+            "group.coordinator.rebalance.protocols");
 
     private ForeignKeys() {}
 
-    /** What to do about the key; empty when nobody has heard of it. */
+    /** Why a key has no effect, if it is safe to ignore. */
+    static Optional<String> ignoredBecause(String key) {
+        return IGNORED.entrySet().stream()
+                .filter(group -> List.of(group.getValue().split("\\s+")).contains(key))
+                .map(Map.Entry::getKey)
+                .findFirst();
+    }
+
+    /** What to do about a refused key; empty if Kafka does not have it either. */
     static Optional<String> advice(String key) {
-        String replacement = REPLACED.get(key);
-        if (replacement != null) {
-            return Optional.of(replacement);
+        if (SECURITY.matcher(key).matches()) {
+            return Optional.of("Flotilla has no TLS, authentication or authorization, and never ignores a security"
+                    + " setting; remove it only if the network is trusted");
         }
-        return NOT_IN_THIS_VERSION.contains(key)
-                ? Optional.of("this version does not support the feature; remove it")
-                : Optional.empty();
+        return Optional.ofNullable(REPLACED.get(key))
+                .or(() -> Optional.of("Flotilla needs no ZooKeeper" + MIGRATE)
+                        .filter(text -> key.startsWith("zookeeper.")));
     }
 }

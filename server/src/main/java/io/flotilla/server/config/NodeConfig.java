@@ -32,6 +32,7 @@ public record NodeConfig(
         Optional<String> rack,
         Listeners listeners,
         NetworkConfig network,
+        KafkaConfig kafka,
         HttpApiConfig httpApi,
         Quorum quorum,
         Storage storage,
@@ -152,7 +153,13 @@ public record NodeConfig(
 
     /** Reads a node's configuration; throws ConfigException with everything that is wrong with it. */
     public static NodeConfig load(Path file, Map<String, String> environment) throws ConfigException {
-        return of(file.toString(), ServerProperties.load(file, environment));
+        return load(file, Map.of(), environment);
+    }
+
+    /** The same with overrides from the command line. */
+    public static NodeConfig load(Path file, Map<String, String> overrides, Map<String, String> environment)
+            throws ConfigException {
+        return of(file.toString(), ServerProperties.load(file, overrides, environment));
     }
 
     /** As {@link #load}, from properties that are already checked one by one. */
@@ -182,6 +189,7 @@ public record NodeConfig(
                 rack.isBlank() ? Optional.empty() : Optional.of(rack),
                 listeners,
                 NetworkConfig.of(properties),
+                KafkaConfig.of(properties),
                 HttpApiConfig.of(properties, listeners),
                 new Quorum(
                         voters,

@@ -9,10 +9,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * The values of a server.properties file with environment overrides applied, each checked on its own. An invalid value
@@ -20,6 +22,8 @@ import java.util.Set;
  * report everything at once. Not modified once its factory method returns.
  */
 public final class ServerProperties {
+    private static final String BROKER_ID = "broker.id";
+
     private final Map<ServerKey, String> values = new EnumMap<>(ServerKey.class);
     /** For each key that is set, the prefix of its messages: the line or the environment variable. */
     private final Map<ServerKey, String> origins = new EnumMap<>(ServerKey.class);
@@ -29,54 +33,112 @@ public final class ServerProperties {
     private final List<String> warnings = new ArrayList<>();
     private final String source;
 
-    private ServerProperties(
-            String source, Map<String, String> entries, Map<String, Integer> lines, Map<String, String> environment) {
+    private ServerProperties(String source) {
         this.source = source;
-        entries.forEach((name, value) -> {
-            String origin = lines.containsKey(name) ? "line " + lines.get(name) + ": " : "";
-            known(name, origin).ifPresent(key -> {
-                origins.put(key, origin);
-                if (values.put(key, value.trim()) != null) {
-                    problems.add(origin + "broker.id and node.id are the same key; set one of them");
-                }
-            });
-        });
-        for (ServerKey key : ServerKey.values()) {
-            String override = environment.get(key.environmentVariable());
-            if (override != null) {
-                values.put(key, override.trim());
-                origins.put(key, key.environmentVariable() + ": ");
-            }
-            check(key);
-        }
     }
 
     /**
      * Reads a file.
      *
-     * @param environment variables such as FLOTILLA_LOG_DIRS override the file
+     * @param overrides from the command line; they override the file
+     * @param environment variables such as FLOTILLA_LOG_DIRS override both
      * @throws ConfigException if the file cannot be read
      */
-    public static ServerProperties load(Path path, Map<String, String> environment) throws ConfigException {
+    public static ServerProperties load(Path path, Map<String, String> overrides, Map<String, String> environment)
+            throws ConfigException {
         try {
             PropertiesFile file = PropertiesFile.read(path);
-            ServerProperties properties =
-                    new ServerProperties(path.toString(), file.values(), file.lines(), environment);
-            properties.problems.addAll(0, file.problems());
+            var properties = new ServerProperties(path.toString());
+            properties.problems.addAll(file.problems());
             properties.warnings.addAll(file.warnings());
-            return properties;
+            Map<String, String> prefixes = new TreeMap<>();
+            file.lines().forEach((name, line) -> prefixes.put(name, "line " + line + ": "));
+            Map<String, String> entries = new LinkedHashMap<>(file.values());
+            renameAliases(entries).forEach((old, name) -> prefixes.put(name, prefixes.getOrDefault(old, "")));
+            Map<String, String> renamed = new LinkedHashMap<>(overrides);
+            renameAliases(renamed);
+            entries.putAll(renamed);
+            renamed.keySet().forEach(name -> prefixes.put(name, "command line: "));
+            addEnvironment(environment, entries, prefixes);
+            StorageBootstrap.addTo(entries);
+            return properties.with(entries, prefixes);
         } catch (InputFileException e) {
             throw new ConfigException(path.toString(), List.of(e.problem()), List.of());
         }
     }
 
     /** As {@link #load}, from entries that are already read; {@code source} names them in messages. */
-    public static ServerProperties of(String source, Map<String, String> entries, Map<String, String> environment) {
-        return new ServerProperties(source, entries, Map.of(), environment);
+    public static ServerProperties of(String source, Map<String, String> given, Map<String, String> environment) {
+        Map<String, String> entries = new LinkedHashMap<>(given);
+        Map<String, String> prefixes = new TreeMap<>();
+        renameAliases(entries);
+        addEnvironment(environment, entries, prefixes);
+        return new ServerProperties(source).with(entries, prefixes);
+    }
+
+    /** Replaces Kafka's older names, and returns what it replaced. As in Kafka, log.dirs wins over log.dir. */
+    static Map<String, String> renameAliases(Map<String, String> entries) {
+        Map<String, String> renamed = new TreeMap<>();
+        String dir = entries.remove("log.dir");
+        if (dir != null && entries.putIfAbsent(ServerKey.LOG_DIRS.key(), dir) == null) {
+            renamed.put("log.dir", ServerKey.LOG_DIRS.key());
+        }
+        String id = entries.get(BROKER_ID);
+        if (id != null
+                && entries.getOrDefault(ServerKey.NODE_ID.key(), id).trim().equals(id.trim())) {
+            entries.remove(BROKER_ID);
+            entries.put(ServerKey.NODE_ID.key(), id);
+            renamed.put(BROKER_ID, ServerKey.NODE_ID.key());
+        }
+        return renamed;
+    }
+
+    private static void addEnvironment(
+            Map<String, String> environment, Map<String, String> entries, Map<String, String> prefixes) {
+        for (ServerKey key : ServerKey.values()) {
+            String override = environment.get(key.environmentVariable());
+            if (override != null) {
+                entries.put(key.key(), override);
+                prefixes.put(key.key(), key.environmentVariable() + ": ");
+            }
+        }
+    }
+
+    /** @param prefixes for the messages about each entry */
+    private ServerProperties with(Map<String, String> entries, Map<String, String> prefixes) {
+        try {
+            warnings.addAll(KraftFile.translate(entries));
+        } catch (IllegalArgumentException e) {
+            String problem = ErrorMessages.excerpt(ErrorMessages.describe(e));
+            problems.add(prefixes.getOrDefault(problem.split("[ =:]", 2)[0], "") + problem);
+            KraftFile.KEYS.forEach(entries::remove);
+            entries.remove(problem.split("[ =:]", 2)[0]);
+            entries.putIfAbsent(ServerKey.CLUSTER_ID.key(), "unknown");
+            invalid.addAll(List.of(
+                    ServerKey.LISTENERS,
+                    ServerKey.CONTROLLER_QUORUM_VOTERS,
+                    ServerKey.CONTROLLER_QUORUM_BOOTSTRAP_SERVERS));
+        }
+        entries.forEach((name, value) -> {
+            String origin = prefixes.getOrDefault(name, "");
+            Optional<String> ignored = ForeignKeys.ignoredBecause(name);
+            if (ignored.isPresent()) {
+                warnings.add(origin + name + " has no effect: " + ignored.get());
+            } else if (name.equals(BROKER_ID)) {
+                problems.add(origin + "broker.id and node.id are the same key; set one of them");
+            } else {
+                known(name, origin).ifPresent(key -> {
+                    origins.put(key, origin);
+                    values.put(key, value.trim());
+                });
+            }
+        });
+        Arrays.stream(ServerKey.values()).forEach(this::check);
+        return this;
     }
 
     private Optional<ServerKey> known(String name, String origin) {
-        Optional<ServerKey> key = ServerKey.named(name.equals("broker.id") ? ServerKey.NODE_ID.key() : name);
+        Optional<ServerKey> key = ServerKey.named(name);
         if (key.isEmpty()) {
             String advice = ForeignKeys.advice(name)
                     .or(() -> Suggestion.nearest(name, ServerKey.names()).map(near -> "did you mean " + near + "?"))

@@ -71,7 +71,7 @@ public final class ClassPathNode extends ForkedNode {
         Thread watchdog = new Thread(ClassPathNode::haltWithParent, "parent-watchdog");
         watchdog.setDaemon(true);
         watchdog.start();
-        System.exit(ServerProcess.run(Path.of(args[0]), Map.of()));
+        System.exit(ServerProcess.run(Path.of(args[0]), Map.of(), Map.of()));
     }
 
     /** The kernel closes the parent's end of stdin however it exits, even on SIGKILL. */

@@ -69,6 +69,7 @@ public final class AdminApi {
     private final ControllerForwarder controller;
     private final RevisionWaiter revisions;
     private final DescribeConfigsHandler configs;
+    private final boolean deletesTopics;
     private final ReplicaVerifier verifier;
     private final DeleteRecordsHandler deletion;
     private final DescribeLogDirsHandler logDirs;
@@ -84,6 +85,9 @@ public final class AdminApi {
         this.controller = controller;
         this.revisions = revisions;
         this.configs = new DescribeConfigsHandler(configs);
+        this.deletesTopics = configs.settings().stream()
+                .noneMatch(setting -> setting.key().equals("delete.topic.enable")
+                        && setting.value().equals("false"));
         this.verifier = new ReplicaVerifier(peers, image);
         this.deletion = new DeleteRecordsHandler(peers, image, clock);
         this.logDirs = new DescribeLogDirsHandler(peers, image);
@@ -113,6 +117,11 @@ public final class AdminApi {
     }
 
     public CompletionStage<DeleteTopicsResponse> deleteTopics(DeleteTopicsRequest request, CallContext caller) {
+        if (!deletesTopics) {
+            return CompletableFuture.failedFuture(FlotillaError.notApplied(
+                            ErrorCode.TOPIC_DELETION_DISABLED, "this broker has delete.topic.enable=false")
+                    .exception());
+        }
         var forwarded = request.toBuilder()
                 .setRequestId(orRandomId(request.getRequestId()))
                 .build();

@@ -38,7 +38,7 @@ record DirectoryMetadata(
     static final String LOCK = ".lock";
 
     private static final String SET_ASIDE = ".unknown-";
-    private static final Set<String> HARMLESS = Set.of(LOCK, "lost+found", "__metadata");
+    private static final Set<String> HARMLESS = Set.of(LOCK, "lost+found", "__metadata", "bootstrap.properties");
 
     static DirectoryMetadata load(Disk disk, DirectorySettings settings, Executor recovery) {
         disk.syncDirectory(""); // after a crash, a rename may not be durable yet

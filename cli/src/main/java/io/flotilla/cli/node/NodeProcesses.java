@@ -1,0 +1,146 @@
+package io.flotilla.cli.node;
+
+import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.time.SystemClock;
+import io.flotilla.server.config.NodeConfig;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Starts nodes in the background, and finds them by their arguments, as Kafka's scripts do. No pid file can go stale.
+ */
+final class NodeProcesses {
+    private static final String MAIN = "io.flotilla.cli.Main";
+    private static final long START_SECONDS = 30;
+    private static final long STOP_SECONDS = 120;
+    private static final long POLL_MS = 50;
+    private static final int LOG_BYTES_MAX = 1 << 20;
+
+    private NodeProcesses() {}
+
+    /** Starts a copy of this JVM, waits until it listens, and says how it went. */
+    static String start(Path file, Map<String, String> overrides, NodeConfig config)
+            throws IOException, InterruptedException, CommandFailure {
+        Path log = Files.createDirectories(Path.of(System.getenv().getOrDefault("LOG_DIR", "logs")))
+                .resolve("server-" + config.nodeId() + ".log");
+        long logStart = Files.exists(log) ? Files.size(log) : 0;
+        var builder = new ProcessBuilder(command(file, overrides))
+                .redirectInput(new File("/dev/null"))
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+        // The JDK cannot read the arguments of a process if they exceed 4 KiB.
+        builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
+        Process process = builder.start();
+        String where = " as process " + process.pid() + "; its log is " + log;
+        String ready = (config.broker() ? BrokerRegistration.CLIENT_LISTENER : BrokerRegistration.INTERNAL_LISTENER)
+                + " listener on ";
+        Clock clock = new SystemClock();
+        long deadlineNanos = clock.nanos() + TimeUnit.SECONDS.toNanos(START_SECONDS);
+        while (!process.waitFor(POLL_MS, TimeUnit.MILLISECONDS)) {
+            if (read(log, logStart).contains(ready)) {
+                return "node " + config.nodeId() + " is running" + where;
+            }
+            if (clock.nanos() - deadlineNanos > 0) {
+                return "node " + config.nodeId() + " is still starting" + where;
+            }
+        }
+        throw new CommandFailure("the node exited with " + process.exitValue() + "; from " + log + ":\n"
+                + read(log, logStart).strip());
+    }
+
+    /** A session of its own keeps the terminal's signals from the node. macOS has only nohup. */
+    private static List<String> command(Path file, Map<String, String> overrides) {
+        List<String> command = new ArrayList<>();
+        command.add(Files.isExecutable(Path.of("/usr/bin/setsid")) ? "/usr/bin/setsid" : "nohup");
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
+        // The launcher keeps these from this JVM, which must not take the node's JMX or debug port.
+        Stream.of(System.getenv().getOrDefault("FLOTILLA_OPTS", "").split("\\s+"))
+                .filter(option -> !option.isEmpty())
+                .forEach(command::add);
+        command.addAll(List.of(MAIN, "server", file.toAbsolutePath().toString()));
+        overrides.forEach((key, value) -> command.addAll(List.of("--override", key + "=" + value)));
+        return command;
+    }
+
+    private static String read(Path log, long from) throws IOException {
+        try (InputStream input = Files.newInputStream(log)) {
+            input.skipNBytes(from);
+            return new String(input.readNBytes(LOG_BYTES_MAX), StandardCharsets.UTF_8);
+        }
+    }
+
+    /** This user's nodes that run from the file, with at least these overrides. */
+    static List<ProcessHandle> find(Path file, Map<String, String> overrides) throws IOException {
+        Path real = file.toRealPath();
+        Optional<String> user = ProcessHandle.current().info().user();
+        return ProcessHandle.allProcesses()
+                .filter(process -> process.info().user().equals(user) && runs(process, real, overrides))
+                .toList();
+    }
+
+    private static boolean runs(ProcessHandle process, Path file, Map<String, String> overrides) {
+        List<String> all = List.of(process.info().arguments().orElse(new String[0]));
+        int main = Collections.indexOfSubList(all, List.of(MAIN, "server"));
+        if (main < 0) {
+            return false;
+        }
+        List<String> arguments = all.subList(main + 2, all.size()).stream()
+                .map(argument -> argument.replaceFirst("^--override=", ""))
+                .toList();
+        boolean tool =
+                arguments.size() > 1 && arguments.stream().anyMatch(word -> word.matches("stop|status|--?daemon"));
+
+        return !tool
+                && overrides.entrySet().stream()
+                        .allMatch(each -> arguments.contains(each.getKey() + "=" + each.getValue()))
+                && arguments.stream().anyMatch(argument -> isSameFile(asSeenBy(process, argument), file));
+    }
+
+    /** A process in a container has its own root, where the same path is another file. */
+    private static Path asSeenBy(ProcessHandle process, String path) {
+        Path proc = Path.of("/proc", Long.toString(process.pid()));
+        return Files.exists(proc)
+                ? Path.of(proc.toString(), path.startsWith("/") ? "root" : "cwd", path)
+                : Path.of(path);
+    }
+
+    private static boolean isSameFile(Path candidate, Path file) {
+        try {
+            return Files.isSameFile(candidate, file);
+        } catch (IOException notAFile) {
+            return false;
+        }
+    }
+
+    /** Sends SIGTERM and waits for the controlled shutdown. */
+    static void stop(List<ProcessHandle> nodes) throws InterruptedException, CommandFailure {
+        nodes.forEach(ProcessHandle::destroy);
+        Clock clock = new SystemClock();
+        long deadlineNanos = clock.nanos() + TimeUnit.SECONDS.toNanos(STOP_SECONDS);
+        for (ProcessHandle node : nodes) {
+            // An exited process that no parent has reaped is still alive, but has no arguments.
+            while (node.info().arguments().isPresent()) {
+                if (clock.nanos() - deadlineNanos > 0) {
+                    throw new CommandFailure("process " + node.pid() + " has not stopped within " + STOP_SECONDS
+                            + " s; see its log, or kill it");
+                }
+                TimeUnit.MILLISECONDS.sleep(POLL_MS);
+            }
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.flotilla.cli.node;
+
+import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.server.config.ConfigException;
+import io.flotilla.server.config.StorageBootstrap;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The steps of Kafka's {@code kafka-storage.sh}. A node formats its directories by itself, so both are optional. */
+@Command(name = "storage", description = "Generate a cluster id, or record one for a file that has no cluster.id.")
+public final class StorageCommand {
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec spec;
+
+    /** Without any of these, the file decides. */
+    static final class InitialQuorum {
+        @Option(
+                names = {"-s", "--standalone"},
+                description = "this controller is the only initial voter")
+        private boolean standalone;
+
+        @Option(
+                names = {"-I", "--initial-controllers"},
+                paramLabel = "ID@HOST:PORT,...",
+                description = "the initial voters' controller listeners; Kafka's directory ids are ignored")
+        private String controllers = "";
+
+        @Option(
+                names = {"-N", "--no-initial-controllers"},
+                description = "this node joins an existing quorum")
+        private boolean none;
+    }
+
+    @Command(name = "random-uuid", description = "Print a new cluster id.")
+    void randomUuid() {
+        spec.commandLine().getOut().println(StorageBootstrap.clusterId(UUID.randomUUID()));
+    }
+
+    @Command(name = "format", description = "Record the cluster id and the initial quorum in a node's directories.")
+    void format(
+            @Option(
+                            names = {"-c", "--config"},
+                            required = true,
+                            paramLabel = "FILE",
+                            description = "the server.properties file")
+                    Path file,
+            @Option(
+                            names = {"-t", "--cluster-id"},
+                            required = true,
+                            paramLabel = "ID",
+                            description = "the same on every node")
+                    String clusterId,
+            @Option(
+                            names = {"-g", "--ignore-formatted"},
+                            description = "succeed if the directory already has this cluster id")
+                    boolean ignoreFormatted,
+            @ArgGroup @Nullable InitialQuorum given)
+            throws IOException, CommandFailure {
+        InitialQuorum quorum = given == null ? new InitialQuorum() : given;
+        Optional<Boolean> standalone = Optional.of(quorum.standalone).filter(value -> value || quorum.none);
+        List<Path> formatted;
+        try {
+            formatted = StorageBootstrap.format(file, System.getenv(), clusterId, standalone, quorum.controllers);
+        } catch (ConfigException e) {
+            throw new CommandFailure(String.valueOf(e.getMessage()));
+        }
+        if (formatted.isEmpty() && !ignoreFormatted) {
+            throw new CommandFailure("the node is already formatted; pass --ignore-formatted to accept that");
+        }
+        spec.commandLine()
+                .getOut()
+                .println((formatted.isEmpty() ? "already formatted" : "formatted " + formatted) + " for cluster "
+                        + clusterId);
+    }
+}

@@ -1,0 +1,128 @@
+package io.flotilla.server.config;
+
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.server.input.ErrorMessages;
+import io.flotilla.server.input.InputFileException;
+import io.flotilla.server.input.PropertiesFile;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Converts a Kafka broker's file, of the ZooKeeper era or KRaft, to Flotilla's own keys. */
+public final class ConfigMigration {
+    private static final String LISTENERS = ServerKey.LISTENERS.key();
+    private static final String ADVERTISED = ServerKey.ADVERTISED_LISTENERS.key();
+
+    private final Map<String, String> entries;
+    private final List<String> notes = new ArrayList<>();
+
+    private ConfigMigration(Map<String, String> entries) {
+        this.entries = new LinkedHashMap<>(entries);
+    }
+
+    /**
+     * The new file, with a comment for each change.
+     *
+     * @param voters {@code id@host:port,...} of the brokers that become controllers; empty for a single node
+     * @throws ConfigException if the result would not start
+     */
+    public static String migrate(Path path, String voters) throws ConfigException, InputFileException {
+        PropertiesFile file = PropertiesFile.read(path);
+        if (!file.problems().isEmpty()) {
+            throw new ConfigException(path.toString(), file.problems(), List.of());
+        }
+        var migration = new ConfigMigration(file.values());
+        try {
+            migration.run(voters);
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(
+                    path.toString(), List.of(ErrorMessages.excerpt(ErrorMessages.describe(e))), List.of());
+        }
+        NodeConfig.of(path.toString(), ServerProperties.of(path.toString(), migration.entries, Map.of()));
+        var text = new StringBuilder();
+        migration.notes.forEach(
+                note -> text.append("# ").append(ErrorMessages.excerpt(note)).append('\n'));
+        migration.entries.forEach((key, value) -> text.append(key)
+                .append('=')
+                .append(value.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r"))
+                .append('\n'));
+        return text.toString();
+    }
+
+    private void run(String voters) throws InputFileException {
+        for (String key : List.copyOf(entries.keySet())) {
+            String value = entries.getOrDefault(key, "").trim();
+            String bare = value.replaceFirst("\\s+#.*", "");
+            entries.put(key, bare);
+            if (!bare.equals(value)) {
+                notes.add("removed the comment after " + key + ", which was part of its value");
+            }
+            ForeignKeys.ignoredBecause(key)
+                    .or(() -> Optional.of("Flotilla needs no ZooKeeper").filter(reason -> key.startsWith("zookeeper.")))
+                    .ifPresent(reason -> {
+                        entries.remove(key);
+                        notes.add("removed " + key + ": " + reason);
+                    });
+        }
+        ServerProperties.renameAliases(entries).forEach((old, name) -> notes.add("renamed " + old + " to " + name));
+        StorageBootstrap.addTo(entries);
+        if (!entries.containsKey(KraftFile.CONTROLLER_LISTENER_NAMES)) {
+            replaceHostAndPort();
+            addQuorum(voters);
+        } else if (!voters.isEmpty()) {
+            throw new IllegalArgumentException("this is a KRaft file, which names its controllers; leave out --voters");
+        }
+        notes.addAll(KraftFile.translate(entries));
+        notes.add("log.dirs must be empty directories: Flotilla does not read Kafka's logs");
+    }
+
+    /** The keys that preceded listeners count only without them. */
+    private void replaceHostAndPort() {
+        String port = take("port", "9092");
+        String host = take("host.name", "");
+        String advertisedPort = take("advertised.port", port);
+        String advertisedHost = take("advertised.host.name", host);
+        if (entries.putIfAbsent(LISTENERS, "PLAINTEXT://" + host + ":" + port) == null) {
+            entries.putIfAbsent(ADVERTISED, "PLAINTEXT://" + advertisedHost + ":" + advertisedPort);
+        }
+    }
+
+    private String take(String key, String fallback) {
+        String value = entries.remove(key);
+        if (value != null) {
+            notes.add("removed " + key + ": listeners and advertised.listeners replace it");
+        }
+        return value == null ? fallback : value;
+    }
+
+    private void addQuorum(String voterList) {
+        String id = entries.getOrDefault(ServerKey.NODE_ID.key(), "");
+        if (ServerKey.NODE_ID.defect(id).isPresent()) {
+            throw new IllegalArgumentException("broker.id must be set to a number from 0; Flotilla generates no ids");
+        }
+        Map<String, Endpoint> listeners = KraftFile.listeners(LISTENERS, entries.getOrDefault(LISTENERS, ""));
+        Endpoint first = listeners.values().stream()
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("listeners is empty"));
+        Map<Integer, Endpoint> voters = KraftFile.parsed("--voters", voterList, VoterList::parse);
+        if (voters.isEmpty()) {
+            int port = 1
+                    + listeners.values().stream().mapToInt(Endpoint::port).max().orElseThrow();
+            voters.put(
+                    Integer.valueOf(id), new Endpoint(first.isWildcard() ? KraftFile.hostName() : first.host(), port));
+            notes.add("this node is a cluster of its own; for several, migrate each file with the same --voters");
+        }
+        Endpoint voter = voters.get(Integer.valueOf(id));
+        if (voter != null) {
+            listeners.put("CONTROLLER", new Endpoint(first.host(), voter.port()));
+        }
+        entries.put(LISTENERS, KraftFile.format(listeners, "://"));
+        entries.put(KraftFile.CONTROLLER_LISTENER_NAMES, "CONTROLLER");
+        entries.put(ServerKey.CONTROLLER_QUORUM_VOTERS.key(), KraftFile.format(voters, "@"));
+        entries.put(ServerKey.PROCESS_ROLES.key(), voter == null ? "broker" : "broker,controller");
+        notes.add("added process.roles: controllers take the place of ZooKeeper");
+    }
+}

@@ -1,0 +1,262 @@
+package io.flotilla.server.config;
+
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.BrokerRegistration;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Translates the listeners and quorum of a Kafka KRaft file to Flotilla's keys. Kafka's controller listener becomes
+ * INTERNAL. The ports that Kafka does not have are at fixed offsets, so that every node derives the same ones.
+ */
+final class KraftFile {
+    /** KRaft requires this key, and Flotilla's own files do not have it. */
+    static final String CONTROLLER_LISTENER_NAMES = "controller.listener.names";
+
+    private static final String PROTOCOL_MAP = "listener.security.protocol.map";
+
+    /** What only Kafka has, or writes in a syntax of its own. */
+    static final List<String> KEYS = List.of(
+            CONTROLLER_LISTENER_NAMES,
+            PROTOCOL_MAP,
+            "inter.broker.listener.name",
+            "security.inter.broker.protocol",
+            StorageBootstrap.STANDALONE,
+            "listeners",
+            "advertised.listeners");
+
+    /** From a controller's port to its Raft port, and from a broker's only port to its INTERNAL port. */
+    private static final int PEER_PORT_OFFSET = 1_000;
+
+    /** From the INTERNAL port. */
+    private static final int HTTP_PORT_OFFSET = 2_000;
+
+    private static final String PLAINTEXT = "PLAINTEXT";
+    private static final String WILDCARD = "0.0.0.0";
+    private static final String VOTERS = ServerKey.CONTROLLER_QUORUM_VOTERS.key();
+    private static final String BOOTSTRAP = ServerKey.CONTROLLER_QUORUM_BOOTSTRAP_SERVERS.key();
+
+    private final Map<String, String> entries;
+    private final List<String> notes = new ArrayList<>();
+    private final Map<String, Endpoint> kafkaBound;
+    private final Map<String, Endpoint> kafkaAdvertised;
+    private final Map<String, Endpoint> bound = new LinkedHashMap<>();
+    private final Map<String, Endpoint> advertised = new LinkedHashMap<>();
+    private final Map<Integer, Endpoint> voters;
+
+    private KraftFile(Map<String, String> entries) {
+        this.entries = entries;
+        this.kafkaBound = listeners(ServerKey.LISTENERS.key(), entries.getOrDefault("listeners", "PLAINTEXT://:9092"));
+        this.kafkaAdvertised =
+                listeners(ServerKey.ADVERTISED_LISTENERS.key(), text(ServerKey.ADVERTISED_LISTENERS.key()));
+        this.voters = parsed(VOTERS, text(VOTERS), VoterList::parse);
+    }
+
+    /**
+     * Rewrites the entries, and explains what it derived. Changes nothing unless they are a KRaft file.
+     *
+     * @throws IllegalArgumentException with a message that starts with the key at fault
+     */
+    static List<String> translate(Map<String, String> entries) {
+        if (!entries.containsKey(CONTROLLER_LISTENER_NAMES)) {
+            return List.of();
+        }
+        var file = new KraftFile(entries);
+        file.requirePlaintext();
+        file.mapListeners();
+        file.mapQuorum();
+        KEYS.forEach(entries::remove);
+        entries.put(ServerKey.LISTENERS.key(), format(file.bound, "://"));
+        entries.put(ServerKey.ADVERTISED_LISTENERS.key(), format(file.advertised, "://"));
+        return file.notes;
+    }
+
+    /** Kafka's syntax: any name, in any case, and an empty host for all addresses. */
+    static Map<String, Endpoint> listeners(String key, String text) {
+        Map<String, Endpoint> listeners = new LinkedHashMap<>();
+        for (String listener : list(text)) {
+            String[] parts = listener.split("://", 2);
+            if (parts.length < 2) {
+                throw new IllegalArgumentException(key + ": '" + listener + "' is not NAME://host:port");
+            }
+            Endpoint endpoint = parsed(key, parts[1].startsWith(":") ? WILDCARD + parts[1] : parts[1], Endpoint::parse);
+            if (listeners.put(upper(parts[0]), endpoint) != null) {
+                throw new IllegalArgumentException(key + ": listener " + parts[0] + " is listed twice");
+            }
+        }
+        return listeners;
+    }
+
+    private void requirePlaintext() {
+        Map<String, String> protocols = new TreeMap<>();
+        for (String mapping : list(text(PROTOCOL_MAP))) {
+            String[] parts = upper(mapping).split("\\s*:\\s*", 2);
+            protocols.put(parts[0], parts[parts.length - 1]);
+        }
+        Set<String> used = new LinkedHashSet<>(kafkaBound.keySet());
+        used.addAll(controllerNames());
+        used.addAll(list(upper(text("security.inter.broker.protocol"))));
+        for (String name : used) {
+            boolean plainByDefault = controllerNames().contains(name) && !name.matches("SSL|SASL_.*");
+            String protocol = protocols.getOrDefault(name, plainByDefault ? PLAINTEXT : name);
+            if (!protocol.equals(PLAINTEXT)) {
+                throw new IllegalArgumentException(
+                        "listeners: " + name + " is not mapped to PLAINTEXT in " + PROTOCOL_MAP
+                                + ". Flotilla has no TLS or authentication, and never ignores a security setting");
+            }
+        }
+        for (String name : kafkaAdvertised.keySet()) {
+            if (!kafkaBound.containsKey(name)) {
+                throw new IllegalArgumentException(
+                        "advertised.listeners contains " + name + ", which is not in listeners");
+            }
+        }
+    }
+
+    private void mapListeners() {
+        List<String> names = new ArrayList<>(kafkaBound.keySet());
+        Optional<String> controller =
+                controllerNames().stream().filter(names::contains).findFirst();
+        names.removeAll(controllerNames());
+        String interBroker = upper(entries.getOrDefault("inter.broker.listener.name", PLAINTEXT));
+        boolean separate = names.size() == 2 && names.remove(interBroker);
+        if (names.size() > 1) {
+            throw new IllegalArgumentException(
+                    "listeners has " + names + " for clients; Flotilla has one client listener");
+        }
+        names.forEach(name -> map(name, BrokerRegistration.CLIENT_LISTENER, 0));
+        if (controller.isPresent()) {
+            map(controller.get(), BrokerRegistration.INTERNAL_LISTENER, 0);
+            map(controller.get(), NodeConfig.RAFT_LISTENER, PEER_PORT_OFFSET);
+        } else if (separate) {
+            map(interBroker, BrokerRegistration.INTERNAL_LISTENER, 0);
+        } else {
+            names.forEach(name -> map(name, BrokerRegistration.INTERNAL_LISTENER, PEER_PORT_OFFSET));
+        }
+        notes.add("Kafka's listeners " + kafkaBound.keySet() + " become " + format(bound, "://"));
+        if (separate) {
+            notes.add(
+                    "clients cannot use the inter-broker listener " + interBroker + "; point them at " + names.get(0));
+        }
+        Endpoint internal = bound.get(BrokerRegistration.INTERNAL_LISTENER);
+        if (internal != null && !entries.containsKey(ServerKey.HTTP_LISTENER.key())) {
+            derive(
+                    ServerKey.HTTP_LISTENER.key(),
+                    shifted(internal, HTTP_PORT_OFFSET).toString());
+        }
+    }
+
+    private void map(String kafkaName, String name, int portOffset) {
+        Endpoint own = Objects.requireNonNull(kafkaBound.get(kafkaName));
+        Endpoint voter = controllerNames().contains(kafkaName) ? voters.get(nodeId()) : null;
+        Endpoint told = kafkaAdvertised.getOrDefault(kafkaName, voter == null ? own : voter);
+        bound.put(name, shifted(own, portOffset));
+        advertised.put(name, shifted(told.isWildcard() ? new Endpoint(hostName(), told.port()) : told, portOffset));
+    }
+
+    /** A controller that is its own only bootstrap server is the whole quorum, as in Kafka's stock file. */
+    private void mapQuorum() {
+        List<Endpoint> controllers = parsed(BOOTSTRAP, text(BOOTSTRAP), EndpointList::parse);
+        Endpoint self = advertised.get(BrokerRegistration.INTERNAL_LISTENER);
+        String formatted = text(StorageBootstrap.STANDALONE);
+        if (voters.isEmpty()
+                && self != null
+                && bound.containsKey(NodeConfig.RAFT_LISTENER)
+                && (formatted.isEmpty() ? controllers.equals(List.of(self)) : formatted.equals("true"))) {
+            voters.put(nodeId(), self);
+        }
+        if (controllers.isEmpty() && !voters.isEmpty()) {
+            controllers = List.copyOf(voters.values());
+            derive(BOOTSTRAP, controllers.stream().map(Endpoint::toString).collect(Collectors.joining(",")));
+        }
+        if (!voters.isEmpty()) {
+            voters.replaceAll((id, endpoint) -> shifted(endpoint, PEER_PORT_OFFSET));
+            derive(VOTERS, format(voters, "@"));
+        }
+        if (!entries.containsKey(ServerKey.CLUSTER_ID.key())) {
+            String addresses =
+                    controllers.stream().map(Endpoint::toString).sorted().collect(Collectors.joining(","));
+            String id = StorageBootstrap.clusterId(UUID.nameUUIDFromBytes(addresses.getBytes(StandardCharsets.UTF_8)));
+            entries.put(ServerKey.CLUSTER_ID.key(), id);
+            notes.add("derived cluster.id=" + id + " from the controllers' addresses; set it before changing them");
+        }
+    }
+
+    private void derive(String key, String value) {
+        entries.put(key, value);
+        notes.add("derived " + key + "=" + value);
+    }
+
+    private int nodeId() {
+        String text = entries.getOrDefault(ServerKey.NODE_ID.key(), "").trim();
+        return ServerKey.NODE_ID.defect(text).isEmpty() ? Integer.parseInt(text) : 0; // reported with the other keys
+    }
+
+    private List<String> controllerNames() {
+        return list(upper(text(CONTROLLER_LISTENER_NAMES)));
+    }
+
+    private String text(String key) {
+        return entries.getOrDefault(key, "").trim();
+    }
+
+    private static Endpoint shifted(Endpoint endpoint, int offset) {
+        try {
+            return new Endpoint(endpoint.host(), endpoint.port() + offset);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "listeners: Flotilla also needs the port " + offset + " above " + endpoint + "; use a lower one",
+                    e);
+        }
+    }
+
+    /** What Kafka advertises for a listener without a host. */
+    static String hostName() {
+        try {
+            return InetAddress.getLocalHost().getCanonicalHostName();
+        } catch (UnknownHostException e) {
+            throw new IllegalArgumentException(
+                    "advertised.listeners must be set: this host's name does not resolve", e);
+        }
+    }
+
+    static <T> T parsed(String key, String text, Function<String, T> parser) {
+        try {
+            return parser.apply(text);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(key + ": " + e.getMessage(), e);
+        }
+    }
+
+    static String format(Map<?, Endpoint> endpoints, String separator) {
+        return endpoints.entrySet().stream()
+                .map(entry -> entry.getKey() + separator + entry.getValue())
+                .collect(Collectors.joining(","));
+    }
+
+    private static List<String> list(String text) {
+        return Stream.of(text.split(","))
+                .map(String::trim)
+                .filter(part -> !part.isEmpty())
+                .toList();
+    }
+
+    private static String upper(String text) {
+        return text.trim().toUpperCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,147 @@
+package io.flotilla.server.config;
+
+import io.flotilla.broker.log.file.LogFileNames;
+import io.flotilla.server.input.InputFileException;
+import io.flotilla.server.input.PropertiesFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file that {@code flotilla storage format} leaves in each of a node's directories. It supplies what a Kafka file
+ * leaves to {@code kafka-storage.sh}: the cluster id and the initial controllers.
+ */
+public final class StorageBootstrap {
+    /** The log directory's formatting tolerates this name. */
+    static final String FILE = "bootstrap.properties";
+
+    /** Whether this controller is the only initial voter; false if it joins a quorum. */
+    static final String STANDALONE = "controller.quorum.standalone";
+
+    private StorageBootstrap() {}
+
+    /** An id in Kafka's form: 22 characters of base64. It never starts with a dash, which would read as an option. */
+    public static String clusterId(UUID uuid) {
+        ByteBuffer bytes = ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(uuid.getMostSignificantBits() & Long.MAX_VALUE)
+                .putLong(uuid.getLeastSignificantBits());
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
+    }
+
+    /** Adds the stored values that the entries do not set. */
+    static void addTo(Map<String, String> entries) throws InputFileException {
+        Path file = directories(entries)
+                .map(directory -> directory.resolve(FILE))
+                .filter(Files::exists)
+                .findFirst()
+                .orElse(null);
+        if (file != null) {
+            PropertiesFile.read(file).values().forEach((key, value) -> {
+                if (key.equals(ServerKey.CLUSTER_ID.key())
+                        || entries.containsKey(KraftFile.CONTROLLER_LISTENER_NAMES)) {
+                    entries.putIfAbsent(key, value);
+                }
+            });
+        }
+    }
+
+    private static Stream<Path> directories(Map<String, String> entries) {
+        return Stream.of(ServerKey.LOG_DIRS, ServerKey.METADATA_LOG_DIR)
+                .flatMap(key -> Stream.of(entries.getOrDefault(key.key(), "").split(",")))
+                .map(String::trim)
+                .filter(path ->
+                        !path.isEmpty() && ValueCheck.path().defect(path).isEmpty())
+                .map(Path::of);
+    }
+
+    /**
+     * Checks the config, and durably records the cluster id and the initial quorum.
+     *
+     * @param controllers Kafka's {@code id@host:port:directory-id,...}, or empty
+     * @param standalone false for a node that joins a quorum; empty to go by the file
+     * @return the directories that did not have this cluster id yet
+     */
+    public static List<Path> format(
+            Path config,
+            Map<String, String> environment,
+            String clusterId,
+            Optional<Boolean> standalone,
+            String controllers)
+            throws ConfigException, IOException {
+        Map<String, String> stored = new LinkedHashMap<>();
+        stored.put(ServerKey.CLUSTER_ID.key(), clusterId);
+        if (!controllers.isEmpty()) {
+            stored.put(ServerKey.CONTROLLER_QUORUM_VOTERS.key(), controllers.replaceAll("(:\\d+):[\\w-]{22}", "$1"));
+        }
+        Map<String, String> own = PropertiesFile.read(config).values();
+        if ((stored.size() > 1 || standalone.orElse(false))
+                && (!own.containsKey(KraftFile.CONTROLLER_LISTENER_NAMES)
+                        || own.containsKey(ServerKey.CONTROLLER_QUORUM_VOTERS.key()))) {
+            throw new IOException("--standalone and --initial-controllers need a KRaft file without"
+                    + " controller.quorum.voters; for " + config + ", leave them out");
+        }
+        if (own.containsKey(KraftFile.CONTROLLER_LISTENER_NAMES)) {
+            standalone.ifPresent(value -> stored.put(STANDALONE, value.toString()));
+        }
+        NodeConfig node = NodeConfig.load(config, stored, environment);
+        List<Path> logDirs = node.storage().logDirs();
+        requireId(
+                config,
+                own.getOrDefault(ServerKey.CLUSTER_ID.key(), node.clusterId()).trim(),
+                clusterId);
+        List<Path> unformatted = new ArrayList<>();
+        for (Path directory : logDirs.isEmpty() ? List.of(node.quorum().metadataDir()) : logDirs) {
+            Path identity = Stream.of(FILE, "meta.properties")
+                    .map(directory::resolve)
+                    .filter(Files::exists)
+                    .findFirst()
+                    .orElse(null);
+            if (identity == null) {
+                unformatted.add(directory);
+            } else {
+                requireId(identity, PropertiesFile.read(identity).values().get(ServerKey.CLUSTER_ID.key()), clusterId);
+            }
+        }
+        for (Path directory : unformatted) {
+            write(directory, stored);
+        }
+        return unformatted;
+    }
+
+    private static void requireId(Path file, @Nullable String found, String wanted) throws IOException {
+        if (!wanted.equals(found)) {
+            throw new IOException(file + " has cluster.id=" + found + ", not " + wanted
+                    + "; pass that id, or use another file and empty directories");
+        }
+    }
+
+    private static void write(Path directory, Map<String, String> values) throws IOException {
+        Path temporary = Files.createDirectories(directory).resolve(FILE + LogFileNames.TEMPORARY);
+        Files.write(
+                temporary,
+                values.entrySet().stream()
+                        .map(entry -> entry.getKey() + "=" + entry.getValue())
+                        .toList());
+        fsync(temporary);
+        Files.move(temporary, directory.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
+        fsync(directory);
+    }
+
+    private static void fsync(Path path) throws IOException {
+        try (FileChannel channel = FileChannel.open(path)) {
+            channel.force(true);
+        }
+    }
+}

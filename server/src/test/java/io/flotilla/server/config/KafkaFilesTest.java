@@ -1,0 +1,156 @@
+package io.flotilla.server.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.model.id.Endpoint;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class KafkaFilesTest {
+    /** The settings of Kafka 4's config/server.properties. */
+    private static final String STOCK = """
+            process.roles=broker,controller
+            node.id=1
+            controller.quorum.bootstrap.servers=localhost:9093
+            listeners=PLAINTEXT://:9092,CONTROLLER://:9093
+            inter.broker.listener.name=PLAINTEXT
+            advertised.listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093
+            controller.listener.names=CONTROLLER
+            listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL
+            num.network.threads=3
+            num.io.threads=8
+            socket.send.buffer.bytes=102400
+            socket.receive.buffer.bytes=102400
+            socket.request.max.bytes=104857600
+            num.partitions=1
+            num.recovery.threads.per.data.dir=2
+            offsets.topic.replication.factor=1
+            share.coordinator.state.topic.replication.factor=1
+            share.coordinator.state.topic.min.isr=1
+            transaction.state.log.replication.factor=1
+            transaction.state.log.min.isr=1
+            log.retention.hours=168
+            log.segment.bytes=1073741824
+            log.retention.check.interval.ms=300000
+            """;
+
+    private static final String ZOOKEEPER = """
+            broker.id=2 # differs on each host
+            listeners=PLAINTEXT://b:9092
+            num.partitions=4
+            socket.receive.buffer.bytes=102400
+            zookeeper.connect=z:2181
+            """;
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void theStockFileIsAQuorumOfOne() throws Exception {
+        NodeConfig config = load(STOCK);
+
+        assertThat(config.quorum().voters()).containsExactly(Map.entry(1, new Endpoint("localhost", 10093)));
+        assertThat(config.listeners().bound("CLIENT")).isEqualTo(new Endpoint("0.0.0.0", 9092));
+        assertThat(config.listeners().advertised()).containsEntry("INTERNAL", new Endpoint("localhost", 9093));
+        assertThat(config.remarks()).anyMatch(remark -> remark.contains("line 10: num.io.threads has no effect"));
+    }
+
+    @Test
+    void aBrokerDerivesItsInternalPortAndItsControllersClusterId() throws Exception {
+        NodeConfig broker =
+                load(STOCK + "process.roles=broker\nnode.id=2\nlisteners=PLAINTEXT://b:9092\nadvertised.listeners=");
+
+        assertThat(broker.listeners().bound("INTERNAL")).isEqualTo(new Endpoint("b", 10092));
+        assertThat(broker.clusterId()).isEqualTo(load(STOCK).clusterId());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "listener.security.protocol.map=CONTROLLER:SSL,PLAINTEXT:PLAINTEXT",
+                "listeners=SASL_SSL://:9092,CONTROLLER://:9093",
+                "security.inter.broker.protocol=SSL",
+                "authorizer.class.name=x",
+                "ssl.keystore.password=secret",
+                "listener.name.plaintext.sasl.enabled.mechanisms=PLAIN",
+                "create.topic.policy.class.name=x"
+            })
+    void aSecuritySettingIsRefused(String line) {
+        assertThatThrownBy(() -> load(STOCK + line))
+                .hasMessageContainingAll("1 problem", "never ignores a security setting")
+                .hasMessageNotContaining("secret");
+        assertThatThrownBy(() -> ConfigMigration.migrate(file(STOCK + line), ""))
+                .hasMessageContaining("never ignores a security setting");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "num.io.thread=8",
+                "listeners=PLAINTEXT:9092",
+                "listeners=PLAINTEXT://:9092,CONTROLLER://:65000",
+                "controller.quorum.voters=localhost:9093",
+                "node.id=one"
+            })
+    void aMistakeIsReportedOnceWithItsLine(String line) {
+        assertThatThrownBy(() -> load(STOCK + line)).hasMessageContainingAll("1 problem", "line 24: ");
+    }
+
+    @Test
+    void formatSuppliesTheClusterIdAndTheInitialControllers() throws Exception {
+        Path file = file(STOCK + "controller.quorum.bootstrap.servers=localhost:9093,b:9093");
+        assertThat(NodeConfig.load(file, Map.of()).joinsQuorum()).isTrue();
+        String controllers = "1@localhost:9093:JEXY6aqzQY-32P5TStzaFg,2@b:9093:MvDxzVmcRsaTz33bUuRU6A";
+
+        assertThat(StorageBootstrap.format(file, Map.of(), "ours", Optional.empty(), controllers))
+                .hasSize(1);
+
+        assertThat(NodeConfig.load(file, Map.of()).clusterId()).isEqualTo("ours");
+        assertThat(NodeConfig.load(file, Map.of()).quorum().voter(2)).isEqualTo(new Endpoint("b", 10093));
+        assertThat(StorageBootstrap.format(file, Map.of(), "ours", Optional.empty(), ""))
+                .isEmpty();
+        assertThatThrownBy(() -> StorageBootstrap.format(file, Map.of(), "other", Optional.empty(), ""))
+                .hasMessageContaining("cluster.id=ours, not other");
+    }
+
+    @Test
+    void aControllerFormattedToJoinNeverFoundsAQuorumEvenAfterMigration() throws Exception {
+        StorageBootstrap.format(file(STOCK), Map.of(), "ours", Optional.of(false), "");
+
+        assertThat(load(STOCK).joinsQuorum()).isTrue();
+        assertThat(ConfigMigration.migrate(file(STOCK), ""))
+                .contains("cluster.id=ours")
+                .doesNotContain("voters=");
+    }
+
+    @Test
+    void aZooKeeperFileIsRefusedUntilItIsMigrated() throws Exception {
+        assertThatThrownBy(() -> load(ZOOKEEPER)).hasMessageContaining("flotilla config migrate");
+
+        String migrated = ConfigMigration.migrate(file(ZOOKEEPER), "1@a:9093,2@b:9093,3@c:9093");
+
+        assertThat(migrated).contains("# removed zookeeper.connect", "# renamed broker.id", "# removed socket.");
+        NodeConfig config = load(migrated);
+        assertThat(config.remarks()).isEmpty();
+        assertThat(config.raftEndpoint()).isEqualTo(new Endpoint("b", 10093));
+        assertThat(config.topicDefaults().partitions()).isEqualTo(4);
+        assertThat(load(ConfigMigration.migrate(file(ZOOKEEPER), "")).quorum().voters())
+                .containsOnlyKeys(2);
+    }
+
+    private NodeConfig load(String text) throws IOException, ConfigException {
+        return NodeConfig.load(file(text), Map.of());
+    }
+
+    private Path file(String text) throws IOException {
+        return Files.writeString(folder.resolve("server.properties"), text + "\nlog.dirs=" + folder.resolve("data"));
+    }
+}
