@@ -18,6 +18,7 @@
     <module>broker</module>
     <module>client</module>
     <module>gateway</module>
+    <module>kafka-protocol</module>
     <module>server</module>
     <module>test-kit</module>
     <module>cli</module>
@@ -68,7 +69,7 @@
     <jackson.version>2.22.4</jackson.version>
     <!-- Null-safety annotations that NullAway checks. -->
     <jspecify.version>1.0.1</jspecify.version>
-    <!-- Tests: runner, assertions, architecture rules, and Kafka's own error table to compare ours with. -->
+    <!-- Tests: runner, assertions, architecture rules. -->
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.0</awaitility.version>
@@ -77,6 +78,7 @@
     <json.schema.validator.version>2.0.8</json.schema.validator.version>
     <!-- Finds inputs that no author thinks of; only scripts/fuzz.sh runs it, so it is no dependency of a module. -->
     <jazzer.version>0.30.0</jazzer.version>
+    <!-- The codecs of Kafka's wire protocol, and the system that the benchmarks compare with. -->
     <kafka.version>4.3.1</kafka.version>
     <!-- Starts and ends the containers of the chaos scenarios; 2.x drags in no JUnit 4 of its own. -->
     <testcontainers.version>2.0.5</testcontainers.version>
@@ -98,6 +100,7 @@
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-broker</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-gateway</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-kafka-protocol</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-test-kit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId><version>${project.version}</version></dependency>

@@ -3,7 +3,7 @@
 # left out and one line of counts. This needs neither root nor a container engine. Only as root on Debian does it install
 # missing tools.
 #
-# Usage: test.sh [--all | --fast] [--no-containers] [--minutes M] [--seeds N] [--mutants] [--jdk DIR]
+# Usage: test.sh [--all | --fast] [--no-containers] [--minutes M] [--seeds N] [--mutants] [--kafka] [--jdk DIR]
 #
 # The full suite adds the slow Raft tests, all multi-process tests, the examples, the container tests and the simulator.
 # It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
@@ -14,6 +14,7 @@
 #   --minutes M      the full suite, with M minutes of faults per selected chaos scenario (default 0.1: one fault)
 #   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20)
 #   --mutants        also check that the simulator catches known bugs, for three and a half minutes
+#   --kafka          the full suite, with Kafka Streams, Connect, MirrorMaker and a comparison with a Kafka broker
 #   --jdk DIR        build and test on the JDK (17 or later) in DIR
 #
 # Exits with 0 when everything holds. Maven's whole output is in target/test.log.
@@ -21,7 +22,7 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false
+all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false kafka=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --all) all=true full=true; shift ;;
@@ -30,6 +31,7 @@ while [ $# -gt 0 ]; do
     --minutes) full=true minutes=${2:?--minutes needs a number}; shift 2 ;;
     --seeds) full=true seeds=${2:?--seeds needs a number}; shift 2 ;;
     --mutants) mutants=true; shift ;;
+    --kafka) full=true kafka=true; shift ;;
     --jdk)
       export JAVA_HOME=${2:?--jdk needs a folder}
       [ -x "$JAVA_HOME/bin/javac" ] || die "--jdk $JAVA_HOME: there is no JDK in it"
@@ -144,10 +146,17 @@ ensure_host_tools() {
   fi
 }
 
+fetch_kafka() {
+  local get=(mvn -B -ntp -q -Dstyle.color=never -f chaos-tests/src/test/clients/kafka/pom.xml)
+  "${get[@]}" dependency:copy-dependencies -DoutputDirectory="$PWD/target/kafka/lib" &&
+    "${get[@]}" dependency:copy -Dartifact=org.apache.kafka:kafka-clients:3.9.1 -DoutputDirectory="$PWD/target/kafka/old"
+}
+
 ensure_tools
 if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
   # All at once, and before anything that goes on in the background: apt works for one at a time.
   packages=(shellcheck)
+  if $full; then packages+=(kcat python3-kafka); fi
   if $containers; then packages+=(debootstrap debian-archive-keyring e2fsprogs iptables xfsprogs); fi
   (ensure_debian_packages "${packages[@]}") || say "could not install ${packages[*]}"
 fi
@@ -159,6 +168,8 @@ say "JDK $(java_major): $(java_command)"
 if $full; then
   say "examples"
   scripts/check-examples.sh 2>&1 | tee -a "$log" || die "the examples failed their checks"
+  say "Kafka's tools and its 3.9 client"
+  fetch_kafka || die "could not download Kafka's jars"
 fi
 if $containers; then
   (ensure_engine) || die "the container scenarios need a container engine; skip them with --no-containers"
@@ -171,7 +182,7 @@ say "format"
 maven -q spotless:check || die "run: mvn spotless:apply"
 say "build and test; Maven's whole output is in $log"
 remove_unchecked_classes
-held=true selection=(-DskipProcessTests="$fast")
+held=true selection=(-DskipProcessTests="$fast" -Dflotilla.kafka.ecosystem="$kafka")
 $full || selection+=('-Dtest.excluded.tags=process,chaos,slow' -Dtest.process.tags=smoke)
 if $containers; then selection+=(-DskipChaosTests=false -Dflotilla.chaos.minutes="$minutes"); fi
 # The format was checked above; in its place in the build that would come after the slowest tests. Modules that do not

@@ -85,6 +85,7 @@ class ArchitectureTest {
                         "broker",
                         "client",
                         "gateway",
+                        "kafka-protocol",
                         "server",
                         "test-kit",
                         "cli",
@@ -102,6 +103,11 @@ class ArchitectureTest {
     @Test
     void everyClassLivesUnderAKnownRoot() {
         ImportRules.KNOWN_ROOTS.check(CLASSES);
+    }
+
+    @Test
+    void kafkasClassesStayInOneModule() {
+        ImportRules.KAFKA_IN_ONE_MODULE.check(CLASSES);
     }
 
     @Test

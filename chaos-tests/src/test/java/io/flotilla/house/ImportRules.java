@@ -36,6 +36,7 @@ final class ImportRules {
                     "io.flotilla.broker..",
                     "io.flotilla.client..",
                     "io.flotilla.gateway..",
+                    "io.flotilla.kafka..",
                     "io.flotilla.server..",
                     "io.flotilla.testkit..",
                     "io.flotilla.cli..",
@@ -60,6 +61,8 @@ final class ImportRules {
             .definedBy("io.flotilla.client..")
             .layer("gateway")
             .definedBy("io.flotilla.gateway..")
+            .layer("kafka")
+            .definedBy("io.flotilla.kafka..")
             .layer("server")
             .definedBy("io.flotilla.server..")
             .layer("testkit")
@@ -80,8 +83,10 @@ final class ImportRules {
             .mayOnlyAccessLayers("proto", "model")
             .whereLayer("gateway")
             .mayOnlyAccessLayers("proto", "model", "broker", "client")
+            .whereLayer("kafka")
+            .mayOnlyAccessLayers("proto", "model", "broker")
             .whereLayer("server")
-            .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "gateway")
+            .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "gateway", "kafka")
             .whereLayer("testkit")
             .mayOnlyAccessLayers("model", "client", "server")
             .whereLayer("cli")
@@ -97,6 +102,14 @@ final class ImportRules {
             .dependOnClassesThat()
             .resideInAPackage("org.apache.ratis..")
             .because("what we know of Ratis, its traps included, must stand in one place");
+
+    static final ArchRule KAFKA_IN_ONE_MODULE = noClasses()
+            .that()
+            .resideOutsideOfPackages("io.flotilla.kafka..", "io.flotilla.bench..", "io.flotilla.chaos.workload")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("org.apache.kafka..")
+            .because("Kafka's codecs are internal classes that move between versions");
 
     static final ArchRule METRICS_IN_ONE_PACKAGE = noClasses()
             .that()
@@ -117,7 +130,7 @@ final class ImportRules {
 
     static final ArchRule ADAPTERS_USE_THE_REQUEST_LAYER = noClasses()
             .that()
-            .resideInAnyPackage("io.flotilla.broker.rpc..", "io.flotilla.gateway..")
+            .resideInAnyPackage("io.flotilla.broker.rpc..", "io.flotilla.gateway..", "io.flotilla.kafka..")
             .and()
             .resideOutsideOfPackage("io.flotilla.broker.rpc.replication..")
             .should()

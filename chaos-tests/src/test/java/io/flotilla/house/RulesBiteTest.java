@@ -81,6 +81,13 @@ class RulesBiteTest {
     }
 
     @Test
+    void aKafkaClassInTheBroker() throws IOException {
+        refused(
+                ImportRules.KAFKA_IN_ONE_MODULE,
+                "package io.flotilla.broker.api; class Api { org.apache.kafka.common.Uuid id; }");
+    }
+
+    @Test
     void ratisElsewhere() throws IOException {
         refused(
                 ImportRules.RATIS_IN_ONE_PACKAGE,

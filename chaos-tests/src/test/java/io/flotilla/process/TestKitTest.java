@@ -158,7 +158,16 @@ class TestKitTest {
     private static void installThisBuild(Path repository) throws IOException {
         String version = firstMatch("<version>(.*?)<", Files.readString(ROOT.resolve("pom.xml")));
         for (String module : List.of(
-                "parent", "proto", "model", "metadata-quorum", "broker", "client", "gateway", "server", "test-kit")) {
+                "parent",
+                "proto",
+                "model",
+                "metadata-quorum",
+                "broker",
+                "client",
+                "gateway",
+                "kafka-protocol",
+                "server",
+                "test-kit")) {
             String name = "flotilla-" + module + "-" + version;
             Path target = Files.createDirectories(repository.resolve("io/flotilla/flotilla-" + module + "/" + version));
             boolean parent = module.equals("parent");

@@ -1,10 +1,13 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.log.disk.DiskProbe;
+import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.loop.PartitionLoop;
 import io.flotilla.broker.replica.LogManager;
+import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.model.time.Clock;
+import io.flotilla.server.config.KafkaConfig;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.http.Health;
 import io.flotilla.server.http.api.Backend;
@@ -34,6 +37,7 @@ final class BrokerRole implements AutoCloseable {
     private static final long STOP_MS_MAX = 10_000;
     private static final long FIRST_RETENTION_MS = 30_000;
     private static final int MOVE_TICK_MS = 50;
+    private static final int KAFKA_CONVERTERS = Math.min(4, Runtime.getRuntime().availableProcessors());
 
     private final BrokerContext base;
     private final LogDirectories directories;
@@ -128,7 +132,20 @@ final class BrokerRole implements AutoCloseable {
                 .scheduleWithFixedDelay(health::refresh, 0, GrpcHealth.REFRESH_MS, TimeUnit.MILLISECONDS);
         services.add(health.definition());
         services.addAll(GrpcReflection.definitions());
-        return network.configure(builder, services);
+        return network.configure(builder, services, kafkaContext());
+    }
+
+    private KafkaContext kafkaContext() {
+        BrokerServices services = broker.services;
+        KafkaConfig config = base.config.kafka();
+        return new KafkaContext(
+                new KafkaContext.Settings(base.config.nodeId(), config.recompressFetches(), config.autoCreateTopics()),
+                services.clientPath,
+                new KafkaContext.Apis(services.ids, services.groups, services.admin, services.metadata),
+                services.revisions,
+                base.budget,
+                threads.onDemand("kafka-converter", KAFKA_CONVERTERS),
+                new ThrottledWarning(KafkaContext.class, base.clock));
     }
 
     void disconnectClients() {

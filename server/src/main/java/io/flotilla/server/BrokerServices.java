@@ -44,8 +44,12 @@ final class BrokerServices {
     private static final String INTERNAL = BrokerRegistration.INTERNAL_LISTENER;
 
     final MetadataApi metadata;
+    final AdminApi admin;
     final GroupApi groups;
     final TopicResolver topics;
+    final RevisionWaiter revisions;
+    final ProducerIdSource ids;
+    final DataPath clientPath;
     final PublishApi publish;
     final ConsumeApi consume;
     final List<ServerServiceDefinition> client;
@@ -62,10 +66,10 @@ final class BrokerServices {
             WatchManager watch,
             StreamLimits rpc) {
         var controller = new GrpcControllerForwarder(base.ports.control(), base.clock, base.controller);
-        ProducerIdSource ids = new ProducerIds(base.ports.control(), base.controller, base.run::epoch)::next;
-        RevisionWaiter revisions = new RevisionWaiter(applied, base.ports.metadataLoop(), base.clock);
+        this.ids = new ProducerIds(base.ports.control(), base.controller, base.run::epoch)::next;
+        this.revisions = new RevisionWaiter(applied, base.ports.metadataLoop(), base.clock);
         var lookups = new PartitionLookup.Ports(base.ports.lookups(), new ControllerRevision(controller, base.clock));
-        var admin = new AdminApi(controller, revisions, base.peers, base.image, configs(base.config), base.clock);
+        this.admin = new AdminApi(controller, revisions, base.peers, base.image, configs(base.config), base.clock);
         this.metadata = new MetadataApi(applied, revisions, watch, controller);
         this.groups = coordinator.api(controller, revisions);
 
@@ -95,10 +99,10 @@ final class BrokerServices {
         this.publish = new PublishApi(gateway);
         this.consume = new ConsumeApi(gateway);
 
+        this.clientPath = path(base, lookups, rpc, CLIENT, base.traffic.ofClients());
         this.client = List.of(
                 StreamService.definition(publish, consume, CLIENT, base.clock),
-                new LogService(path(base, lookups, rpc, CLIENT, base.traffic.ofClients()), ids, base.ports.messages())
-                        .definition(),
+                new LogService(clientPath, ids, base.ports.messages()).definition(),
                 AdminService.definition(admin, CLIENT, base.clock),
                 AdminService.quorumDefinition(admin, CLIENT, base.clock),
                 MetadataService.definition(metadata, CLIENT, base.clock),

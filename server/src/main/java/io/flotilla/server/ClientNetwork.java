@@ -6,6 +6,8 @@ import io.flotilla.broker.network.ConnectionQuotas;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.rpc.ListenerOptions;
 import io.flotilla.client.internal.rpc.FrameAligner;
+import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.kafka.rpc.KafkaAcceptor;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.NetworkConfig;
 import io.flotilla.server.metrics.MetricGroup;
@@ -74,7 +76,9 @@ final class ClientNetwork implements AutoCloseable {
                 Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     }
 
-    NettyServerBuilder configure(NettyServerBuilder builder, List<ServerServiceDefinition> services) {
+    NettyServerBuilder configure(
+            NettyServerBuilder builder, List<ServerServiceDefinition> services, KafkaContext kafka) {
+        KafkaAcceptor kafkaClients = new KafkaAcceptor(kafka, config.idleMs());
         if (Epoll.isAvailable()) {
             builder.withChildOption(EpollChannelOption.TCP_NOTSENT_LOWAT, SOCKET_UNSENT_BYTES_MAX);
         }
@@ -82,7 +86,10 @@ final class ClientNetwork implements AutoCloseable {
             builder.maxConnectionIdle(config.idleMs(), TimeUnit.MILLISECONDS);
         }
         return transport
-                .configure(ListenerOptions.configure(builder, List.of()), services)
+                .configure(ListenerOptions.configure(builder, List.of()), services, channel -> {
+                    kafkaClients.accept(channel);
+                    channel.pipeline().remove(FrameAligner.class);
+                })
                 .bossEventLoopGroup(acceptor)
                 .workerEventLoopGroup(workers)
                 .channelFactory(this::serverSocket)

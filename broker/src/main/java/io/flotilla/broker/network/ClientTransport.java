@@ -14,6 +14,7 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Exception;
@@ -26,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -52,13 +54,18 @@ public final class ClientTransport {
         this.evictions = new ThrottledWarning(ClientTransport.class, clock);
     }
 
-    /** Adds the services, and replaces the builder's executor, message limit, window and negotiator. */
-    public NettyServerBuilder configure(NettyServerBuilder builder, List<ServerServiceDefinition> services) {
+    /**
+     * Adds the services, and replaces the builder's executor, message limit, window and negotiator.
+     *
+     * @param kafka adds the handlers of a connection that does not speak HTTP
+     */
+    public NettyServerBuilder configure(
+            NettyServerBuilder builder, List<ServerServiceDefinition> services, Consumer<Channel> kafka) {
         services.forEach(service -> builder.addService(budgeted(service)));
         return builder.directExecutor()
                 .maxInboundMessageSize(messageBytesMax)
                 .flowControlWindow(RequestReader.INITIAL_WINDOW_BYTES)
-                .protocolNegotiator(new Negotiator(InternalProtocolNegotiators.serverPlaintext()));
+                .protocolNegotiator(new Negotiator(InternalProtocolNegotiators.serverPlaintext(), kafka));
     }
 
     private static ServerServiceDefinition budgeted(ServerServiceDefinition service) {
@@ -125,8 +132,10 @@ public final class ClientTransport {
 
     private final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
         private final InternalProtocolNegotiator.ProtocolNegotiator delegate;
+        private final Consumer<Channel> kafka;
 
-        Negotiator(InternalProtocolNegotiator.ProtocolNegotiator delegate) {
+        Negotiator(InternalProtocolNegotiator.ProtocolNegotiator delegate, Consumer<Channel> kafka) {
+            this.kafka = kafka;
             this.delegate = delegate;
         }
 
@@ -143,7 +152,7 @@ public final class ClientTransport {
                                     super.onSettingsRead(context, settings);
                                 }
                             });
-            return delegate.newHandler(grpc);
+            return new ProtocolSniffer(delegate.newHandler(grpc), kafka);
         }
 
         @Override

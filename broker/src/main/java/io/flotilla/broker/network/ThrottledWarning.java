@@ -5,7 +5,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A warning that clients can trigger at any rate, logged at most once in ten seconds. Thread-safe. */
-final class ThrottledWarning {
+public final class ThrottledWarning {
     private static final long INTERVAL_NANOS = 10_000_000_000L;
 
     private final Logger log;
@@ -13,13 +13,13 @@ final class ThrottledWarning {
     private long nextNanos;
     private long suppressed;
 
-    ThrottledWarning(Class<?> source, Clock clock) {
+    public ThrottledWarning(Class<?> source, Clock clock) {
         this.log = LoggerFactory.getLogger(source);
         this.clock = clock;
         this.nextNanos = clock.nanos();
     }
 
-    synchronized void warn(String message) {
+    public synchronized void warn(String message) {
         long nowNanos = clock.nanos();
         if (nowNanos - nextNanos < 0) {
             suppressed++;

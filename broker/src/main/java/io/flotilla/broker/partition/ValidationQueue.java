@@ -4,6 +4,7 @@ import io.flotilla.broker.log.segment.DecompressionLimit;
 import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchValidator;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -22,6 +23,9 @@ final class ValidationQueue {
 
     /** No further validation starts above this, so that partitions take turns on the validators. */
     private static final int STARTED_BYTES_MAX = 2 << 20;
+
+    /** Converting a Kafka batch of nothing but tiny headers more than doubles it. */
+    private static final int CONVERSION_GROWTH_MAX = 3;
 
     private final PartitionContext context;
     private final BooleanSupplier leads;
@@ -102,7 +106,7 @@ final class ValidationQueue {
         Entry(AppendRequest request, AppendCallback callback) {
             this.request = request;
             this.callback = callback;
-            this.cost = BatchValidator.cost(request.batches(), batchBytesMax);
+            this.cost = BatchValidator.cost(request.batches(), storedBytesMax());
         }
 
         void start() {
@@ -123,7 +127,16 @@ final class ValidationQueue {
         }
 
         private BatchValidator.Result validate() {
-            return result != null ? result : BatchValidator.validate(request.batches(), batchBytesMax);
+            if (request.receivedBytes() > batchBytesMax) {
+                return new BatchValidator.Invalid(BatchValidator.batchTooLarge(request.receivedBytes(), batchBytesMax));
+            }
+            return result != null ? result : BatchValidator.validate(request.batches(), storedBytesMax());
+        }
+
+        private int storedBytesMax() {
+            return request.receivedBytes() == AppendRequest.NOT_CONVERTED
+                    ? batchBytesMax
+                    : Math.min(BatchLayout.MAX_ENTRY_BYTES, CONVERSION_GROWTH_MAX * batchBytesMax);
         }
 
         void finish() {

@@ -80,7 +80,8 @@ class ClientTransportTest {
         server = new ClientTransport(budget, MESSAGE_BYTES_MAX, readers, new SystemClock())
                 .configure(
                         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
-                        List.of(service))
+                        List.of(service),
+                        kafka -> kafka.close().addListener(closed -> {}))
                 .build()
                 .start();
         channel = NettyChannelBuilder.forAddress(server.getListenSockets().get(0))

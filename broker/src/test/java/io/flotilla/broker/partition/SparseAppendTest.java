@@ -163,7 +163,8 @@ class SparseAppendTest {
                         Partition.ANY_EPOCH,
                         Acks.ALL,
                         TestBatches.together(batches),
-                        new AppendRequest.Sparse(previous, Runnable::run)),
+                        new AppendRequest.Sparse(previous, Runnable::run),
+                        AppendRequest.NOT_CONVERTED),
                 callback);
         leader.settle();
         return callback;

@@ -17,10 +17,14 @@ public enum Workload {
     /** StreamService.Publish through a generated stub. */
     PUBLISH,
     /** The members of a second group, using StreamService.Consume through a generated stub. */
-    CONSUME;
+    CONSUME,
+    /** Kafka's Java producer, with default settings. */
+    KAFKA_PRODUCER,
+    /** The members of a classic group, using Kafka's Java consumer. */
+    KAFKA_GROUP;
 
     public boolean isGroup() {
-        return this == GROUP || this == CONSUME;
+        return this == GROUP || this == CONSUME || this == KAFKA_GROUP;
     }
 
     /** Whether it works on every partition all the time, so that a lack of progress is an outage. */

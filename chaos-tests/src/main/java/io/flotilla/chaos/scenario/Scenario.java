@@ -31,6 +31,7 @@ public enum Scenario {
     KILL_LEADER("kill -9 the leader of a partition repeatedly", new Kill(PARTITION_LEADER)),
     KILL_CONTROLLER("kill -9 the active controller repeatedly", new Kill(ACTIVE_CONTROLLER)),
     KILL_COORDINATOR("kill -9 a group coordinator repeatedly", new Kill(GROUP_COORDINATOR)),
+    KAFKA_CLIENTS("kill -9 a partition leader repeatedly, under Kafka's Java client", new Kill(PARTITION_LEADER)),
     PAUSE_LEADER("suspend a partition leader", new Pause(PARTITION_LEADER)),
     PAUSE_CONTROLLER("suspend the active controller", new Pause(ACTIVE_CONTROLLER)),
     ISOLATE_LEADER(
@@ -123,7 +124,7 @@ public enum Scenario {
             case PAUSE_CONTROLLER, ISOLATE_CONTROLLER, HUNG_DISK_CONTROLLER -> atLeast(replicas, faults, 0, moves);
             case KILL_COORDINATOR, ISOLATE_COORDINATOR, PARTIAL_PARTITION, POWER_LOSS, RANDOM_MIX ->
                 atLeast(replicas, faults, 0, 0);
-            case LOW_DISK, FULL_DISK, CORRUPT_SEGMENT ->
+            case LOW_DISK, FULL_DISK, CORRUPT_SEGMENT, KAFKA_CLIENTS ->
                 atLeast(replicas, faults, moves, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);
             case POWER_LOSS_REPLICATED -> atLeast(replicas, faults, 0, 0, Rule.LOSS_EXPECTED);
             case REASSIGNMENT ->

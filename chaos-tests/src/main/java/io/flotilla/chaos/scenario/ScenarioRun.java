@@ -151,6 +151,8 @@ public final class ScenarioRun {
         if (scenario == Scenario.ROLLING_UPGRADE) {
             // The release has no Publish or Consume API.
             arguments.add("--workloads=producer,consumer,reread,group");
+        } else if (scenario == Scenario.KAFKA_CLIENTS) {
+            arguments.add("--workloads=kafka_producer,kafka_group,consumer");
         }
         return arguments;
     }

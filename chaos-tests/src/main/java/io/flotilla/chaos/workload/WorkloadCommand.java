@@ -89,8 +89,8 @@ public final class WorkloadCommand implements Callable<Integer> {
             names = "--workloads",
             split = ",",
             paramLabel = "NAME",
-            description = "any of ${COMPLETION-CANDIDATES}; default: all of them")
-    private Set<Workload> workloads = EnumSet.allOf(Workload.class);
+            description = "any of ${COMPLETION-CANDIDATES}; default: all but Kafka's")
+    private Set<Workload> workloads = EnumSet.range(Workload.PRODUCER, Workload.CONSUME);
 
     private final Clock clock = new SystemClock();
     private final List<Thread> clients = new ArrayList<>();
@@ -111,7 +111,8 @@ public final class WorkloadCommand implements Callable<Integer> {
             throw new CommandLine.ParameterException(
                     spec.commandLine(), "--partitions must be at least 1, not " + partitions);
         }
-        if (Collections.disjoint(selected, List.of(Workload.PRODUCER, Workload.HASTY, Workload.PUBLISH))) {
+        if (Collections.disjoint(
+                selected, List.of(Workload.PRODUCER, Workload.HASTY, Workload.PUBLISH, Workload.KAFKA_PRODUCER))) {
             throw new CommandLine.ParameterException(
                     spec.commandLine(), "the workloads " + selected + " write nothing; add producer, hasty or publish");
         }
@@ -145,8 +146,8 @@ public final class WorkloadCommand implements Callable<Integer> {
             case HASTY -> hastySenders;
             case CONSUMER -> readers;
             case REREAD -> 1;
-            case GROUP, CONSUME -> GROUP_MEMBERS;
-            case PUBLISH -> partitions;
+            case GROUP, CONSUME, KAFKA_GROUP -> GROUP_MEMBERS;
+            case PUBLISH, KAFKA_PRODUCER -> partitions;
         };
     }
 
@@ -172,6 +173,9 @@ public final class WorkloadCommand implements Callable<Integer> {
             case GROUP -> start(name, () -> GroupConsumer.run(load, index == 0, random));
             case PUBLISH ->
                 start(name, new GrpcPublisher(load, brokers, load.partitions().get(index), random));
+            case KAFKA_PRODUCER ->
+                start(name, () -> KafkaWorkloads.produce(load, load.partitions().get(index), random));
+            case KAFKA_GROUP -> start(name, () -> KafkaWorkloads.consume(load));
             case CONSUME -> start(name, () -> GrpcConsumer.run(load, brokers, index, index == 0, random));
         }
     }

@@ -93,8 +93,7 @@ public final class BatchValidator {
         long total = 0;
         for (BatchView batch : BatchRegion.of(batches)) {
             if (batch.sizeBytes() > batchBytesMax) {
-                return tooLarge("a batch has " + batch.sizeBytes() + " bytes, max.message.bytes of the topic allows "
-                        + batchBytesMax);
+                return batchTooLarge(batch.sizeBytes(), batchBytesMax);
             }
             total += batch.uncompressedSize();
         }
@@ -159,6 +158,10 @@ public final class BatchValidator {
                 parts.stream().mapToInt(ByteBuffer::remaining).sum());
         parts.forEach(joined::put);
         return joined.flip();
+    }
+
+    public static BatchDefect batchTooLarge(int bytes, int batchBytesMax) {
+        return tooLarge("a batch has " + bytes + " bytes, max.message.bytes of the topic allows " + batchBytesMax);
     }
 
     private static BatchDefect tooLarge(String message) {

@@ -58,14 +58,31 @@ public final class RecordBatchBuilder {
     /** Adds a record at the next offset; {@code timestampMs} is milliseconds since the Unix epoch. */
     public RecordBatchBuilder add(
             long timestampMs, byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {
+        var headerKeys = encodedKeys(headers);
+        beginRecord(timestampMs, fieldSize(key) + fieldSize(value) + headersSize(headers, headerKeys));
+        writeField(KEY_TAG, key);
+        writeField(VALUE_TAG, value);
+        return endRecord(headers, headerKeys);
+    }
+
+    /** As {@link #add}, from buffers whose positions do not move. */
+    public RecordBatchBuilder addViews(
+            long timestampMs, @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<RecordHeader> headers) {
+        var headerKeys = encodedKeys(headers);
+        beginRecord(timestampMs, viewSize(key) + viewSize(value) + headersSize(headers, headerKeys));
+        writeView(KEY_TAG, key);
+        writeView(VALUE_TAG, value);
+        return endRecord(headers, headerKeys);
+    }
+
+    private void beginRecord(long timestampMs, int contentBytes) {
         if (recordCount == 0) {
             baseTimestampMs = timestampMs;
             maxTimestampMs = timestampMs;
         }
         maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
         long timestampDelta = Varint.zigZag(timestampMs - baseTimestampMs);
-        var headerKeys = encodedKeys(headers);
-        int size = fieldSize(key) + fieldSize(value) + headersSize(headers, headerKeys);
+        int size = contentBytes;
         size += recordCount == 0 ? 0 : 1 + Varint.widthOf(recordCount);
         size += timestampDelta == 0 ? 0 : 1 + Varint.widthOf(timestampDelta);
         reserve(1 + Varint.MAX_LENGTH_BYTES + size);
@@ -79,8 +96,9 @@ public final class RecordBatchBuilder {
             bytes[end++] = TIMESTAMP_DELTA_TAG;
             end = Varint.write(bytes, end, timestampDelta);
         }
-        writeField(KEY_TAG, key);
-        writeField(VALUE_TAG, value);
+    }
+
+    private RecordBatchBuilder endRecord(List<RecordHeader> headers, byte[][] headerKeys) {
         for (int i = 0; i < headerKeys.length; i++) {
             writeHeader(headerKeys[i], headers.get(i).value());
         }
@@ -150,8 +168,11 @@ public final class RecordBatchBuilder {
     }
 
     private static int headerSize(byte[] key, @Nullable ByteBuffer value) {
-        int size = key.length == 0 ? 0 : fieldSize(key);
-        return value == null ? size : size + 1 + Varint.widthOf(value.remaining()) + value.remaining();
+        return (key.length == 0 ? 0 : fieldSize(key)) + viewSize(value);
+    }
+
+    private static int viewSize(@Nullable ByteBuffer value) {
+        return value == null ? 0 : 1 + Varint.widthOf(value.remaining()) + value.remaining();
     }
 
     private void writeHeader(byte[] key, @Nullable ByteBuffer value) {
@@ -160,9 +181,13 @@ public final class RecordBatchBuilder {
         if (key.length > 0) {
             writeField(HEADER_KEY_TAG, key);
         }
+        writeView(HEADER_VALUE_TAG, value);
+    }
+
+    private void writeView(byte tag, @Nullable ByteBuffer value) {
         if (value != null) {
             int length = value.remaining();
-            bytes[end++] = HEADER_VALUE_TAG;
+            bytes[end++] = tag;
             end = Varint.write(bytes, end, length);
             value.get(value.position(), bytes, end, length);
             end += length;

@@ -188,18 +188,30 @@ public final class RecordReader {
             return List.of();
         }
         var headers = new ArrayList<RecordHeader>(headerCount);
+        forEachHeader((key, value) ->
+                headers.add(new RecordHeader(StandardCharsets.UTF_8.decode(key).toString(), value)));
+        return headers;
+    }
+
+    /** Visits the headers in their order, as views of the same memory; uses constant memory. */
+    public void forEachHeader(HeaderVisitor visitor) {
         cursor.move(recordStart, recordEnd);
-        while (cursor.hasMore()) {
+        while (headerCount > 0 && cursor.hasMore()) {
             int tag = cursor.readTag();
             if (tag == HEADERS_TAG) {
                 int length = cursor.readLength();
                 int start = cursor.advance(length);
-                headers.add(header(start, start + length));
+                visitHeader(start, start + length, visitor);
             } else {
                 cursor.skip(tag);
             }
         }
-        return headers;
+    }
+
+    /** Receives one header. */
+    @FunctionalInterface
+    public interface HeaderVisitor {
+        void visit(ByteBuffer key, @Nullable ByteBuffer value);
     }
 
     /** Whether the current records of both readers have identically encoded headers. Uses constant memory. */
@@ -239,17 +251,15 @@ public final class RecordReader {
         }
     }
 
-    private RecordHeader header(int start, int end) {
+    private void visitHeader(int start, int end, HeaderVisitor visitor) {
         var fields = new ProtoCursor(payload, start, end);
-        String key = "";
+        ByteBuffer key = payload.slice(start, 0);
         ByteBuffer value = null;
         while (fields.hasMore()) {
             int tag = fields.readTag();
             if (tag == HEADER_KEY_TAG) {
                 int length = fields.readLength();
-                key = StandardCharsets.UTF_8
-                        .decode(payload.slice(fields.advance(length), length))
-                        .toString();
+                key = payload.slice(fields.advance(length), length);
             } else if (tag == HEADER_VALUE_TAG) {
                 int length = fields.readLength();
                 value = payload.slice(fields.advance(length), length);
@@ -257,6 +267,6 @@ public final class RecordReader {
                 fields.skip(tag);
             }
         }
-        return new RecordHeader(key, value);
+        visitor.visit(key, value);
     }
 }

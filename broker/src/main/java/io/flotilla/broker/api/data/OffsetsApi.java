@@ -57,10 +57,17 @@ public final class OffsetsApi {
 
     public CompletableFuture<OffsetsForLeaderEpochResponse> offsetsForLeaderEpoch(
             OffsetsForLeaderEpochRequest request, CallContext caller) {
+        return offsetsForLeaderEpoch(request, caller, false);
+    }
+
+    /** @param withLogStart whether an epoch older than the whole log ends at the log start instead of at -1 */
+    public CompletableFuture<OffsetsForLeaderEpochResponse> offsetsForLeaderEpoch(
+            OffsetsForLeaderEpochRequest request, CallContext caller, boolean withLogStart) {
         long deadlineNanos = deadlineNanos(caller);
         PartitionLookup lookup = path.newLookup();
-        CompletableFuture<List<EpochResult>> results =
-                runAll(request.getQueriesList(), (query, result) -> findEpochEnd(lookup, query, deadlineNanos, result));
+        CompletableFuture<List<EpochResult>> results = runAll(
+                request.getQueriesList(),
+                (query, result) -> findEpochEnd(lookup, query, withLogStart, deadlineNanos, result));
         return results.thenApply(all ->
                 OffsetsForLeaderEpochResponse.newBuilder().addAllResults(all).build());
     }
@@ -144,9 +151,13 @@ public final class OffsetsApi {
     }
 
     private void findEpochEnd(
-            PartitionLookup lookup, EpochQuery query, long deadlineNanos, Consumer<EpochResult> result) {
+            PartitionLookup lookup,
+            EpochQuery query,
+            boolean withLogStart,
+            long deadlineNanos,
+            Consumer<EpochResult> result) {
         FunctionCallback<EpochEndResult> reply = new FunctionCallback<>(
-                response -> result.accept(epochResult(response.end())),
+                response -> result.accept(epochResult(response.end(), withLogStart)),
                 error -> result.accept(EpochResult.newBuilder()
                         .setEpoch(-1)
                         .setEndOffset(-1)
@@ -167,10 +178,10 @@ public final class OffsetsApi {
         }
     }
 
-    private static EpochResult epochResult(EpochEnd end) {
+    private static EpochResult epochResult(EpochEnd end, boolean withLogStart) {
         return EpochResult.newBuilder()
                 .setEpoch(end.epoch())
-                .setEndOffset(end.epoch() == EpochEnd.NO_EPOCH ? -1 : end.endOffset())
+                .setEndOffset(end.epoch() == EpochEnd.NO_EPOCH && !withLogStart ? -1 : end.endOffset())
                 .build();
     }
 

@@ -28,7 +28,7 @@ import java.util.concurrent.Executor;
 public final class ProduceApi {
     private static final long NANOS_PER_MS = 1_000_000L;
     private static final int TIMEOUT_MS_DEFAULT = 30_000;
-    private static final int TIMEOUT_MS_MAX = 15 * 60_000;
+    public static final int TIMEOUT_MS_MAX = 15 * 60_000;
 
     private final PartitionResolver partitions;
     private final PartitionLookup lookup;
@@ -50,6 +50,17 @@ public final class ProduceApi {
      */
     public void produce(
             ProduceRequest request, ByteBuffer batches, CallContext caller, long nowNanos, AppendCallback callback) {
+        produceConverted(request, batches, AppendRequest.NOT_CONVERTED, caller, nowNanos, callback);
+    }
+
+    /** As {@link #produce}, for a batch that arrived in another format and had {@code receivedBytes} in it. */
+    public void produceConverted(
+            ProduceRequest request,
+            ByteBuffer batches,
+            int receivedBytes,
+            CallContext caller,
+            long nowNanos,
+            AppendCallback callback) {
         try {
             CallContext context = caller.until(nowNanos + timeoutMs(request) * NANOS_PER_MS);
             Acks acks = acks(request);
@@ -57,7 +68,7 @@ public final class ProduceApi {
             int epoch = request.hasLeaderEpoch() ? request.getLeaderEpoch() : Partition.ANY_EPOCH;
             ByteBuffer canonical = CanonicalBatches.of(batches);
             AppendRequest.Sparse sparse = request.hasSparse() ? sparse(request.getSparse(), acks, canonical) : null;
-            AppendRequest append = new AppendRequest(context, epoch, acks, canonical, sparse);
+            AppendRequest append = new AppendRequest(context, epoch, acks, canonical, sparse, receivedBytes);
             checkProducerIds(append);
             lookup.findToWrite(
                     topic,

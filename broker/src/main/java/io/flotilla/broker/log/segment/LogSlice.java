@@ -93,7 +93,7 @@ public final class LogSlice implements AutoCloseable {
     }
 
     /** Reports and returns corruption of the batch that starts at byte {@code at} of this slice. */
-    CorruptLogException corrupt(long offset, int at, String defect) {
+    public CorruptLogException corrupt(long offset, int at, String defect) {
         return current.corrupt(
                 offset,
                 Objects.requireNonNull(segment).path() + " is corrupt at byte " + (position + at) + ": " + defect);

@@ -14,13 +14,17 @@ import org.jspecify.annotations.Nullable;
  * @param batches canonical entries between position and limit; writable, because the leader patches its fields in
  *     place; owned by the partition until {@link AppendCallback#onConsumed}
  * @param sparse null for consecutive sequences
+ * @param receivedBytes for a converted batch, its size as the client sent it; {@code max.message.bytes} applies to that
  */
 public record AppendRequest(
         CallContext context,
         int leaderEpoch,
         Acks acks,
         ByteBuffer batches,
-        @Nullable Sparse sparse) {
+        @Nullable Sparse sparse,
+        int receivedBytes) {
+    public static final int NOT_CONVERTED = 0;
+
     /**
      * Allows gaps in the sequences. The batches are uncompressed, of one producer and ascending; acks is ALL.
      *
@@ -30,11 +34,11 @@ public record AppendRequest(
     public record Sparse(long previous, Executor readers) {}
 
     public AppendRequest(CallContext context, int leaderEpoch, Acks acks, ByteBuffer batches) {
-        this(context, leaderEpoch, acks, batches, null);
+        this(context, leaderEpoch, acks, batches, null, NOT_CONVERTED);
     }
 
     public AppendRequest withBatches(ByteBuffer replacement) {
-        return new AppendRequest(context, leaderEpoch, acks, replacement, sparse);
+        return new AppendRequest(context, leaderEpoch, acks, replacement, sparse, receivedBytes);
     }
 
     /** Releases the request's buffer and, unless acks is NONE, reports the error. */

@@ -1,0 +1,54 @@
+package io.flotilla.broker.network;
+
+import io.grpc.netty.InternalWriteBufferingAndExceptionHandlerUtils;
+import io.grpc.netty.ProtocolNegotiationEvent;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives a new connection to gRPC or to the Kafka protocol, by its first byte. Until then it withholds the event that
+ * starts gRPC's negotiation, so gRPC writes nothing.
+ */
+final class ProtocolSniffer extends ChannelInboundHandlerAdapter {
+    private final ChannelHandler grpc;
+    private final Consumer<Channel> kafka;
+    private @Nullable ProtocolNegotiationEvent negotiation;
+
+    ProtocolSniffer(ChannelHandler grpc, Consumer<Channel> kafka) {
+        this.grpc = grpc;
+        this.kafka = kafka;
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof ProtocolNegotiationEvent first) {
+            negotiation = first;
+        } else {
+            context.fireUserEventTriggered(event);
+        }
+    }
+
+    /** HTTP starts with a letter. As the top byte of a Kafka request's length, that would mean a gigabyte. */
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        ByteBuf read = (ByteBuf) message;
+        if (!read.isReadable()) {
+            read.release();
+            return;
+        }
+        if (Character.isLetter(read.getByte(read.readerIndex()))) {
+            context.pipeline().addAfter(context.name(), null, grpc);
+            context.fireUserEventTriggered(negotiation);
+        } else {
+            kafka.accept(context.channel());
+            InternalWriteBufferingAndExceptionHandlerUtils.writeBufferingAndRemove(context.channel());
+        }
+        context.fireChannelRead(read);
+        context.pipeline().remove(this);
+    }
+}

@@ -1,0 +1,22 @@
+package io.flotilla.kafka.api;
+
+import com.google.common.collect.Lists;
+import io.flotilla.broker.peer.CompletableFutures;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/** Splits a Kafka request that has more entries than the request layer takes in one call, or none. */
+final class Chunks {
+    private Chunks() {}
+
+    /** Makes all calls at once, and concatenates their results in order. */
+    static <Q, R> CompletableFuture<List<R>> run(
+            List<Q> entries, int entriesMax, Function<List<Q>, CompletionStage<List<R>>> call) {
+        return CompletableFutures.allAsList(Lists.partition(entries, entriesMax).stream()
+                        .map(chunk -> call.apply(chunk).toCompletableFuture())
+                        .toList())
+                .thenApply(results -> results.stream().flatMap(List::stream).toList());
+    }
+}

@@ -1,0 +1,256 @@
+package io.flotilla.kafka.api;
+
+import com.google.common.base.Splitter;
+import com.google.common.primitives.Ints;
+import io.flotilla.kafka.protocol.KafkaErrors;
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.v1.AlterConfigsRequest;
+import io.flotilla.proto.v1.AlterConfigsResponse;
+import io.flotilla.proto.v1.AlterConfigsResult;
+import io.flotilla.proto.v1.ConfigAlteration;
+import io.flotilla.proto.v1.ConfigChange;
+import io.flotilla.proto.v1.ConfigEntry;
+import io.flotilla.proto.v1.ConfigResource;
+import io.flotilla.proto.v1.ConfigResourceType;
+import io.flotilla.proto.v1.ConfigSource;
+import io.flotilla.proto.v1.DescribeConfigsRequest;
+import io.flotilla.proto.v1.DescribeConfigsResult;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
+import org.jspecify.annotations.Nullable;
+
+/** Describes and alters the configs of topics and brokers. Each resource succeeds or fails independently. */
+record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
+    private static final byte TOPIC = 2;
+    private static final byte BROKER = 4;
+
+    /** One resource of a request; a null value deletes its key. */
+    private record Alteration(byte type, String name, Map<String, @Nullable String> changes, ApiError error) {}
+
+    CompletionStage<? extends ApiMessage> handle() {
+        return switch (request.api()) {
+            case DESCRIBE_CONFIGS -> describe(request.body(DescribeConfigsRequestData.class));
+            case ALTER_CONFIGS -> replace(request.body(AlterConfigsRequestData.class));
+            default -> alter(request.body(IncrementalAlterConfigsRequestData.class));
+        };
+    }
+
+    private static ConfigResource resource(byte type, String name) {
+        return ConfigResource.newBuilder()
+                .setName(name)
+                .setType(
+                        switch (type) {
+                            case TOPIC -> ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC;
+                            case BROKER -> ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER;
+                            default -> ConfigResourceType.CONFIG_RESOURCE_TYPE_UNSPECIFIED;
+                        })
+                .build();
+    }
+
+    static byte source(ConfigSource source) {
+        return (switch (source) {
+                    case CONFIG_SOURCE_DYNAMIC_TOPIC -> DescribeConfigsResponse.ConfigSource.TOPIC_CONFIG;
+                    case CONFIG_SOURCE_DYNAMIC_BROKER -> DescribeConfigsResponse.ConfigSource.DYNAMIC_BROKER_CONFIG;
+                    case CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER ->
+                        DescribeConfigsResponse.ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
+                    case CONFIG_SOURCE_STATIC_BROKER -> DescribeConfigsResponse.ConfigSource.STATIC_BROKER_CONFIG;
+                    default -> DescribeConfigsResponse.ConfigSource.DEFAULT_CONFIG;
+                })
+                .id();
+    }
+
+    /** A resource that is named twice is described once: a broker's configs are a thousand times its name. */
+    private CompletionStage<DescribeConfigsResponseData> describe(DescribeConfigsRequestData body) {
+        Map<Map.Entry<Byte, String>, DescribeConfigsResource> distinct = new LinkedHashMap<>();
+        body.resources()
+                .forEach(each -> distinct.putIfAbsent(Map.entry(each.resourceType(), each.resourceName()), each));
+        List<DescribeConfigsResource> resources = List.copyOf(distinct.values());
+        return context.currentImage(caller)
+                .thenCompose(image -> context.admin()
+                        .describeConfigs(
+                                DescribeConfigsRequest.newBuilder()
+                                        .addAllResources(resources.stream()
+                                                .map(each -> resource(each.resourceType(), each.resourceName()))
+                                                .toList())
+                                        .build(),
+                                caller))
+                .thenApply(found -> new DescribeConfigsResponseData()
+                        .setResults(IntStream.range(0, resources.size())
+                                .mapToObj(i -> described(resources.get(i), found.getResults(i), body.includeSynonyms()))
+                                .toList()));
+    }
+
+    private static DescribeConfigsResponseData.DescribeConfigsResult described(
+            DescribeConfigsResource resource, DescribeConfigsResult found, boolean withSynonyms) {
+        ApiError error = KafkaErrors.ofEntry(found.getError());
+        var result = new DescribeConfigsResponseData.DescribeConfigsResult()
+                .setResourceType(resource.resourceType())
+                .setResourceName(resource.resourceName())
+                .setErrorCode(error.error().code())
+                .setErrorMessage(error.message());
+        List<String> keys = Objects.requireNonNullElse(resource.configurationKeys(), List.of());
+        for (ConfigEntry entry : found.getEntriesList()) {
+            if (keys.isEmpty() || keys.contains(entry.getKey())) {
+                var synonym = new DescribeConfigsSynonym()
+                        .setName(entry.getKey())
+                        .setValue(entry.getValue())
+                        .setSource(source(entry.getSource()));
+                result.configs()
+                        .add(new DescribeConfigsResourceResult()
+                                .setName(entry.getKey())
+                                .setValue(entry.getValue())
+                                .setReadOnly(entry.getReadOnly())
+                                .setConfigSource(synonym.source())
+                                .setSynonyms(withSynonyms ? List.of(synonym) : List.of()));
+            }
+        }
+        return result;
+    }
+
+    /** The old AlterConfigs replaces all of a resource's overrides. */
+    private CompletionStage<AlterConfigsResponseData> replace(AlterConfigsRequestData body) {
+        return context.currentImage(caller).thenCompose(image -> {
+            List<Alteration> alterations = new ArrayList<>();
+            for (AlterConfigsRequestData.AlterConfigsResource resource : body.resources()) {
+                Map<String, @Nullable String> changes = new TreeMap<>();
+                overrides(resource.resourceType(), resource.resourceName(), image).keySet().stream()
+                        .filter(key -> !key.equals(TopicConfigKey.DURABILITY.key()))
+                        .forEach(key -> changes.put(key, null));
+                resource.configs().forEach(config -> changes.put(config.name(), config.value()));
+                alterations.add(
+                        new Alteration(resource.resourceType(), resource.resourceName(), changes, ApiError.NONE));
+            }
+            return apply(
+                            alterations,
+                            body.validateOnly(),
+                            (resource, error) -> new AlterConfigsResponseData.AlterConfigsResourceResponse()
+                                    .setResourceType(resource.type())
+                                    .setResourceName(resource.name())
+                                    .setErrorCode(error.error().code())
+                                    .setErrorMessage(error.message()))
+                    .thenApply(results -> new AlterConfigsResponseData().setResponses(results));
+        });
+    }
+
+    private static Map<String, String> overrides(byte type, String name, MetadataImage image) {
+        if (type == TOPIC) {
+            return image.topics()
+                    .named(name)
+                    .<Map<String, String>>map(TopicImage::configs)
+                    .orElse(Map.of());
+        }
+        Integer broker = Ints.tryParse(name);
+        if (name.isEmpty()) {
+            return image.brokerConfigs().of(BrokerConfigsImage.ALL);
+        }
+        return broker == null || broker < 0 ? Map.of() : image.brokerConfigs().of(broker);
+    }
+
+    private CompletionStage<IncrementalAlterConfigsResponseData> alter(IncrementalAlterConfigsRequestData body) {
+        return context.currentImage(caller)
+                .thenCompose(image -> apply(
+                        body.resources().stream()
+                                .map(resource -> alteration(resource, image))
+                                .toList(),
+                        body.validateOnly(),
+                        (resource, error) -> new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
+                                .setResourceType(resource.type())
+                                .setResourceName(resource.name())
+                                .setErrorCode(error.error().code())
+                                .setErrorMessage(error.message())))
+                .thenApply(results -> new IncrementalAlterConfigsResponseData().setResponses(results));
+    }
+
+    private static Alteration alteration(
+            IncrementalAlterConfigsRequestData.AlterConfigsResource resource, MetadataImage image) {
+        Map<String, @Nullable String> changes = new TreeMap<>();
+        ApiError error = ApiError.NONE;
+        for (IncrementalAlterConfigsRequestData.AlterableConfig config : resource.configs()) {
+            OpType operation = OpType.forId(config.configOperation());
+            if (operation == null || changes.containsKey(config.name())) {
+                error = new ApiError(Errors.INVALID_REQUEST, "a config is repeated, or has an unknown operation");
+            } else if (operation == OpType.DELETE) {
+                changes.put(config.name(), null);
+            } else if (config.value() == null) {
+                error = new ApiError(Errors.INVALID_REQUEST, "only DELETE takes no value");
+            } else if (operation == OpType.SET || config.name().endsWith(".throttled.replicas")) {
+                changes.put(config.name(), config.value());
+            } else if (config.name().equals(TopicConfigKey.CLEANUP_POLICY.key())) {
+                String current = TopicConfigKey.CLEANUP_POLICY.valueIn(
+                        overrides(resource.resourceType(), resource.resourceName(), image));
+                changes.put(config.name(), editList(current, operation, config.value()));
+            } else {
+                error = new ApiError(Errors.INVALID_CONFIG, "APPEND and SUBTRACT need a list, such as cleanup.policy");
+            }
+        }
+        return new Alteration(resource.resourceType(), resource.resourceName(), changes, error);
+    }
+
+    private static String editList(String current, OpType operation, String operand) {
+        Splitter commas = Splitter.on(',').trimResults().omitEmptyStrings();
+        Set<String> items = new LinkedHashSet<>(commas.splitToList(current));
+        commas.split(operand).forEach(operation == OpType.APPEND ? items::add : items::remove);
+        return String.join(",", items);
+    }
+
+    private <R> CompletionStage<List<R>> apply(
+            List<Alteration> alterations, boolean validateOnly, BiFunction<Alteration, ApiError, R> result) {
+        AlterConfigsRequest.Builder alter = AlterConfigsRequest.newBuilder().setValidateOnly(validateOnly);
+        for (Alteration alteration : alterations) {
+            if (alteration.error().isSuccess()) {
+                ConfigResource resource = resource(alteration.type(), alteration.name());
+                ConfigAlteration.Builder changes = alter.addAlterationsBuilder().setResource(resource);
+                IgnoredConfigs.remove(alteration.changes(), resource.getType(), resource.getName(), context);
+                alteration.changes().forEach((key, value) -> {
+                    ConfigChange.Builder change = changes.addChangesBuilder().setKey(key);
+                    if (value != null) {
+                        change.setValue(value);
+                    }
+                });
+            }
+        }
+        CompletionStage<List<AlterConfigsResult>> applied = alter.getAlterationsCount() == 0
+                ? CompletableFuture.completedFuture(List.of())
+                : context.admin().alterConfigs(alter.build(), caller).thenApply(AlterConfigsResponse::getResultsList);
+        return applied.thenApply(List::iterator).thenApply(results -> {
+            List<R> all = new ArrayList<>();
+            for (Alteration each : alterations) {
+                all.add(result.apply(
+                        each,
+                        each.error().isFailure()
+                                ? each.error()
+                                : KafkaErrors.ofEntry(results.next().getError())));
+            }
+            return all;
+        });
+    }
+}

@@ -1,0 +1,239 @@
+package io.flotilla.kafka.api;
+
+import io.flotilla.broker.group.GroupSettings;
+import io.flotilla.broker.group.NamedPartitions;
+import io.flotilla.broker.group.NamedTopic;
+import io.flotilla.broker.group.OffsetCommit;
+import io.flotilla.broker.group.OffsetResult;
+import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.kafka.protocol.KafkaErrors;
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.proto.v1.FetchOffsetsRequest;
+import io.flotilla.proto.v1.GroupPartitions;
+import io.flotilla.proto.v1.TopicRef;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
+import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartition;
+import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartition;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopic;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Handles OffsetCommit, OffsetFetch and OffsetDelete on the offsets that native groups use. */
+record GroupOffsetsHandler(KafkaContext context) {
+    private static final short MEMBER_EPOCH_VERSION = 9;
+    private static final short GROUP_ERROR_VERSION = 2;
+    private static final short BATCHED_VERSION = 8;
+
+    CompletableFuture<OffsetCommitResponseData> commit(KafkaRequest request, CallContext caller) {
+        OffsetCommitRequestData body = request.body(OffsetCommitRequestData.class);
+        var response = new OffsetCommitResponseData();
+        List<OffsetCommit.Entry> offsets = new ArrayList<>();
+        List<OffsetCommitResponsePartition> pending = new ArrayList<>();
+        for (OffsetCommitRequestTopic topic : body.topics()) {
+            var results = new OffsetCommitResponseTopic().setName(topic.name());
+            response.topics().add(results);
+            for (OffsetCommitRequestPartition partition : topic.partitions()) {
+                var result = new OffsetCommitResponsePartition().setPartitionIndex(partition.partitionIndex());
+                results.partitions().add(result);
+                pending.add(result);
+                offsets.add(offset(topic.name(), partition));
+            }
+        }
+        return Chunks.run(
+                        offsets,
+                        GroupSettings.OFFSETS_PER_CALL_MAX,
+                        chunk -> commit(body, request.version(), chunk, caller))
+                .thenApply(errors -> {
+                    for (int i = 0; i < errors.size(); i++) {
+                        pending.get(i).setErrorCode(errors.get(i).code());
+                    }
+                    return response;
+                });
+    }
+
+    private static OffsetCommit.Entry offset(String topic, OffsetCommitRequestPartition partition) {
+        int epoch = partition.committedLeaderEpoch();
+        return new OffsetCommit.Entry(
+                new NamedTopic(topic, Optional.empty()),
+                partition.partitionIndex(),
+                OptionalLong.of(partition.committedOffset()),
+                epoch < 0 ? OptionalInt.empty() : OptionalInt.of(epoch),
+                Objects.requireNonNullElse(partition.committedMetadata(), ""));
+    }
+
+    private CompletionStage<List<Errors>> commit(
+            OffsetCommitRequestData body, short version, List<OffsetCommit.Entry> offsets, CallContext caller) {
+        var commit = new OffsetCommit(
+                body.groupId(),
+                body.generationIdOrMemberEpoch() < 0 ? "" : body.memberId(), // a consumer keeps its id after leaving
+                Optional.ofNullable(body.groupInstanceId()),
+                body.generationIdOrMemberEpoch(),
+                offsets);
+        return context.groups()
+                .kafka()
+                .commit(commit, caller)
+                .handle((results, failure) -> failure != null
+                        ? Collections.nCopies(offsets.size(), commitError(KafkaErrors.of(failure), version))
+                        : results.stream()
+                                .map(result -> result.error()
+                                        .map(error -> commitError(error, version))
+                                        .orElse(Errors.NONE))
+                                .toList());
+    }
+
+    private static Errors commitError(FlotillaError error, short version) {
+        return switch (error.code()) {
+            case STALE_MEMBER_EPOCH, FENCED_MEMBER_EPOCH ->
+                version >= MEMBER_EPOCH_VERSION ? Errors.STALE_MEMBER_EPOCH : Errors.ILLEGAL_GENERATION;
+            default -> KafkaErrors.ofCoordinator(error);
+        };
+    }
+
+    CompletableFuture<OffsetDeleteResponseData> delete(KafkaRequest request, CallContext caller) {
+        OffsetDeleteRequestData body = request.body(OffsetDeleteRequestData.class);
+        List<NamedPartitions> named = body.topics().stream()
+                .map(topic -> new NamedPartitions(
+                        new NamedTopic(topic.name(), Optional.empty()),
+                        topic.partitions().stream()
+                                .map(OffsetDeleteRequestPartition::partitionIndex)
+                                .distinct()
+                                .toList()))
+                .toList();
+        return context.groups()
+                .kafka()
+                .deleteOffsets(body.groupId(), named, caller)
+                .thenApply(results -> {
+                    var response = new OffsetDeleteResponseData();
+                    ByTopic.of(results, result -> result.topic().name()).forEach((name, partitions) -> {
+                        var topic = new OffsetDeleteResponseTopic().setName(name);
+                        response.topics().add(topic);
+                        for (OffsetResult result : partitions) {
+                            Errors error = result.error()
+                                    .map(KafkaErrors::ofCoordinator)
+                                    .orElse(Errors.NONE);
+                            topic.partitions()
+                                    .add(new OffsetDeleteResponsePartition()
+                                            .setPartitionIndex(result.partition())
+                                            .setErrorCode(error.code()));
+                        }
+                    });
+                    return response;
+                });
+    }
+
+    CompletableFuture<OffsetFetchResponseData> fetch(KafkaRequest request, CallContext caller) {
+        OffsetFetchRequestData body = request.body(OffsetFetchRequestData.class);
+        if (request.version() >= BATCHED_VERSION) {
+            Map<String, CompletableFuture<OffsetFetchResponseGroup>> groups = new LinkedHashMap<>();
+            body.groups().forEach(group -> groups.computeIfAbsent(group.groupId(), id -> fetch(group, caller)));
+            return CompletableFutures.allAsList(List.copyOf(groups.values()))
+                    .thenApply(found -> new OffsetFetchResponseData().setGroups(found));
+        }
+        var group = new OffsetFetchRequestGroup().setGroupId(body.groupId()).setTopics(null);
+        if (body.topics() != null) {
+            group.setTopics(body.topics().stream()
+                    .map(topic -> new OffsetFetchRequestTopics()
+                            .setName(topic.name())
+                            .setPartitionIndexes(topic.partitionIndexes()))
+                    .toList());
+        }
+        return fetch(group, caller).thenApply(found -> unbatched(found, request.version()));
+    }
+
+    private CompletableFuture<OffsetFetchResponseGroup> fetch(OffsetFetchRequestGroup group, CallContext caller) {
+        FetchOffsetsRequest.Builder request = FetchOffsetsRequest.newBuilder().setGroup(group.groupId());
+        Map<String, SortedMap<Integer, OffsetFetchResponsePartitions>> topics = new TreeMap<>();
+        boolean all = group.topics() == null;
+        for (OffsetFetchRequestTopics topic : all ? List.<OffsetFetchRequestTopics>of() : group.topics()) {
+            request.addPartitions(GroupPartitions.newBuilder()
+                    .setTopic(TopicRef.newBuilder().setName(topic.name()))
+                    .addAllPartitions(topic.partitionIndexes()));
+            topic.partitionIndexes().forEach(partition -> entry(topics, topic.name(), partition));
+        }
+        return context.groups()
+                .fetchOffsets(request.build(), caller)
+                .handle((found, failure) -> {
+                    var response = new OffsetFetchResponseGroup().setGroupId(group.groupId());
+                    if (failure != null) {
+                        response.setErrorCode(KafkaErrors.ofCoordinator(KafkaErrors.of(failure))
+                                .code());
+                    } else if (all || !topics.isEmpty()) { // the native API takes an empty list to mean all
+                        found.getOffsetsList()
+                                .forEach(offset -> entry(
+                                                topics, offset.getTopic().getName(), offset.getPartition())
+                                        .setCommittedOffset(offset.getOffset())
+                                        .setCommittedLeaderEpoch(offset.hasLeaderEpoch() ? offset.getLeaderEpoch() : -1)
+                                        .setMetadata(offset.getMetadata()));
+                    }
+                    topics.forEach((name, partitions) -> response.topics()
+                            .add(new OffsetFetchResponseTopics()
+                                    .setName(name)
+                                    .setPartitions(List.copyOf(partitions.values()))));
+                    return response;
+                })
+                .toCompletableFuture();
+    }
+
+    /** A partition's entry, at first without an offset. */
+    private static OffsetFetchResponsePartitions entry(
+            Map<String, SortedMap<Integer, OffsetFetchResponsePartitions>> topics, String topic, int partition) {
+        return topics.computeIfAbsent(topic, name -> new TreeMap<>())
+                .computeIfAbsent(
+                        partition,
+                        index -> new OffsetFetchResponsePartitions()
+                                .setPartitionIndex(index)
+                                .setCommittedOffset(-1));
+    }
+
+    /** Version 1 can report the group's error only on each partition. */
+    private static OffsetFetchResponseData unbatched(OffsetFetchResponseGroup group, short version) {
+        var response = new OffsetFetchResponseData().setErrorCode(group.errorCode());
+        if (group.errorCode() != Errors.NONE.code() && version >= GROUP_ERROR_VERSION) {
+            return response;
+        }
+        for (OffsetFetchResponseTopics topic : group.topics()) {
+            response.topics()
+                    .add(new OffsetFetchResponseTopic()
+                            .setName(topic.name())
+                            .setPartitions(topic.partitions().stream()
+                                    .map(partition -> new OffsetFetchResponsePartition()
+                                            .setPartitionIndex(partition.partitionIndex())
+                                            .setCommittedOffset(partition.committedOffset())
+                                            .setCommittedLeaderEpoch(partition.committedLeaderEpoch())
+                                            .setMetadata(partition.metadata())
+                                            .setErrorCode(group.errorCode()))
+                                    .toList()));
+        }
+        return response;
+    }
+}

@@ -1,0 +1,146 @@
+package io.flotilla.kafka.api;
+
+import io.flotilla.broker.api.data.FetchApi;
+import io.flotilla.broker.api.data.ProduceApi;
+import io.flotilla.broker.network.CallMemory;
+import io.flotilla.kafka.protocol.KafkaErrors;
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.SupportedApi;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.proto.v1.InitProducerResponse;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Dispatches the requests of one connection. Confined to its event loop; never blocks. */
+public final class KafkaApis {
+    private static final long PRODUCER_ID_WAIT_SECONDS = 5;
+
+    private final KafkaContext context;
+    private final ScheduledExecutorService loop;
+    private final String host;
+    private final ProduceHandler produce;
+    private final FetchApi fetch;
+
+    /** Clients that are not Kafka's own send another name, or none. */
+    private boolean javaClient;
+
+    /** @param memory counts what conversion adds to a request */
+    public KafkaApis(KafkaContext context, ScheduledExecutorService loop, String host, CallMemory memory) {
+        this.context = context;
+        this.loop = loop;
+        this.host = host;
+        this.produce = new ProduceHandler(context, memory);
+        this.fetch = new FetchApi(context.data());
+    }
+
+    /** Starts a request. The previous one must have been submitted. */
+    public PendingResponse handle(KafkaRequest request) {
+        var caller = new CallContext(
+                CallContext.ANONYMOUS, request.clientId(), host, context.data().listener(), Long.MAX_VALUE, "");
+        return switch (request.api()) {
+            case PRODUCE -> produce.handle(request, caller);
+            case FETCH -> PendingResponse.of(new PendingFetch(context, fetch, loop, request, caller).start());
+            case LIST_OFFSETS -> PendingResponse.of(new LogOffsetsHandler(context).listOffsets(request, caller));
+            case OFFSET_FOR_LEADER_EPOCH ->
+                PendingResponse.of(new LogOffsetsHandler(context).epochEnds(request, caller));
+            case METADATA -> PendingResponse.of(new MetadataHandler(context).metadata(request, caller));
+            case DESCRIBE_CLUSTER -> PendingResponse.of(new MetadataHandler(context).describeCluster(request, caller));
+            case FIND_COORDINATOR ->
+                PendingResponse.of(new FindCoordinatorHandler(context, noTransactions()).handle(request, caller));
+            case OFFSET_COMMIT -> PendingResponse.of(new GroupOffsetsHandler(context).commit(request, caller));
+            case OFFSET_FETCH -> PendingResponse.of(new GroupOffsetsHandler(context).fetch(request, caller));
+            case INIT_PRODUCER_ID -> PendingResponse.of(initProducerId(request, caller));
+            case API_VERSIONS -> PendingResponse.of(CompletableFuture.completedFuture(apiVersions(request)));
+            case JOIN_GROUP, SYNC_GROUP, HEARTBEAT, LEAVE_GROUP, CONSUMER_GROUP_HEARTBEAT ->
+                orError(
+                        request,
+                        KafkaErrors::ofMembership,
+                        () -> new MembershipHandler(context, request, caller).handle());
+            case LIST_GROUPS, DESCRIBE_GROUPS, CONSUMER_GROUP_DESCRIBE, DELETE_GROUPS ->
+                orError(
+                        request,
+                        KafkaErrors::ofCoordinator,
+                        () -> new GroupAdminHandler(context, request, caller).handle());
+            case OFFSET_DELETE ->
+                orError(
+                        request,
+                        KafkaErrors::ofCoordinator,
+                        () -> new GroupOffsetsHandler(context).delete(request, caller));
+            case CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, DELETE_RECORDS ->
+                orError(request, KafkaErrors::ofAdmin, () -> new TopicsHandler(context, request, caller).handle());
+            case DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS ->
+                orError(request, KafkaErrors::ofAdmin, () -> new ConfigsHandler(context, request, caller).handle());
+            case ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, LIST_PARTITION_REASSIGNMENTS ->
+                orError(request, KafkaErrors::ofAdmin, () -> new ReplicasHandler(context, request, caller).handle());
+            case DESCRIBE_LOG_DIRS, ALTER_REPLICA_LOG_DIRS ->
+                orError(request, KafkaErrors::ofAdmin, () -> new LogDirsHandler(context, request, caller).handle());
+            case DESCRIBE_QUORUM ->
+                orError(request, KafkaErrors::ofAdmin, () -> new QuorumHandler(context).describe(caller));
+            case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS ->
+                PendingResponse.of(CompletableFuture.completedFuture(
+                        request.errorResponse(Errors.SECURITY_DISABLED, "Flotilla has no authorizer")));
+        };
+    }
+
+    /** Turns the failure of a whole request into its error response. */
+    private static PendingResponse orError(
+            KafkaRequest request,
+            Function<FlotillaError, Errors> code,
+            Supplier<CompletionStage<? extends ApiMessage>> handler) {
+        return PendingResponse.of(CompletableFuture.completedFuture(handler)
+                .thenCompose(run -> run.get().<ApiMessage>thenApply(response -> response))
+                .exceptionally(failure -> {
+                    FlotillaError error = KafkaErrors.of(failure);
+                    return request.errorResponse(code.apply(error), KafkaErrors.message(error));
+                }));
+    }
+
+    private ApiVersionsResponseData apiVersions(KafkaRequest request) {
+        var response = new ApiVersionsResponseData();
+        for (SupportedApi api : SupportedApi.values()) {
+            response.apiKeys().add(api.advertised());
+        }
+        if (request.body() instanceof ApiVersionsRequestData body) {
+            javaClient = body.clientSoftwareName().equals("apache-kafka-java");
+            return response;
+        }
+        return response.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
+    }
+
+    /**
+     * The code with which this client fails at once and shows the broker's message. The Java client hides the message
+     * of an authorization error, and librdkafka retries every other.
+     */
+    private Errors noTransactions() {
+        return javaClient ? Errors.UNSUPPORTED_VERSION : Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    }
+
+    private CompletableFuture<InitProducerIdResponseData> initProducerId(KafkaRequest request, CallContext caller) {
+        var response = new InitProducerIdResponseData().setProducerId(-1).setProducerEpoch((short) -1);
+        if (request.body(InitProducerIdRequestData.class).transactionalId() != null) {
+            return CompletableFuture.completedFuture(
+                    response.setErrorCode(noTransactions().code()));
+        }
+        CompletableFuture<InitProducerResponse> id =
+                ProduceApi.initProducer(context.apis().producerIds(), caller);
+        Future<?> timer = loop.schedule(() -> id.cancel(false), PRODUCER_ID_WAIT_SECONDS, TimeUnit.SECONDS);
+        return id.handle((allocated, failure) -> {
+            timer.cancel(false);
+            return failure == null
+                    ? response.setProducerId(allocated.getProducerId()).setProducerEpoch((short) 0)
+                    : response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
+        });
+    }
+}

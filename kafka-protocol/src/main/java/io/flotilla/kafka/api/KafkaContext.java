@@ -1,0 +1,85 @@
+package io.flotilla.kafka.api;
+
+import com.google.common.base.Ascii;
+import com.google.common.base.CharMatcher;
+import io.flotilla.broker.api.RevisionWaiter;
+import io.flotilla.broker.api.admin.AdminApi;
+import io.flotilla.broker.api.data.DataPath;
+import io.flotilla.broker.api.data.ProducerIdSource;
+import io.flotilla.broker.api.group.GroupApi;
+import io.flotilla.broker.api.metadata.MetadataApi;
+import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.network.ThrottledWarning;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.image.MetadataImage;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The parts of a broker that serve Kafka requests. Names no Kafka class, so none is loaded before a client connects.
+ *
+ * @param converters converts compressed produce requests, and may block; not owned
+ * @param warning for failures that a response cannot explain
+ */
+public record KafkaContext(
+        Settings settings,
+        DataPath data,
+        Apis apis,
+        RevisionWaiter revisions,
+        MemoryBudget budget,
+        Executor converters,
+        ThrottledWarning warning) {
+    private static final int WARNING_CHARS_MAX = 700;
+
+    /**
+     * This broker's configuration.
+     *
+     * @param recompress whether fetches keep each batch's codec
+     * @param autoCreateTopics whether a Metadata request may create topics
+     */
+    public record Settings(int brokerId, boolean recompress, boolean autoCreateTopics) {}
+
+    /** The request layer, besides the data path. */
+    public record Apis(ProducerIdSource producerIds, GroupApi groups, AdminApi admin, MetadataApi metadata) {}
+
+    /** Logs a warning that quotes client input. */
+    public void warn(String message) {
+        warning.warn(CharMatcher.inRange(' ', '~')
+                .negate()
+                .replaceFrom(Ascii.truncate(message, WARNING_CHARS_MAX, "..."), '?'));
+    }
+
+    int brokerId() {
+        return settings.brokerId();
+    }
+
+    AdminApi admin() {
+        return apis.admin();
+    }
+
+    GroupApi groups() {
+        return apis.groups();
+    }
+
+    MetadataImage image() {
+        return data.partitions().image();
+    }
+
+    /** The metadata with every change that was made through any broker so far, unless the controller is slow. */
+    CompletableFuture<MetadataImage> currentImage(CallContext caller) {
+        return data.lookups()
+                .controllerRevision()
+                .get()
+                .thenCompose(revision -> revisions.awaitBestEffort(Math.max(1, revision), caller));
+    }
+
+    long nowNanos() {
+        return data.clock().nanos();
+    }
+
+    /** Applies a request's timeout. Kafka takes 0 to mean "do not wait"; this waits for the default time. */
+    CallContext within(CallContext caller, int timeoutMs) {
+        return timeoutMs > 0 ? caller.until(nowNanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs)) : caller;
+    }
+}

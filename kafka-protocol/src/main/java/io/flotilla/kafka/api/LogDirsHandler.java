@@ -1,0 +1,112 @@
+package io.flotilla.kafka.api;
+
+import io.flotilla.kafka.protocol.KafkaErrors;
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.SupportedApi;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.proto.v1.AlterReplicaLogDirsRequest;
+import io.flotilla.proto.v1.BrokerLogDirs;
+import io.flotilla.proto.v1.DescribeLogDirsRequest;
+import io.flotilla.proto.v1.LogDir;
+import io.flotilla.proto.v1.LogDirReplica;
+import io.flotilla.proto.v1.ReplicaLogDirResult;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDir;
+import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData.AlterReplicaLogDirPartitionResult;
+import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData.AlterReplicaLogDirTopicResult;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsTopic;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Describes this broker's log directories, and moves replicas between them. */
+record LogDirsHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
+    CompletionStage<? extends ApiMessage> handle() {
+        return request.api() == SupportedApi.DESCRIBE_LOG_DIRS
+                ? describe(request.body(DescribeLogDirsRequestData.class))
+                : alter(request.body(AlterReplicaLogDirsRequestData.class));
+    }
+
+    private CompletionStage<DescribeLogDirsResponseData> describe(DescribeLogDirsRequestData body) {
+        Set<Map.Entry<String, Integer>> wanted = new HashSet<>();
+        if (body.topics() != null) {
+            body.topics()
+                    .forEach(topic -> topic.partitions().forEach(index -> wanted.add(Map.entry(topic.topic(), index))));
+        }
+        Predicate<LogDirReplica> shown = replica -> body.topics() == null
+                ? !replica.getTopic().isEmpty()
+                : wanted.contains(Map.entry(replica.getTopic(), replica.getPartition()));
+        return context.admin()
+                .describeLogDirs(
+                        DescribeLogDirsRequest.newBuilder()
+                                .addBrokerIds(context.brokerId())
+                                .build(),
+                        caller)
+                .thenApply(found -> {
+                    BrokerLogDirs own = found.getBrokers(0);
+                    if (own.hasError()) {
+                        throw KafkaErrors.of(own.getError()).exception();
+                    }
+                    return new DescribeLogDirsResponseData()
+                            .setResults(own.getDirsList().stream()
+                                    .map(dir -> described(dir, shown))
+                                    .toList());
+                });
+    }
+
+    private static DescribeLogDirsResult described(LogDir dir, Predicate<LogDirReplica> shown) {
+        var result = new DescribeLogDirsResult().setLogDir(dir.getPath()).setUsableBytes(dir.getFreeBytes());
+        if (!dir.getFailure().isEmpty()) {
+            return result.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
+        }
+        ByTopic.of(dir.getReplicasList().stream().filter(shown).toList(), LogDirReplica::getTopic)
+                .forEach((topic, replicas) -> result.topics()
+                        .add(new DescribeLogDirsTopic()
+                                .setName(topic)
+                                .setPartitions(replicas.stream()
+                                        .map(replica -> new DescribeLogDirsPartition()
+                                                .setPartitionIndex(replica.getPartition())
+                                                .setPartitionSize(replica.getSizeBytes())
+                                                .setOffsetLag(replica.getOffsetLag())
+                                                .setIsFutureKey(replica.getIsFuture()))
+                                        .toList())));
+        return result;
+    }
+
+    private CompletionStage<AlterReplicaLogDirsResponseData> alter(AlterReplicaLogDirsRequestData body) {
+        AlterReplicaLogDirsRequest.Builder alter = AlterReplicaLogDirsRequest.newBuilder();
+        for (AlterReplicaLogDir dir : body.dirs()) {
+            dir.topics()
+                    .forEach(topic -> topic.partitions()
+                            .forEach(partition -> alter.addReplicasBuilder()
+                                    .setTopic(topic.name())
+                                    .setPartition(partition)
+                                    .setBrokerId(context.brokerId())
+                                    .setPath(dir.path())));
+        }
+        return context.admin().alterReplicaLogDirs(alter.build(), caller).thenApply(results -> {
+            var response = new AlterReplicaLogDirsResponseData();
+            ByTopic.of(results.getResultsList(), ReplicaLogDirResult::getTopic)
+                    .forEach((topic, moves) -> response.results()
+                            .add(new AlterReplicaLogDirTopicResult()
+                                    .setTopicName(topic)
+                                    .setPartitions(moves.stream()
+                                            .map(move -> new AlterReplicaLogDirPartitionResult()
+                                                    .setPartitionIndex(move.getPartition())
+                                                    .setErrorCode(KafkaErrors.ofEntry(move.getError())
+                                                            .error()
+                                                            .code()))
+                                            .toList())));
+            return response;
+        });
+    }
+}

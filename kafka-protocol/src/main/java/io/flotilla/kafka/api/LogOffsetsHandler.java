@@ -1,0 +1,168 @@
+package io.flotilla.kafka.api;
+
+import io.flotilla.broker.api.data.OffsetsApi;
+import io.flotilla.kafka.protocol.KafkaErrors;
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.proto.v1.EpochQuery;
+import io.flotilla.proto.v1.EpochResult;
+import io.flotilla.proto.v1.ListOffsetsQuery;
+import io.flotilla.proto.v1.ListOffsetsRequest;
+import io.flotilla.proto.v1.ListOffsetsResponse;
+import io.flotilla.proto.v1.ListOffsetsResult;
+import io.flotilla.proto.v1.OffsetSpec;
+import io.flotilla.proto.v1.OffsetsForLeaderEpochRequest;
+import io.flotilla.proto.v1.OffsetsForLeaderEpochResponse;
+import io.flotilla.proto.v1.TopicRef;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
+import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Handles ListOffsets and OffsetForLeaderEpoch. Each partition fails independently. */
+record LogOffsetsHandler(KafkaContext context) {
+    private static final long LATEST = -1;
+    private static final long EARLIEST = -2;
+    private static final long MAX_TIMESTAMP = -3;
+
+    private static final short LEADER_EPOCH_VERSION = 4;
+    private static final short OFFSET_NOT_AVAILABLE_VERSION = 5;
+    private static final short MAX_TIMESTAMP_VERSION = 7;
+
+    CompletableFuture<ListOffsetsResponseData> listOffsets(KafkaRequest request, CallContext caller) {
+        short version = request.version();
+        var response = new ListOffsetsResponseData();
+        List<ListOffsetsQuery> queries = new ArrayList<>();
+        List<ListOffsetsPartitionResponse> pending = new ArrayList<>();
+        for (ListOffsetsTopic topic : request.body(ListOffsetsRequestData.class).topics()) {
+            var results = new ListOffsetsTopicResponse().setName(topic.name());
+            response.topics().add(results);
+            for (ListOffsetsPartition partition : topic.partitions()) {
+                var result = new ListOffsetsPartitionResponse().setPartitionIndex(partition.partitionIndex());
+                results.partitions().add(result);
+                if (partition.timestamp() < (version >= MAX_TIMESTAMP_VERSION ? MAX_TIMESTAMP : EARLIEST)) {
+                    result.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
+                } else {
+                    queries.add(query(topic.name(), partition));
+                    pending.add(result);
+                }
+            }
+        }
+        var api = new OffsetsApi(context.data());
+        return Chunks.run(
+                        queries,
+                        OffsetsApi.QUERIES_MAX,
+                        chunk -> api.listOffsets(
+                                        ListOffsetsRequest.newBuilder()
+                                                .addAllQueries(chunk)
+                                                .build(),
+                                        caller)
+                                .thenApply(ListOffsetsResponse::getResultsList))
+                .thenApply(found -> {
+                    for (int i = 0; i < found.size(); i++) {
+                        fill(pending.get(i), found.get(i), version);
+                    }
+                    return response;
+                });
+    }
+
+    private static ListOffsetsQuery query(String topic, ListOffsetsPartition partition) {
+        ListOffsetsQuery.Builder query = ListOffsetsQuery.newBuilder()
+                .setTopic(TopicRef.newBuilder().setName(topic))
+                .setPartition(partition.partitionIndex());
+        if (partition.currentLeaderEpoch() >= 0) {
+            query.setLeaderEpoch(partition.currentLeaderEpoch());
+        }
+        long timestamp = partition.timestamp();
+        if (timestamp == LATEST) {
+            query.setSpec(OffsetSpec.OFFSET_SPEC_LATEST);
+        } else if (timestamp == EARLIEST) {
+            query.setSpec(OffsetSpec.OFFSET_SPEC_EARLIEST);
+        } else if (timestamp == MAX_TIMESTAMP) {
+            query.setSpec(OffsetSpec.OFFSET_SPEC_MAX_TIMESTAMP);
+        } else {
+            query.setSpec(OffsetSpec.OFFSET_SPEC_TIMESTAMP).setTimestampMs(timestamp);
+        }
+        return query.build();
+    }
+
+    private static void fill(ListOffsetsPartitionResponse result, ListOffsetsResult found, short version) {
+        if (found.hasError()) {
+            result.setErrorCode(code(found.getError(), version >= OFFSET_NOT_AVAILABLE_VERSION));
+        } else if (found.getOffset() >= 0) {
+            result.setOffset(found.getOffset())
+                    .setTimestamp(found.getTimestampMs())
+                    .setLeaderEpoch(version >= LEADER_EPOCH_VERSION ? found.getLeaderEpoch() : -1);
+        }
+    }
+
+    CompletableFuture<OffsetForLeaderEpochResponseData> epochEnds(KafkaRequest request, CallContext caller) {
+        var response = new OffsetForLeaderEpochResponseData();
+        List<EpochQuery> queries = new ArrayList<>();
+        List<EpochEndOffset> pending = new ArrayList<>();
+        for (OffsetForLeaderTopic topic :
+                request.body(OffsetForLeaderEpochRequestData.class).topics()) {
+            var results = new OffsetForLeaderTopicResult().setTopic(topic.topic());
+            response.topics().add(results);
+            for (OffsetForLeaderPartition partition : topic.partitions()) {
+                var result = new EpochEndOffset().setPartition(partition.partition());
+                results.partitions().add(result);
+                pending.add(result);
+                EpochQuery.Builder query = EpochQuery.newBuilder()
+                        .setTopic(TopicRef.newBuilder().setName(topic.topic()))
+                        .setPartition(partition.partition())
+                        .setAskedEpoch(partition.leaderEpoch());
+                if (partition.currentLeaderEpoch() >= 0) {
+                    query.setLeaderEpoch(partition.currentLeaderEpoch());
+                }
+                queries.add(query.build());
+            }
+        }
+        var api = new OffsetsApi(context.data());
+        return Chunks.run(
+                        queries,
+                        OffsetsApi.QUERIES_MAX,
+                        chunk -> api.offsetsForLeaderEpoch(
+                                        OffsetsForLeaderEpochRequest.newBuilder()
+                                                .addAllQueries(chunk)
+                                                .build(),
+                                        caller,
+                                        true)
+                                .thenApply(OffsetsForLeaderEpochResponse::getResultsList))
+                .thenApply(found -> {
+                    for (int i = 0; i < found.size(); i++) {
+                        fill(pending.get(i), found.get(i), queries.get(i).getAskedEpoch());
+                    }
+                    return response;
+                });
+    }
+
+    /**
+     * An epoch that retention has deleted ends at the log start. Given -1, the Java consumer would reset its position.
+     */
+    private static void fill(EpochEndOffset result, EpochResult end, int askedEpoch) {
+        if (end.hasError()) {
+            result.setErrorCode(code(end.getError(), false));
+        } else if (askedEpoch >= 0) {
+            result.setLeaderEpoch(end.getEpoch() < 0 ? askedEpoch : end.getEpoch())
+                    .setEndOffset(end.getEndOffset());
+        }
+    }
+
+    private static short code(io.flotilla.proto.v1.Error error, boolean knowsOffsetNotAvailable) {
+        return KafkaErrors.ofOffsetLookup(KafkaErrors.of(error), knowsOffsetNotAvailable)
+                .code();
+    }
+}

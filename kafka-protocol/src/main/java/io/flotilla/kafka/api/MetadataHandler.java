@@ -1,0 +1,211 @@
+package io.flotilla.kafka.api;
+
+import io.flotilla.kafka.protocol.InvalidFrameException;
+import io.flotilla.kafka.protocol.KafkaErrors;
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.TopicIds;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.id.TopicName;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.v1.CreateTopicResult;
+import io.flotilla.proto.v1.CreateTopicsRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.EndpointType;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+
+/** Handles Metadata and DescribeCluster from this broker's copy of the metadata. */
+record MetadataHandler(KafkaContext context) {
+    /** After this, a broker without metadata closes the connection, and the client tries another. */
+    private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final short TOPIC_ID_VERSION = 12;
+
+    /** Per request; the client retries for the others. */
+    private static final int AUTO_CREATED_MAX = 100;
+
+    CompletableFuture<MetadataResponseData> metadata(KafkaRequest request, CallContext caller) {
+        MetadataRequestData body = request.body(MetadataRequestData.class);
+        if (body.topics() == null || (request.version() == 0 && body.topics().isEmpty())) {
+            return image(caller).thenApply(image -> {
+                MetadataResponseData response = cluster(image, body);
+                image.topics()
+                        .byName()
+                        .values()
+                        .forEach(topic -> response.topics().add(topic(topic, image, body)));
+                return response;
+            });
+        }
+        List<MetadataRequestTopic> topics = body.topics().stream().distinct().toList();
+        if (request.version() < TOPIC_ID_VERSION && topics.stream().anyMatch(MetadataHandler::isById)) {
+            throw new InvalidFrameException("Metadata version " + request.version() + " must name its topics");
+        }
+        return image(caller)
+                .thenCompose(image ->
+                        topics.stream().allMatch(topic -> find(topic, image).isPresent())
+                                ? CompletableFuture.completedFuture(image)
+                                : context.currentImage(caller))
+                .thenCompose(image -> autoCreate(topics, image, body, caller).thenApply(errors -> {
+                    MetadataImage now = errors.isEmpty() ? image : context.image();
+                    MetadataResponseData response = cluster(now, body);
+                    topics.forEach(wanted -> response.topics()
+                            .add(find(wanted, now)
+                                    .map(topic -> topic(topic, now, body))
+                                    .orElseGet(() -> unknown(wanted, errors))));
+                    return response;
+                }));
+    }
+
+    /** Creates missing topics if the client and the broker allow it. Returns the error for each that stays missing. */
+    private CompletionStage<Map<String, Errors>> autoCreate(
+            List<MetadataRequestTopic> topics, MetadataImage image, MetadataRequestData body, CallContext caller) {
+        CreateTopicsRequest.Builder request = CreateTopicsRequest.newBuilder();
+        if (body.allowAutoTopicCreation() && context.settings().autoCreateTopics()) {
+            topics.stream()
+                    .filter(topic -> !isById(topic) && find(topic, image).isEmpty())
+                    .map(MetadataRequestTopic::name)
+                    .filter(name -> TopicName.defect(name).isEmpty() && !InternalTopics.contains(name))
+                    .limit(AUTO_CREATED_MAX)
+                    .forEach(name -> request.addTopicsBuilder().setName(name));
+        }
+        if (request.getTopicsCount() == 0) {
+            return CompletableFuture.completedFuture(Map.of());
+        }
+        return context.admin()
+                .createTopics(request.build(), caller.until(context.nowNanos() + WAIT_NANOS))
+                .handle((created, failure) -> failure != null
+                        ? Map.of()
+                        : created.getResultsList().stream()
+                                .collect(Collectors.toMap(CreateTopicResult::getName, this::autoCreateError)));
+    }
+
+    private Errors autoCreateError(CreateTopicResult result) {
+        ApiError error = KafkaErrors.ofEntry(result.getError());
+        if (error.isSuccess() || error.is(Errors.TOPIC_ALREADY_EXISTS)) {
+            return Errors.LEADER_NOT_AVAILABLE;
+        }
+        context.warn("Failed to create topic " + result.getName() + " automatically: " + error.message());
+        return error.error();
+    }
+
+    CompletableFuture<DescribeClusterResponseData> describeCluster(KafkaRequest request, CallContext caller) {
+        DescribeClusterRequestData body = request.body(DescribeClusterRequestData.class);
+        var response = new DescribeClusterResponseData();
+        if (body.endpointType() != EndpointType.BROKER.id()) {
+            return CompletableFuture.completedFuture(response.setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
+                    .setErrorMessage("this is a broker; use bootstrap.servers instead of bootstrap.controllers"));
+        }
+        return image(caller).thenApply(image -> {
+            LiveBroker.all(image)
+                    .forEach(broker -> response.brokers()
+                            .add(new DescribeClusterBroker()
+                                    .setBrokerId(broker.id())
+                                    .setHost(broker.host())
+                                    .setPort(broker.port())
+                                    .setRack(broker.rack())));
+            if (body.includeClusterAuthorizedOperations()) {
+                response.setClusterAuthorizedOperations(AuthorizedOperations.CLUSTER);
+            }
+            return response.setClusterId(image.clusterId()).setControllerId(controllerId(image));
+        });
+    }
+
+    private CompletableFuture<MetadataImage> image(CallContext caller) {
+        return context.revisions().await(1, caller.until(context.nowNanos() + WAIT_NANOS));
+    }
+
+    private MetadataResponseData cluster(MetadataImage image, MetadataRequestData body) {
+        var response =
+                new MetadataResponseData().setClusterId(image.clusterId()).setControllerId(controllerId(image));
+        LiveBroker.all(image)
+                .forEach(broker -> response.brokers()
+                        .add(new MetadataResponseBroker()
+                                .setNodeId(broker.id())
+                                .setHost(broker.host())
+                                .setPort(broker.port())
+                                .setRack(broker.rack())));
+        return body.includeClusterAuthorizedOperations()
+                ? response.setClusterAuthorizedOperations(AuthorizedOperations.CLUSTER)
+                : response;
+    }
+
+    /** Clients send admin requests there, so as in KRaft it is a live broker and not the active controller. */
+    private int controllerId(MetadataImage image) {
+        return LiveBroker.find(image, context.brokerId())
+                .or(() -> LiveBroker.all(image).stream().findFirst())
+                .map(LiveBroker::id)
+                .orElse(-1);
+    }
+
+    private static boolean isById(MetadataRequestTopic topic) {
+        return topic.name() == null || !topic.topicId().equals(Uuid.ZERO_UUID);
+    }
+
+    private static Optional<TopicImage> find(MetadataRequestTopic topic, MetadataImage image) {
+        return isById(topic)
+                ? image.topics().withId(TopicIds.of(topic.topicId()))
+                : image.topics().named(topic.name());
+    }
+
+    private static MetadataResponseTopic unknown(MetadataRequestTopic topic, Map<String, Errors> creationErrors) {
+        if (isById(topic)) {
+            return new MetadataResponseTopic()
+                    .setName(null)
+                    .setTopicId(topic.topicId())
+                    .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code());
+        }
+        Errors error = TopicName.defect(topic.name()).isPresent()
+                ? Errors.INVALID_TOPIC_EXCEPTION
+                : creationErrors.getOrDefault(topic.name(), Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        return new MetadataResponseTopic().setName(topic.name()).setErrorCode(error.code());
+    }
+
+    private static MetadataResponseTopic topic(TopicImage topic, MetadataImage image, MetadataRequestData body) {
+        var described = new MetadataResponseTopic()
+                .setName(topic.name())
+                .setTopicId(TopicIds.toUuid(topic.id()))
+                .setIsInternal(InternalTopics.contains(topic.name()));
+        for (PartitionState state : topic.partitions()) {
+            boolean led = isLive(image, state.leader());
+            List<Integer> replicas = state.replicaIds();
+            described
+                    .partitions()
+                    .add(new MetadataResponsePartition()
+                            .setPartitionIndex(described.partitions().size())
+                            .setErrorCode((led ? Errors.NONE : Errors.LEADER_NOT_AVAILABLE).code())
+                            .setLeaderId(led ? state.leader() : PartitionState.NO_LEADER)
+                            .setLeaderEpoch(state.leaderEpoch())
+                            .setReplicaNodes(replicas)
+                            .setIsrNodes(state.isr())
+                            .setOfflineReplicas(replicas.stream()
+                                    .filter(id -> !isLive(image, id))
+                                    .toList()));
+        }
+        return body.includeTopicAuthorizedOperations()
+                ? described.setTopicAuthorizedOperations(AuthorizedOperations.TOPIC)
+                : described;
+    }
+
+    private static boolean isLive(MetadataImage image, int brokerId) {
+        return LiveBroker.find(image, brokerId).isPresent();
+    }
+}

@@ -1,0 +1,252 @@
+package io.flotilla.kafka.api;
+
+import io.flotilla.broker.api.data.OffsetsApi;
+import io.flotilla.broker.api.data.ProduceApi;
+import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.partition.request.AppendCallback;
+import io.flotilla.broker.partition.request.AppendResult;
+import io.flotilla.kafka.protocol.InvalidFrameException;
+import io.flotilla.kafka.protocol.KafkaErrors;
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.record.ProduceConverter;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.record.BatchView;
+import io.flotilla.proto.v1.Acks;
+import io.flotilla.proto.v1.ListOffsetsQuery;
+import io.flotilla.proto.v1.ListOffsetsRequest;
+import io.flotilla.proto.v1.OffsetSpec;
+import io.flotilla.proto.v1.ProduceRequest;
+import io.flotilla.proto.v1.TopicRef;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
+
+/** Converts produce requests and submits their batches. One per connection; handles one request at a time. */
+final class ProduceHandler {
+    /** Converting an uncompressed request up to this size costs less than handing it to another thread. */
+    private static final int ON_LOOP_BYTES_MAX = 1 << 20;
+
+    private static final short ZSTD_VERSION = 7;
+    private static final short LEADER_HINT_VERSION = 10;
+
+    private final KafkaContext context;
+    private final CallMemory memory;
+    private final ProduceApi api;
+
+    ProduceHandler(KafkaContext context, CallMemory memory) {
+        this.context = context;
+        this.memory = memory;
+        this.api = new ProduceApi(context.data());
+    }
+
+    PendingResponse handle(KafkaRequest request, CallContext caller) {
+        ProduceRequestData body = request.body(ProduceRequestData.class);
+        List<Append> appends = new ArrayList<>();
+        var response = new ProduceResponseData();
+        for (TopicProduceData topic : body.topicData()) {
+            var results = new TopicProduceResponse().setName(topic.name());
+            response.responses().add(results);
+            for (PartitionProduceData partition : topic.partitionData()) {
+                var append = new Append(topic.name(), partition, request.version(), caller);
+                results.partitionResponses().add(append.result);
+                appends.add(append);
+            }
+        }
+        boolean cheap = appends.stream().noneMatch(append -> ProduceConverter.isCompressed(append.records))
+                && appends.stream().mapToLong(append -> append.receivedBytes).sum() <= ON_LOOP_BYTES_MAX;
+        var converter = new ProduceConverter(request.version() >= ZSTD_VERSION);
+        short acks = body.acks();
+        CompletableFuture<Void> submitted = CompletableFuture.runAsync(
+                () -> submit(body, appends, converter), cheap ? Runnable::run : context.converters());
+        return new PendingResponse(
+                submitted,
+                all(appends, append -> append.consumed),
+                submitted
+                        .thenCompose(ignored -> all(appends, append -> append.done))
+                        .thenApply(ignored -> acks == 0 ? noResponse(appends) : withLeaders(response, appends)));
+    }
+
+    private void submit(ProduceRequestData body, List<Append> appends, ProduceConverter converter) {
+        int submitted = 0;
+        try {
+            for (Append append : appends) {
+                append.submit(body, converter);
+                submitted++;
+            }
+        } finally {
+            appends.subList(submitted, appends.size()).forEach(Append::onConsumed);
+        }
+    }
+
+    private static CompletableFuture<Void> all(List<Append> appends, Function<Append, CompletableFuture<?>> stage) {
+        return CompletableFuture.allOf(appends.stream().map(stage).toArray(CompletableFuture[]::new));
+    }
+
+    /** With acks=0, closing the connection is the only way to make the client refresh its metadata. */
+    private static Optional<ApiMessage> noResponse(List<Append> appends) {
+        for (Append append : appends) {
+            if (append.result.errorCode() != Errors.NONE.code()) {
+                throw new InvalidFrameException(
+                        "a produce request with acks=0 failed: " + append.result.errorMessage());
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** KIP-951: the client retries at the new leader without a metadata request. */
+    private Optional<ApiMessage> withLeaders(ProduceResponseData response, List<Append> appends) {
+        appends.stream()
+                .map(append -> append.result.currentLeader().leaderId())
+                .distinct()
+                .flatMap(id -> LiveBroker.find(context.image(), id).stream())
+                .forEach(broker -> response.nodeEndpoints()
+                        .add(new ProduceResponseData.NodeEndpoint()
+                                .setNodeId(broker.id())
+                                .setHost(broker.host())
+                                .setPort(broker.port())
+                                .setRack(broker.rack())));
+        return Optional.of(response);
+    }
+
+    private static Acks acks(ProduceRequestData body) {
+        if (body.transactionalId() != null) {
+            throw FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, FindCoordinatorHandler.NO_TRANSACTIONS)
+                    .exception();
+        }
+        return switch (body.acks()) {
+            case -1 -> Acks.ACKS_ALL;
+            case 0, 1 -> Acks.ACKS_LEADER; // ACKS_NONE would report no failure
+            default ->
+                throw FlotillaError.notApplied(
+                                ErrorCode.INVALID_REQUIRED_ACKS, "acks is " + body.acks() + "; use 0, 1 or -1")
+                        .exception();
+        };
+    }
+
+    /** The batch of one partition. Its futures publish the result to other threads. */
+    private final class Append implements AppendCallback {
+        private final TopicRef topic;
+        private final short version;
+        private final CallContext caller;
+        private final int receivedBytes;
+        private final long arrivedNanos = context.nowNanos();
+        private final PartitionProduceResponse result;
+        private final CompletableFuture<@Nullable Void> consumed = new CompletableFuture<>();
+        private final CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+
+        /** A view of the frame, which must not stay reachable after {@link #submit}. */
+        private ByteBuffer records;
+
+        private @Nullable ByteBuffer converted;
+        private int chargedBytes;
+        private boolean hasAppendTime;
+
+        Append(String topic, PartitionProduceData partition, short version, CallContext caller) {
+            this.topic = TopicRef.newBuilder().setName(topic).build();
+            this.version = version;
+            this.caller = caller;
+            this.records = partition.records() instanceof MemoryRecords sent ? sent.buffer() : ByteBuffer.allocate(0);
+            this.receivedBytes = records.remaining();
+            this.result =
+                    new PartitionProduceResponse().setIndex(partition.index()).setBaseOffset(-1);
+        }
+
+        void submit(ProduceRequestData body, ProduceConverter converter) {
+            ProduceRequest.Builder request = ProduceRequest.newBuilder()
+                    .setTopic(topic)
+                    .setPartition(result.index())
+                    .setTimeoutMs(Math.max(0, Math.min(body.timeoutMs(), ProduceApi.TIMEOUT_MS_MAX)));
+            ByteBuffer batch;
+            try {
+                request.setAcks(acks(body));
+                batch = converter.convert(records);
+            } catch (FlotillaException e) {
+                onConsumed();
+                onFailed(e.error());
+                return;
+            } finally {
+                records = ByteBuffer.allocate(0);
+            }
+            converted = batch;
+            chargedBytes = Math.max(0, batch.remaining() - receivedBytes);
+            memory.charge(chargedBytes);
+            api.produceConverted(request.build(), batch, receivedBytes, caller, arrivedNanos, this);
+        }
+
+        @Override
+        public void onConsumed() {
+            if (converted != null) {
+                hasAppendTime = BatchView.at(converted, 0).hasAppendTimestamps(); // the leader stamps it in place
+                converted = null;
+                memory.release(chargedBytes);
+            }
+            consumed.complete(null);
+        }
+
+        @Override
+        public void onLocalAppend() {
+            context.data().events().onAppended(context.nowNanos() - arrivedNanos);
+        }
+
+        @Override
+        public void onAcknowledged(AppendResult appended) {
+            result.setBaseOffset(appended.baseOffset())
+                    .setLogStartOffset(appended.logStartOffset())
+                    .setLogAppendTimeMs(hasAppendTime ? appended.appendTimeMs() : -1);
+            finish();
+        }
+
+        @Override
+        public void onFailed(FlotillaError error) {
+            Errors code = KafkaErrors.ofProduce(error, version);
+            result.setErrorCode(code.code()).setErrorMessage(KafkaErrors.message(error));
+            if (code == Errors.NOT_LEADER_OR_FOLLOWER && version >= LEADER_HINT_VERSION) {
+                error.leader()
+                        .ifPresent(leader -> result.currentLeader()
+                                .setLeaderId(leader.brokerId())
+                                .setLeaderEpoch(leader.leaderEpoch()));
+            }
+            if (code == Errors.UNKNOWN_PRODUCER_ID) {
+                finishWithLogStart();
+            } else {
+                finish();
+            }
+        }
+
+        /** Without the log start, the Java client retries the same sequence instead of starting a new epoch. */
+        private void finishWithLogStart() {
+            ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
+                    .addQueries(ListOffsetsQuery.newBuilder()
+                            .setTopic(topic)
+                            .setPartition(result.index())
+                            .setSpec(OffsetSpec.OFFSET_SPEC_EARLIEST))
+                    .build();
+            var unused = new OffsetsApi(context.data())
+                    .listOffsets(request, caller)
+                    .thenAccept(found ->
+                            result.setLogStartOffset(found.getResults(0).getOffset()))
+                    .whenComplete((ignored, failure) -> finish());
+        }
+
+        private void finish() {
+            context.data().events().onProduced(context.nowNanos() - arrivedNanos);
+            done.complete(null);
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** Translates Kafka requests into calls of the broker's request layer. Must not use Netty. */
+@NullMarked
+package io.flotilla.kafka.api;
+
+import org.jspecify.annotations.NullMarked;

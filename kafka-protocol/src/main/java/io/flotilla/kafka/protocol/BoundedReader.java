@@ -1,0 +1,65 @@
+package io.flotilla.kafka.protocol;
+
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+
+/** Stops decoding a request that has too many fields: two bytes on the wire can become an object of a hundred. */
+final class BoundedReader extends ByteBufferAccessor {
+    /** Enough for a fetch of 60,000 partitions. */
+    static final int FIELDS_MAX = 500_000;
+
+    /** Kafka's keyed collections take quadratic time to add entries with equal keys. */
+    static final int ARRAY_LENGTH_MAX = 10_000;
+
+    private int fields;
+
+    BoundedReader(ByteBuffer frame) {
+        super(frame);
+    }
+
+    int fields() {
+        return fields;
+    }
+
+    /** The decoders compare an array's declared length with this before they allocate it. */
+    @Override
+    public int remaining() {
+        return Math.min(super.remaining(), ARRAY_LENGTH_MAX);
+    }
+
+    @Override
+    public byte readByte() {
+        count();
+        return super.readByte();
+    }
+
+    @Override
+    public short readShort() {
+        count();
+        return super.readShort();
+    }
+
+    @Override
+    public int readInt() {
+        count();
+        return super.readInt();
+    }
+
+    @Override
+    public long readLong() {
+        count();
+        return super.readLong();
+    }
+
+    @Override
+    public int readUnsignedVarint() {
+        count();
+        return super.readUnsignedVarint();
+    }
+
+    private void count() {
+        if (++fields > FIELDS_MAX) {
+            throw new InvalidFrameException("it has more than " + FIELDS_MAX + " fields; split it");
+        }
+    }
+}

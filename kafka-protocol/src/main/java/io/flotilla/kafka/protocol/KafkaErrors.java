@@ -1,0 +1,100 @@
+package io.flotilla.kafka.protocol;
+
+import com.google.common.base.Ascii;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.error.Outcome;
+import java.util.concurrent.CompletionException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+
+/**
+ * Chooses the error code of a response. Flotilla has Kafka's numbers, but each Kafka API has its own set of codes that
+ * clients expect and retry.
+ */
+public final class KafkaErrors {
+    /** Messages quote client input, and must fit a 16-bit length. */
+    private static final int MESSAGE_CHARS_MAX = 1_000;
+
+    private KafkaErrors() {}
+
+    /** librdkafka takes NOT_LEADER_OR_FOLLOWER and KAFKA_STORAGE_ERROR as proof that nothing was written. */
+    public static Errors ofProduce(FlotillaError error, short version) {
+        if (error.outcome() == Outcome.UNKNOWN && error.code() != ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND) {
+            return Errors.REQUEST_TIMED_OUT;
+        }
+        return switch (error.code()) {
+            case OVERLOADED -> Errors.NOT_ENOUGH_REPLICAS;
+            case LEADER_NOT_AVAILABLE -> Errors.NOT_LEADER_OR_FOLLOWER;
+            case KAFKA_STORAGE_ERROR -> version >= 4 ? Errors.KAFKA_STORAGE_ERROR : Errors.NOT_LEADER_OR_FOLLOWER;
+            default -> same(error);
+        };
+    }
+
+    /** The Java consumer throws on a code that it does not expect, even a retriable one. */
+    public static Errors ofFetch(FlotillaError error, short version) {
+        return switch (error.code()) {
+            case UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH -> same(error);
+            case KAFKA_STORAGE_ERROR -> version >= 6 ? Errors.KAFKA_STORAGE_ERROR : Errors.NOT_LEADER_OR_FOLLOWER;
+            default -> error.code().retriable() ? Errors.NOT_LEADER_OR_FOLLOWER : same(error);
+        };
+    }
+
+    /** For ListOffsets and OffsetForLeaderEpoch. */
+    public static Errors ofOffsetLookup(FlotillaError error, boolean knowsOffsetNotAvailable) {
+        return switch (error.code()) {
+            case OFFSET_NOT_AVAILABLE ->
+                knowsOffsetNotAvailable ? Errors.OFFSET_NOT_AVAILABLE : Errors.NOT_LEADER_OR_FOLLOWER;
+            case OVERLOADED, REQUEST_TIMED_OUT, LEADER_NOT_AVAILABLE -> Errors.NOT_LEADER_OR_FOLLOWER;
+            default -> same(error);
+        };
+    }
+
+    /** Every other retriable failure sends the client to find the coordinator again. */
+    public static Errors ofCoordinator(FlotillaError error) {
+        return switch (error.code()) {
+            case OVERLOADED -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
+            case COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, UNKNOWN_TOPIC_OR_PARTITION -> same(error);
+            default -> error.code().retriable() ? Errors.COORDINATOR_NOT_AVAILABLE : same(error);
+        };
+    }
+
+    /** For the requests of group members. */
+    public static Errors ofMembership(FlotillaError error) {
+        if (error.code() == ErrorCode.UNRELEASED_INSTANCE_ID && error.retryAfterMs() > 0) {
+            return Errors.COORDINATOR_LOAD_IN_PROGRESS; // a new coordinator still waits for the old member
+        }
+        return error.code() == ErrorCode.POLICY_VIOLATION ? Errors.GROUP_MAX_SIZE_REACHED : ofCoordinator(error);
+    }
+
+    public static Errors ofAdmin(FlotillaError error) {
+        return error.code() == ErrorCode.OVERLOADED ? Errors.REQUEST_TIMED_OUT : same(error);
+    }
+
+    /** The error of one entry of an admin response, which is the default instance if the entry succeeded. */
+    public static ApiError ofEntry(io.flotilla.proto.v1.Error error) {
+        return error.getCode() == 0 ? ApiError.NONE : new ApiError(ofAdmin(of(error)), message(of(error)));
+    }
+
+    private static Errors same(FlotillaError error) {
+        return Errors.forCode((short) error.code().number());
+    }
+
+    public static String message(FlotillaError error) {
+        return Ascii.truncate(error.message(), MESSAGE_CHARS_MAX, "...");
+    }
+
+    public static FlotillaError of(io.flotilla.proto.v1.Error error) {
+        return io.flotilla.model.wire.Errors.ofMessage(error);
+    }
+
+    /** The error that failed a future. Anything else is a bug, and is rethrown. */
+    public static FlotillaError of(Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        if (cause instanceof FlotillaException known) {
+            return known.error();
+        }
+        throw new CompletionException(cause);
+    }
+}

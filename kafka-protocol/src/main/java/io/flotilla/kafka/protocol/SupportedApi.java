@@ -1,0 +1,85 @@
+package io.flotilla.kafka.protocol;
+
+import java.util.Optional;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** The Kafka APIs and versions that a broker serves. */
+public enum SupportedApi {
+    PRODUCE(ApiKeys.PRODUCE, 3, 11),
+    FETCH(ApiKeys.FETCH, 4, 16),
+    LIST_OFFSETS(ApiKeys.LIST_OFFSETS, 1, 7),
+    METADATA(ApiKeys.METADATA, 0, 12),
+    OFFSET_COMMIT(ApiKeys.OFFSET_COMMIT, 2, 9),
+    OFFSET_FETCH(ApiKeys.OFFSET_FETCH, 1, 9),
+    FIND_COORDINATOR(ApiKeys.FIND_COORDINATOR, 0, 4),
+    JOIN_GROUP(ApiKeys.JOIN_GROUP, 0, 9),
+    HEARTBEAT(ApiKeys.HEARTBEAT, 0, 4),
+    LEAVE_GROUP(ApiKeys.LEAVE_GROUP, 0, 5),
+    SYNC_GROUP(ApiKeys.SYNC_GROUP, 0, 5),
+    DESCRIBE_GROUPS(ApiKeys.DESCRIBE_GROUPS, 0, 6),
+    LIST_GROUPS(ApiKeys.LIST_GROUPS, 0, 5),
+    API_VERSIONS(ApiKeys.API_VERSIONS, 0, 4),
+    CREATE_TOPICS(ApiKeys.CREATE_TOPICS, 2, 7),
+    DELETE_TOPICS(ApiKeys.DELETE_TOPICS, 1, 6),
+    DELETE_RECORDS(ApiKeys.DELETE_RECORDS, 0, 2),
+    INIT_PRODUCER_ID(ApiKeys.INIT_PRODUCER_ID, 0, 5),
+    OFFSET_FOR_LEADER_EPOCH(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4),
+    DESCRIBE_ACLS(ApiKeys.DESCRIBE_ACLS, 1, 3),
+    CREATE_ACLS(ApiKeys.CREATE_ACLS, 1, 3),
+    DELETE_ACLS(ApiKeys.DELETE_ACLS, 1, 3),
+    DESCRIBE_CONFIGS(ApiKeys.DESCRIBE_CONFIGS, 1, 4),
+    ALTER_CONFIGS(ApiKeys.ALTER_CONFIGS, 0, 2),
+    ALTER_REPLICA_LOG_DIRS(ApiKeys.ALTER_REPLICA_LOG_DIRS, 1, 2),
+    DESCRIBE_LOG_DIRS(ApiKeys.DESCRIBE_LOG_DIRS, 1, 4),
+    CREATE_PARTITIONS(ApiKeys.CREATE_PARTITIONS, 0, 3),
+    DELETE_GROUPS(ApiKeys.DELETE_GROUPS, 0, 2),
+    ELECT_LEADERS(ApiKeys.ELECT_LEADERS, 0, 2),
+    INCREMENTAL_ALTER_CONFIGS(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1),
+    ALTER_PARTITION_REASSIGNMENTS(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, 0, 0),
+    LIST_PARTITION_REASSIGNMENTS(ApiKeys.LIST_PARTITION_REASSIGNMENTS, 0, 0),
+    OFFSET_DELETE(ApiKeys.OFFSET_DELETE, 0, 0),
+    DESCRIBE_QUORUM(ApiKeys.DESCRIBE_QUORUM, 0, 1),
+    DESCRIBE_CLUSTER(ApiKeys.DESCRIBE_CLUSTER, 0, 1),
+    CONSUMER_GROUP_HEARTBEAT(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1),
+    CONSUMER_GROUP_DESCRIBE(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1);
+
+    private final ApiKeys key;
+    private final short minVersion;
+    private final short maxVersion;
+
+    SupportedApi(ApiKeys key, int minVersion, int maxVersion) {
+        this.key = key;
+        this.minVersion = (short) minVersion;
+        this.maxVersion = (short) maxVersion;
+    }
+
+    static Optional<SupportedApi> withId(short id) {
+        for (SupportedApi api : values()) {
+            if (api.key.id == id) {
+                return Optional.of(api);
+            }
+        }
+        return Optional.empty();
+    }
+
+    public ApiKeys key() {
+        return key;
+    }
+
+    public short minVersion() {
+        return minVersion;
+    }
+
+    public short maxVersion() {
+        return maxVersion;
+    }
+
+    /** Older librdkafka stops compressing unless Produce is advertised from version 0 (KAFKA-18659). */
+    public ApiVersionsResponseData.ApiVersion advertised() {
+        return new ApiVersionsResponseData.ApiVersion()
+                .setApiKey(key.id)
+                .setMinVersion(this == PRODUCE ? 0 : minVersion)
+                .setMaxVersion(maxVersion);
+    }
+}

@@ -1,0 +1,173 @@
+package io.flotilla.kafka.record;
+
+import io.flotilla.broker.log.segment.DecompressionLimit;
+import io.flotilla.model.record.BatchLayout;
+import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.RecordReader;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.ByteBufferOutputStream;
+import org.apache.kafka.common.utils.ByteUtils;
+import org.jspecify.annotations.Nullable;
+
+/** Converts stored batches of one partition to Kafka's format, one batch to one batch. Not thread-safe. */
+public final class FetchConverter {
+    /** A record's length, attributes, timestamp, offset and key length. */
+    private static final int RECORD_PREFIX_BYTES_MAX = 26;
+
+    private final boolean recompress;
+    private final boolean zstdAllowed;
+    private final ByteBufferOutputStream batches;
+    private final ByteBuffer scratch = ByteBuffer.allocate(RECORD_PREFIX_BYTES_MAX);
+
+    /** The end of the last complete batch. */
+    private int sizeBytes;
+
+    private int headerBytes;
+
+    /**
+     * @param recompress whether to keep each batch's codec instead of sending it uncompressed
+     * @param zstdAllowed whether the client can read zstd
+     */
+    public FetchConverter(boolean recompress, boolean zstdAllowed, int expectedBytes) {
+        this.recompress = recompress;
+        this.zstdAllowed = zstdAllowed;
+        this.batches = new ByteBufferOutputStream(expectedBytes + expectedBytes / 16);
+    }
+
+    /** About how many bytes {@link #add} appends for this batch. */
+    public int estimate(BatchView batch) {
+        return compression(batch) == CompressionType.NONE
+                ? DefaultRecordBatch.RECORD_BATCH_OVERHEAD + batch.uncompressedSize()
+                : batch.sizeBytes();
+    }
+
+    /** A batch that expands to megabytes stays compressed, or a few of them would exhaust the heap. */
+    private CompressionType compression(BatchView batch) {
+        if (!recompress && batch.uncompressedSize() <= DecompressionLimit.SMALL_BYTES_MAX) {
+            return CompressionType.NONE;
+        }
+        CompressionType stored = CompressionType.forId(batch.attributes() & BatchLayout.CODEC_MASK);
+        return stored == CompressionType.ZSTD && !zstdAllowed ? CompressionType.GZIP : stored;
+    }
+
+    /**
+     * Appends a checked batch from a heap buffer. One without records keeps its offsets, so consumers move past it. May
+     * block.
+     *
+     * @throws CorruptBatchException if its payload is invalid; earlier batches stay, and no more may be added
+     */
+    public void add(BatchView batch) {
+        CompressionType compression = compression(batch);
+        if (batches.remaining() < estimate(batch)) { // by itself the stream grows by only a tenth
+            batches.ensureRemaining(Math.max(estimate(batch), sizeBytes));
+        }
+        batches.position(sizeBytes + DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+        int count = DecompressionLimit.run(batch, () -> writeRecords(batch, compression));
+        int size = batches.position() - sizeBytes;
+        DefaultRecordBatch.writeHeader(
+                batches.buffer().slice(sizeBytes, size),
+                batch.baseOffset(),
+                batch.lastOffsetDelta(),
+                size,
+                RecordBatch.MAGIC_VALUE_V2,
+                compression,
+                batch.hasAppendTimestamps() ? TimestampType.LOG_APPEND_TIME : TimestampType.CREATE_TIME,
+                baseTimestampMs(batch),
+                batch.maxTimestampMs(),
+                batch.producerId(),
+                (short) batch.producerEpoch(),
+                batch.baseSequence(),
+                false,
+                false,
+                false,
+                batch.leaderEpoch(),
+                count);
+        sizeBytes += size;
+    }
+
+    /** Kafka rejects a base below -1. The deltas are relative to it, so the records' timestamps do not change. */
+    private static long baseTimestampMs(BatchView batch) {
+        return Math.max(RecordBatch.NO_TIMESTAMP, batch.baseTimestampMs());
+    }
+
+    private int writeRecords(BatchView batch, CompressionType compression) {
+        try (OutputStream output =
+                Compression.of(compression).build().wrapForOutput(batches, RecordBatch.MAGIC_VALUE_V2)) {
+            RecordReader record = RecordReader.of(batch);
+            while (record.next()) {
+                writeRecord(
+                        record,
+                        (int) (record.offset() - batch.baseOffset()),
+                        record.timestampMs() - baseTimestampMs(batch),
+                        output);
+            }
+            return batch.recordCount();
+        } catch (IOException e) {
+            throw new UncheckedIOException("compression in memory failed", e);
+        }
+    }
+
+    private void writeRecord(RecordReader record, int offsetDelta, long timestampDeltaMs, OutputStream output) {
+        ByteBuffer key = record.key();
+        ByteBuffer value = record.value();
+        headerBytes = ByteUtils.sizeOfVarint(record.headerCount());
+        record.forEachHeader((name, content) -> headerBytes += sizeOf(name) + sizeOf(content));
+        int length = 1
+                + ByteUtils.sizeOfVarlong(timestampDeltaMs)
+                + ByteUtils.sizeOfVarint(offsetDelta)
+                + sizeOf(key)
+                + sizeOf(value)
+                + headerBytes;
+        ByteUtils.writeVarint(length, scratch);
+        scratch.put((byte) 0); // attributes
+        ByteUtils.writeVarlong(timestampDeltaMs, scratch);
+        ByteUtils.writeVarint(offsetDelta, scratch);
+        write(lengthOf(key), key, output);
+        write(lengthOf(value), value, output);
+        write(record.headerCount(), null, output);
+        record.forEachHeader((name, content) -> {
+            write(lengthOf(name), name, output);
+            write(lengthOf(content), content, output);
+        });
+    }
+
+    /** Writes what is in the scratch buffer, a varint, then the bytes. */
+    private void write(int varint, @Nullable ByteBuffer bytes, OutputStream output) {
+        try {
+            ByteUtils.writeVarint(varint, scratch);
+            output.write(scratch.array(), 0, scratch.position());
+            scratch.clear();
+            if (bytes != null) {
+                output.write(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("compression in memory failed", e);
+        }
+    }
+
+    private static int lengthOf(@Nullable ByteBuffer bytes) {
+        return bytes == null ? -1 : bytes.remaining();
+    }
+
+    private static int sizeOf(@Nullable ByteBuffer bytes) {
+        return ByteUtils.sizeOfVarint(lengthOf(bytes)) + Math.max(0, lengthOf(bytes));
+    }
+
+    public int sizeBytes() {
+        return sizeBytes;
+    }
+
+    /** The complete batches. */
+    public MemoryRecords records() {
+        return MemoryRecords.readableRecords(batches.buffer().slice(0, sizeBytes));
+    }
+}

@@ -1,0 +1,202 @@
+package io.flotilla.kafka.record;
+
+import io.flotilla.broker.log.segment.DecompressionLimit;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.record.BatchLayout;
+import io.flotilla.model.record.BatchValidator;
+import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.RecordHeader;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.Records;
+import org.apache.kafka.common.utils.ByteUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts the Kafka batches of one produce request to the stored format. One batch becomes one batch with the same
+ * producer id, epoch, sequence and codec, so deduplication works unchanged. Not thread-safe.
+ */
+public final class ProduceConverter {
+    /** Converting holds several copies of a batch, so this is below the 64 MiB of the native API. */
+    static final int UNCOMPRESSED_BYTES_MAX = 16 << 20;
+
+    static final int HEADERS_PER_RECORD_MAX = 65_536;
+
+    /** A batch that decompresses to more takes turns with the other large batches of the process. */
+    private static final int SMALL_BYTES_MAX = 2 << 20;
+
+    private static final int ATTRIBUTES_LOW_BYTE = DefaultRecordBatch.LAST_OFFSET_DELTA_OFFSET - 1;
+
+    private final boolean zstdAllowed;
+    private long decompressedBytes;
+
+    public ProduceConverter(boolean zstdAllowed) {
+        this.zstdAllowed = zstdAllowed;
+    }
+
+    /** Whether converting these unchecked bytes decompresses them, and so may block. */
+    public static boolean isCompressed(ByteBuffer batch) {
+        return batch.remaining() > ATTRIBUTES_LOW_BYTE
+                && (batch.get(batch.position() + ATTRIBUTES_LOW_BYTE) & BatchLayout.CODEC_MASK) != 0;
+    }
+
+    /**
+     * Converts the records of one partition, which must be exactly one batch. The result shares no memory with them.
+     *
+     * @throws FlotillaException with the outcome NOT_APPLIED
+     */
+    public ByteBuffer convert(ByteBuffer records) {
+        ByteBuffer bytes = records.slice();
+        DefaultRecordBatch batch = parseHeader(bytes);
+        Codec codec = Codec.withId(bytes.get(ATTRIBUTES_LOW_BYTE) & BatchLayout.CODEC_MASK);
+        if (codec == null || (codec == Codec.ZSTD && !zstdAllowed)) {
+            throw error(
+                    ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
+                    "the codec is unknown, or is zstd in a Produce request below version 7");
+        }
+        ByteBuffer payload =
+                bytes.position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD).slice();
+        try {
+            return codec == Codec.NONE ? encode(batch, codec, payload) : convertCompressed(batch, codec, payload);
+        } catch (BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException e) {
+            throw error(ErrorCode.INVALID_RECORD, "a record is malformed or extends beyond its batch");
+        }
+    }
+
+    private static DefaultRecordBatch parseHeader(ByteBuffer bytes) {
+        if (bytes.limit() < DefaultRecordBatch.RECORD_BATCH_OVERHEAD
+                || bytes.get(Records.MAGIC_OFFSET) != RecordBatch.MAGIC_VALUE_V2
+                || bytes.getInt(Records.SIZE_OFFSET) != bytes.limit() - Records.LOG_OVERHEAD) {
+            throw error(ErrorCode.INVALID_RECORD, "a partition's records must be exactly one batch of magic 2");
+        }
+        var batch = (DefaultRecordBatch) MemoryRecords.readableRecords(bytes).firstBatch();
+        if (!batch.isValid()) {
+            throw error(ErrorCode.CORRUPT_MESSAGE, "the batch does not match its CRC");
+        }
+        if (batch.isTransactional() || batch.isControlBatch()) {
+            throw error(ErrorCode.INVALID_RECORD, "Flotilla does not support transactional or control batches");
+        }
+        if (batch.timestampType() == TimestampType.LOG_APPEND_TIME) {
+            throw error(ErrorCode.INVALID_TIMESTAMP, "only the broker may set the timestamp type LogAppendTime");
+        }
+        long offsets = batch.lastOffset() - batch.baseOffset() + 1;
+        if (offsets < 1 || batch.countOrNull() != offsets) {
+            throw error(
+                    ErrorCode.INVALID_RECORD,
+                    "the batch spans " + offsets + " offsets and has " + batch.countOrNull()
+                            + " records; they must be equal and positive");
+        }
+        return batch;
+    }
+
+    private ByteBuffer convertCompressed(DefaultRecordBatch batch, Codec codec, ByteBuffer payload) {
+        if (decompressedBytes > BatchValidator.REQUEST_UNCOMPRESSED_BYTES_MAX) {
+            throw error(
+                    ErrorCode.MESSAGE_TOO_LARGE,
+                    "the request decompresses to more than " + BatchValidator.REQUEST_UNCOMPRESSED_BYTES_MAX
+                            + " bytes; lower max.request.size");
+        }
+        Optional<ByteBuffer> small = decompress(codec, payload, SMALL_BYTES_MAX);
+        if (small.isPresent()) {
+            return encode(batch, codec, small.get());
+        }
+        return DecompressionLimit.run(
+                UNCOMPRESSED_BYTES_MAX,
+                () -> decompress(codec, payload, UNCOMPRESSED_BYTES_MAX)
+                        .map(records -> encode(batch, codec, records))
+                        .orElseThrow(() -> error(
+                                ErrorCode.MESSAGE_TOO_LARGE,
+                                "the batch decompresses to more than " + UNCOMPRESSED_BYTES_MAX
+                                        + " bytes; lower batch.size")));
+    }
+
+    private Optional<ByteBuffer> decompress(Codec codec, ByteBuffer payload, int bytesMax) {
+        decompressedBytes += bytesMax; // a payload that fails has cost as much
+        Optional<ByteBuffer> records = BoundedDecompression.decompress(codec, payload.duplicate(), bytesMax);
+        records.ifPresent(found -> decompressedBytes -= bytesMax - found.remaining());
+        return records;
+    }
+
+    private static ByteBuffer encode(DefaultRecordBatch batch, Codec codec, ByteBuffer records) {
+        int count = batch.countOrNull();
+        // Tags make a stored record about four bytes longer.
+        var builder = new RecordBatchBuilder(codec, records.remaining() + 4 * Math.min(count, records.remaining() / 8));
+        if (batch.hasProducerId()) { // some clients leave the epoch and sequence at 0 without one
+            builder.producer(batch.producerId(), batch.producerEpoch(), batch.baseSequence());
+        }
+        for (int i = 0; i < count; i++) {
+            addRecord(builder, batch.baseTimestamp(), records);
+        }
+        if (records.hasRemaining()) {
+            throw error(ErrorCode.INVALID_RECORD, records.remaining() + " bytes follow the last of the records");
+        }
+        ByteBuffer entry = builder.build();
+        // A compressed entry is a small part of a large array, which would stay uncounted until the append.
+        return codec == Codec.NONE
+                ? entry
+                : ByteBuffer.allocate(entry.remaining()).put(entry).flip();
+    }
+
+    private static void addRecord(RecordBatchBuilder builder, long baseTimestampMs, ByteBuffer records) {
+        int length = ByteUtils.readVarint(records);
+        int start = records.position();
+        records.get(); // attributes, unused
+        long timestampMs = baseTimestampMs + ByteUtils.readVarlong(records);
+        ByteUtils.readVarint(records); // the offset delta; like Kafka, the broker numbers the records itself
+        ByteBuffer key = readBytes(records);
+        ByteBuffer value = readBytes(records);
+        List<RecordHeader> headers = readHeaders(records);
+        if (records.position() - start != length) {
+            throw error(
+                    ErrorCode.INVALID_RECORD,
+                    "a record declares " + length + " bytes and has " + (records.position() - start));
+        }
+        builder.addViews(timestampMs, key, value, headers);
+    }
+
+    private static List<RecordHeader> readHeaders(ByteBuffer records) {
+        int count = ByteUtils.readVarint(records);
+        if (count == 0) {
+            return List.of();
+        }
+        if (count < 0 || count > HEADERS_PER_RECORD_MAX) {
+            throw error(
+                    ErrorCode.INVALID_RECORD,
+                    "a record has " + count + " headers; at most " + HEADERS_PER_RECORD_MAX + " are allowed");
+        }
+        List<RecordHeader> headers = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            ByteBuffer key = readBytes(records);
+            if (key == null) {
+                throw error(ErrorCode.INVALID_RECORD, "a header key is null");
+            }
+            headers.add(new RecordHeader(StandardCharsets.UTF_8.decode(key).toString(), readBytes(records)));
+        }
+        return headers;
+    }
+
+    private static @Nullable ByteBuffer readBytes(ByteBuffer records) {
+        int length = ByteUtils.readVarint(records);
+        if (length < 0) {
+            return null;
+        }
+        ByteBuffer bytes = records.slice(records.position(), length);
+        records.position(records.position() + length);
+        return bytes;
+    }
+
+    private static FlotillaException error(ErrorCode code, String message) {
+        return FlotillaError.notApplied(code, message).exception();
+    }
+}

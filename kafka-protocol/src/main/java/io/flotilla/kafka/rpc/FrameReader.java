@@ -1,0 +1,126 @@
+package io.flotilla.kafka.rpc;
+
+import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.rpc.ListenerOptions;
+import io.flotilla.kafka.protocol.InvalidFrameException;
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assembles length-prefixed frames from socket reads. A frame's memory is reserved before it is allocated. Confined to
+ * the connection's event loop.
+ */
+final class FrameReader {
+    private static final int TLS_HANDSHAKE = 0x1603;
+
+    private final ByteBufAllocator allocator;
+    private final MemoryBudget.Connection memory;
+    private final MemoryBudget.Account account;
+    private final Runnable onGranted;
+    private final Queue<ByteBuf> backlog = new ArrayDeque<>();
+    private final ByteBuf prefix = Unpooled.buffer(Integer.BYTES, Integer.BYTES);
+
+    /** Set once the length of the current frame is known. */
+    private MemoryBudget.@Nullable Reservation reservation;
+
+    /** Set once the reservation is granted. */
+    private @Nullable ByteBuf body;
+
+    /** The receiver releases both parts. */
+    record Frame(ByteBuf body, MemoryBudget.Reservation reservation) {
+        void release() {
+            body.release();
+            reservation.release();
+        }
+    }
+
+    /** @param onGranted runs on any thread when {@link #next} can continue with a frame that had to wait for memory */
+    FrameReader(ByteBufAllocator allocator, MemoryBudget.Connection memory, Runnable onGranted) {
+        this.allocator = allocator;
+        this.memory = memory;
+        this.account = memory.openAccount();
+        this.onGranted = onGranted;
+    }
+
+    void add(ByteBuf read) {
+        backlog.add(read);
+        account.charge(read.capacity());
+    }
+
+    /** Whether it holds bytes that it has not put into a frame. The connection stops reading until it has. */
+    boolean hasBacklog() {
+        return !backlog.isEmpty();
+    }
+
+    /** The next frame, or null until more bytes or memory are available. Throws {@link InvalidFrameException}. */
+    @Nullable
+    Frame next() {
+        if (reservation == null) {
+            if (!fill(prefix)) {
+                return null;
+            }
+            reservation = memory.reserve(checkedLength(), onGranted);
+        }
+        if (!reservation.isGranted()) {
+            return null;
+        }
+        if (body == null) {
+            body = allocator.heapBuffer(prefix.getInt(0), prefix.getInt(0));
+        }
+        int before = body.writerIndex();
+        if (!fill(body)) {
+            if (before == 0 || body.writerIndex() > before) {
+                account.resetStallTimer(true);
+            }
+            return null;
+        }
+        account.resetStallTimer(false);
+        var frame = new Frame(body, reservation);
+        body = null;
+        reservation = null;
+        prefix.clear();
+        return frame;
+    }
+
+    private int checkedLength() {
+        int length = prefix.getInt(0);
+        if (length >>> Short.SIZE == TLS_HANDSHAKE) {
+            throw new InvalidFrameException("it began a TLS handshake; set security.protocol=PLAINTEXT");
+        }
+        if (length < KafkaRequest.FRAME_BYTES_MIN || length > ListenerOptions.MESSAGE_BYTES_MAX) {
+            throw new InvalidFrameException("a request has " + length + " bytes; the limits are "
+                    + KafkaRequest.FRAME_BYTES_MIN + " and " + ListenerOptions.MESSAGE_BYTES_MAX
+                    + " (see the client's max.request.size)");
+        }
+        return length;
+    }
+
+    private boolean fill(ByteBuf target) {
+        while (target.maxWritableBytes() > 0 && !backlog.isEmpty()) {
+            ByteBuf read = backlog.element();
+            target.writeBytes(read, Math.min(read.readableBytes(), target.maxWritableBytes()));
+            if (!read.isReadable()) {
+                account.release(read.capacity());
+                backlog.remove().release();
+            }
+        }
+        return target.maxWritableBytes() == 0;
+    }
+
+    void close() {
+        backlog.forEach(ByteBuf::release);
+        backlog.clear();
+        if (body != null) {
+            body.release();
+            body = null;
+        }
+        if (reservation != null) {
+            reservation.release();
+        }
+    }
+}

@@ -1,0 +1,325 @@
+package io.flotilla.kafka.rpc;
+
+import com.google.common.base.Ascii;
+import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.kafka.api.KafkaApis;
+import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.kafka.api.PendingResponse;
+import io.flotilla.kafka.protocol.InvalidFrameException;
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.SupportedApi;
+import io.flotilla.model.error.FlotillaException;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.timeout.IdleStateEvent;
+import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.RejectedExecutionException;
+import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One Kafka client's connection. Responses leave in request order. Consecutive produce requests overlap, so that they
+ * share an fsync; any other request waits for those before it. Confined to the event loop.
+ */
+final class KafkaConnection extends ChannelDuplexHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
+
+    /** librdkafka sends one request per partition, and by default has no practical limit of its own. */
+    private static final int IN_FLIGHT_MAX = 1_024;
+
+    private static final int CLIENT_ID_CHARS_MAX = 100;
+
+    private final Channel channel;
+    private final KafkaContext broker;
+    private final MemoryBudget.Connection memory;
+
+    /** In-flight requests and unsent responses. */
+    private final MemoryBudget.Account account;
+
+    private final FrameReader frames;
+    private final KafkaApis apis;
+    private final Queue<InFlight> inFlight = new ArrayDeque<>();
+
+    /** A complete request that waits for those before it. */
+    private FrameReader.@Nullable Frame next;
+
+    /** The last request is still being converted. */
+    private boolean submitting;
+
+    private boolean lastWasProduce;
+    private int unsentResponses;
+    private boolean closed;
+    private String clientId = "";
+
+    private record InFlight(
+            SupportedApi api,
+            short version,
+            int correlationId,
+            int chargedBytes,
+            CompletableFuture<Optional<ApiMessage>> response) {}
+
+    KafkaConnection(KafkaContext context, Channel channel) {
+        this.channel = channel;
+        this.broker = context;
+        this.memory = context.budget().connect(reason -> execute(() -> evict(reason)));
+        this.account = memory.openAccount();
+        this.frames = new FrameReader(channel.alloc(), memory, () -> execute(this::advance));
+        String host = channel.remoteAddress() instanceof InetSocketAddress remote
+                ? remote.getAddress().getHostAddress()
+                : "";
+        this.apis = new KafkaApis(context, channel.eventLoop(), host, account);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object read) {
+        if (closed) {
+            ReferenceCountUtil.release(read);
+            return;
+        }
+        frames.add((ByteBuf) read);
+        advance();
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext context) {
+        execute(this::advance); // may be fired within a write
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        advance();
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof IdleStateEvent && inFlight.isEmpty()) {
+            close();
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (cause instanceof IOException) {
+            LOG.debug("Lost the connection of Kafka client {}", channel.remoteAddress(), cause);
+            var unused = channel.close();
+        } else {
+            fail(cause);
+        }
+    }
+
+    /** Drops the command with which gRPC closes a connection that never completed an HTTP/2 handshake. */
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+        var unused = message instanceof ByteBuf ? context.write(message, promise) : promise.setSuccess();
+    }
+
+    private void advance() {
+        if (closed) {
+            return;
+        }
+        try {
+            sendResponses();
+            startRequests();
+            if (channel.isActive()) {
+                channel.config().setAutoRead(!frames.hasBacklog());
+            }
+        } catch (RuntimeException e) {
+            fail(e instanceof CompletionException ? Objects.requireNonNullElse(e.getCause(), e) : e);
+        }
+    }
+
+    private void sendResponses() {
+        boolean wrote = false;
+        try {
+            while (channel.isActive()
+                    && !inFlight.isEmpty()
+                    && inFlight.element().response().isDone()) {
+                InFlight request = inFlight.remove();
+                account.release(request.chargedBytes());
+                Optional<ApiMessage> response = request.response().join();
+                if (response.isPresent()) {
+                    send(encode(request, response.get()));
+                    wrote = true;
+                }
+            }
+        } finally {
+            if (wrote) {
+                channel.flush();
+            }
+        }
+    }
+
+    /** With acks=0 a client may disconnect right after its last request, so received produce requests still run. */
+    private void startRequests() {
+        if (!channel.isActive()) {
+            cancelInFlight();
+        }
+        while (mayReadNextFrame()) {
+            if (next == null) {
+                next = frames.next();
+            }
+            FrameReader.Frame frame = next;
+            if (frame == null) {
+                if (!channel.isActive() && !frames.hasBacklog()) {
+                    close();
+                }
+                return;
+            }
+            boolean produce = frame.body().getShort(0) == ApiKeys.PRODUCE.id;
+            if (!produce && !channel.isActive()) {
+                next = null;
+                frame.release();
+            } else if (produce || inFlight.isEmpty()) {
+                next = null;
+                lastWasProduce = produce;
+                start(frame);
+            } else {
+                return;
+            }
+        }
+    }
+
+    /** A frame behind a long poll would hold its reservation for as long as the client likes. */
+    private boolean mayReadNextFrame() {
+        return !submitting
+                && (!channel.isActive()
+                        || (channel.isWritable()
+                                && (inFlight.isEmpty() || (lastWasProduce && inFlight.size() < IN_FLIGHT_MAX))));
+    }
+
+    private void start(FrameReader.Frame frame) {
+        KafkaRequest request;
+        PendingResponse pending;
+        try {
+            request = KafkaRequest.decode(frame.body().nioBuffer());
+            clientId = request.clientId();
+            pending = apis.handle(request);
+        } catch (RuntimeException e) {
+            frame.release();
+            throw e;
+        }
+        int chargedBytes =
+                request.decodedBytes() + (lastWasProduce ? 0 : frame.body().readableBytes());
+        account.charge(chargedBytes);
+        inFlight.add(new InFlight(
+                request.api(), request.version(), request.correlationId(), chargedBytes, pending.response()));
+        // The reservation goes on to cover the converted batches.
+        MemoryBudget.Reservation reservation = frame.reservation();
+        var unusedConsumed = pending.consumed().whenComplete((done, failure) -> reservation.release());
+        var unusedResponse = pending.response().whenComplete((done, failure) -> execute(this::advance));
+        if (pending.submitted().isDone()) {
+            frame.body().release();
+            return;
+        }
+        submitting = true;
+        var unusedSubmitted = pending.submitted().whenComplete((done, failure) -> {
+            frame.body().release();
+            execute(() -> {
+                submitting = false;
+                advance();
+            });
+        });
+    }
+
+    private ByteBuf encode(InFlight request, ApiMessage response) {
+        var header = new ResponseHeaderData().setCorrelationId(request.correlationId());
+        short headerVersion = request.api().key().responseHeaderVersion(request.version());
+        var cache = new ObjectSerializationCache();
+        int length = header.size(cache, headerVersion) + response.size(cache, request.version());
+        ByteBuf frame = channel.alloc().ioBuffer(Integer.BYTES + length);
+        try {
+            var output = new ByteBufferAccessor(frame.nioBuffer(0, Integer.BYTES + length));
+            output.writeInt(length);
+            header.write(output, cache, headerVersion);
+            response.write(output, cache, request.version());
+            return frame.writerIndex(Integer.BYTES + length).retain();
+        } finally {
+            frame.release();
+        }
+    }
+
+    private void send(ByteBuf frame) {
+        int bytes = frame.capacity();
+        if (unsentResponses++ == 0) {
+            account.resetStallTimer(true);
+        }
+        account.charge(bytes);
+        channel.write(frame).addListener(written -> {
+            account.release(bytes);
+            account.resetStallTimer(--unsentResponses > 0);
+        });
+    }
+
+    private void evict(String reason) {
+        if (channel.isOpen()) {
+            channel.config().setOption(ChannelOption.SO_LINGER, 0); // frees the kernel's buffers too
+        }
+        closeWithWarning("the node reached network.memory.max.bytes and " + reason);
+    }
+
+    private void fail(Throwable cause) {
+        if (cause instanceof InvalidFrameException || cause instanceof FlotillaException) {
+            closeWithWarning(String.valueOf(cause.getMessage()));
+            return;
+        }
+        if (!(cause instanceof RejectedExecutionException)) { // the broker is shutting down
+            LOG.error("Failed to handle a request of Kafka client {}", channel.remoteAddress(), cause);
+        }
+        close();
+    }
+
+    private void closeWithWarning(String reason) {
+        broker.warn("Closing the connection of Kafka client '" + Ascii.truncate(clientId, CLIENT_ID_CHARS_MAX, "...")
+                + "' at " + channel.remoteAddress() + ": " + reason);
+        close();
+    }
+
+    private void cancelInFlight() {
+        for (InFlight request = inFlight.poll(); request != null; request = inFlight.poll()) {
+            account.release(request.chargedBytes());
+            request.response().cancel(false);
+        }
+    }
+
+    private void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        cancelInFlight();
+        memory.close();
+        frames.close();
+        if (next != null) {
+            next.release();
+            next = null;
+        }
+        var unused = channel.close();
+    }
+
+    /** Any thread. */
+    private void execute(Runnable task) {
+        try {
+            channel.eventLoop().execute(task);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("Dropped a task for Kafka client {}: the listener has stopped", channel.remoteAddress());
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.flotilla.kafka.rpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.api.data.DataPath;
+import io.flotilla.broker.api.data.StreamLimits;
+import io.flotilla.broker.network.ClientTransport;
+import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.network.ThrottledWarning;
+import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.model.time.SystemClock;
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** gRPC's server owns the port and its timers, and Kafka connections must outlive them. */
+class SharedPortTest {
+    private Server server;
+
+    @AfterEach
+    void stop() throws InterruptedException {
+        server.shutdownNow().awaitTermination();
+    }
+
+    @Test
+    void aKafkaConnectionOutlivesTheHttp2HandshakeTimeout() throws IOException {
+        start(-1);
+        try (Socket kafka = connect()) {
+            assertAnswers(kafka);
+            try (Socket silent = connect()) {
+                assertThat(silent.getInputStream().read())
+                        .as("closed by the handshake timer")
+                        .isEqualTo(-1);
+            }
+
+            assertAnswers(kafka);
+        }
+    }
+
+    @Test
+    void anIdleKafkaConnectionIsClosed() throws IOException {
+        start(500);
+        try (Socket kafka = connect()) {
+            assertAnswers(kafka);
+
+            assertThat(kafka.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    private void start(long idleMs) throws IOException {
+        var clock = new SystemClock();
+        var budget = new MemoryBudget(64 << 20, 10_000, clock);
+        var data = new DataPath(null, null, clock, Runnable::run, StreamLimits.defaults(), "CLIENT");
+        var context = new KafkaContext(
+                new KafkaContext.Settings(1, false, false),
+                data,
+                null,
+                null,
+                budget,
+                Runnable::run,
+                new ThrottledWarning(KafkaContext.class, data.clock()));
+        server = new ClientTransport(budget, 1 << 20, Runnable::run, clock)
+                .configure(
+                        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
+                        List.of(),
+                        new KafkaAcceptor(context, idleMs))
+                .handshakeTimeout(3, TimeUnit.SECONDS)
+                .build()
+                .start();
+    }
+
+    private Socket connect() throws IOException {
+        var socket = new Socket(InetAddress.getLoopbackAddress(), server.getPort());
+        socket.setSoTimeout(60_000);
+        return socket;
+    }
+
+    /** ApiVersions version 0, with correlation id 42 and no client id. */
+    private static void assertAnswers(Socket socket) throws IOException {
+        socket.getOutputStream().write(HexFormat.of().parseHex("0000000a" + "0012" + "0000" + "0000002a" + "ffff"));
+        var input = new DataInputStream(socket.getInputStream());
+        assertThat(ByteBuffer.wrap(input.readNBytes(input.readInt())).getInt()).isEqualTo(42);
+    }
+}
