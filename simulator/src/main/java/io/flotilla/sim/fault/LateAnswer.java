@@ -37,7 +37,7 @@ final class LateAnswer implements Fault {
         return false; // it counts when the answer arrives
     }
 
-    /** The active controller must hear of the leader's end, so that it is not the one to whom nothing gets. */
+    /** The active controller must hear of the leader's end, so it is not one of those that are cut off from it. */
     private static List<Cast> casts(Site site) {
         int controller = site.around().metadata().log().leader();
         List<Cast> casts = new ArrayList<>();
@@ -50,7 +50,10 @@ final class LateAnswer implements Fault {
                 for (Node next : members) {
                     for (Node follower : members) {
                         boolean apart = next != leader && follower != leader && follower != next;
-                        if (leader.id() == state.leader() && apart && follower.id() != controller) {
+                        if (leader.id() == state.leader()
+                                && apart
+                                && follower.id() != controller
+                                && next.id() != controller) {
                             casts.add(new Cast(partition, leader, next, follower));
                         }
                     }
@@ -90,6 +93,8 @@ final class LateAnswer implements Fault {
         private void holdAnswer() {
             int follower = cast.follower().id();
             answers = Optional.of(CutWay.cut(site, cast.leader().id(), follower, PATIENCE_NANOS));
+            // A fetch gets several responses, so blocking the next leader's requests does not keep records from it.
+            CutWay.cut(site, cast.leader().id(), cast.next().id(), 2 * PATIENCE_NANOS);
             untilNanos = world.nowNanos() + PATIENCE_NANOS;
             await(() -> end(cast.leader()) > end(cast.follower()), () -> world.at(LOOK_NANOS, this::endLeader));
         }
