@@ -147,7 +147,7 @@ ensure_host_tools() {
 }
 
 fetch_kafka() {
-  local get=(mvn -B -ntp -q -Dstyle.color=never -f chaos-tests/src/test/clients/kafka/pom.xml)
+  local get=(mvn -B -ntp -q -Dstyle.color=never -f chaos-tests/src/test/clients/apache-kafka/pom.xml)
   "${get[@]}" dependency:copy-dependencies -DoutputDirectory="$PWD/target/kafka/lib" &&
     "${get[@]}" dependency:copy -Dartifact=org.apache.kafka:kafka-clients:3.9.1 -DoutputDirectory="$PWD/target/kafka/old"
 }
