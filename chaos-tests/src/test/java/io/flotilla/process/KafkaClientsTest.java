@@ -168,14 +168,15 @@ class KafkaClientsTest {
         try (var staying = member.apply("staying")) {
             pollUntil(() -> staying.assignment().size() == 4, List.of(staying));
             Set<TopicPartition> moved;
+            int generation;
             try (var joining = member.apply("joining")) {
                 pollUntil(
                         () -> staying.assignment().size() == 2
                                 && joining.assignment().size() == 2,
                         List.of(staying, joining));
                 moved = joining.assignment();
+                generation = joining.groupMetadata().generationId();
             }
-            int generation = staying.groupMetadata().generationId();
 
             try (var restarted = member.apply("joining")) {
                 pollUntil(() -> !restarted.assignment().isEmpty(), List.of(staying, restarted));
