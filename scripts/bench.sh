@@ -21,7 +21,7 @@
 #   --jvm-option=OPT  JVM option for the nodes and clients of both systems; repeatable
 #   --output FILE     append one JSON object per round
 #
-# For produce-*, consume-*, ack-* and e2e-*:
+# For produce-*, consume-*, ack-*, e2e-*, kafka-produce* and kafka-consume:
 #   --warm-up S       seconds of load before measuring (default 60, at most 3600)
 #   --duration S      seconds to measure (default 20, at most 3600)
 #   --partitions N    override the partition count (at most 10000)
@@ -55,7 +55,7 @@ fi
 with_kafka=true
 case $1 in gateway | machine) with_kafka=false ;; esac
 if [ "$1" = failover ] && [[ " $* " != *[\ =]kafka\ * ]]; then with_kafka=false; fi
-if $with_kafka && ! [ -f "$target/kafka/complete" ]; then
+if $with_kafka && ! [ "$target/kafka/complete" -nt "$FLOTILLA_ROOT/bench/kafka/pom.xml" ]; then
   say "fetching Kafka's jars into $target/kafka"
   mvn -B -ntp -q -Dstyle.color=never -f "$FLOTILLA_ROOT/bench/kafka/pom.xml" dependency:copy-dependencies -DoutputDirectory="$target/kafka/lib"
   cp "$FLOTILLA_ROOT/bench/kafka/log4j2.properties" "$target/kafka/"

@@ -1,5 +1,6 @@
 package io.flotilla.bench.cluster;
 
+import io.flotilla.bench.load.LoadClients;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -25,6 +26,7 @@ public final class Cluster implements AutoCloseable {
     private final int size;
     private final Home home;
     private final Map<Integer, Process> processes = new TreeMap<>();
+    private LoadClients client;
     private double killedCpuSeconds;
     private boolean failed = true;
 
@@ -35,6 +37,7 @@ public final class Cluster implements AutoCloseable {
         this.ports = ports;
         this.size = size;
         this.home = home;
+        this.client = nodes.variant().system();
         delete(folder);
         for (int node = 1; node <= size; node++) {
             Path of = folder(node);
@@ -133,12 +136,17 @@ public final class Cluster implements AutoCloseable {
         return process.info().totalCpuDuration().orElse(Duration.ZERO).toMillis() / MILLIS;
     }
 
-    /** Starts a load generator of this system against this cluster. */
+    /** Makes later load generators use Kafka's client instead of the system's own. */
+    public void useKafkaClient() {
+        client = LoadClients.KAFKA;
+    }
+
+    /** Starts a load generator against this cluster. */
     public Driver drive(String command, String topic, String... more) throws IOException {
         List<String> arguments = new ArrayList<>(List.of(
                 command,
                 "--system",
-                nodes.variant().system().name(),
+                client.name(),
                 "--bootstrap-server",
                 IntStream.rangeClosed(1, size)
                         .mapToObj(node -> nodes.client(node, ports))
@@ -147,7 +155,7 @@ public final class Cluster implements AutoCloseable {
                 "--topic",
                 topic));
         arguments.addAll(List.of(more));
-        return Driver.start(home, nodes.driverClassPath(), arguments, folder.resolve("driver.log"));
+        return Driver.start(home, home.driverClassPath(client), arguments, folder.resolve("driver.log"));
     }
 
     /** The round was measured: nobody needs what the nodes leave. */

@@ -62,9 +62,4 @@ public final class FlotillaNodes implements Nodes {
     public String client(int node, Ports ports) {
         return ports.endpoint(node, CLIENT);
     }
-
-    @Override
-    public String driverClassPath() {
-        return Home.jars(home.benchLib()) + ":" + Home.jars(home.flotillaLib());
-    }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.bench.cluster;
 
+import io.flotilla.bench.load.LoadClients;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +30,12 @@ public record Home(Path flotillaLib, Path benchLib, Path kafka, Path work, List<
         command.addAll(jvmOptions);
         command.addAll(List.of(arguments));
         return command;
+    }
+
+    /** With Kafka's client, its versions of the libraries that both systems use come first. */
+    String driverClassPath(LoadClients client) {
+        String own = jars(benchLib) + ":" + jars(flotillaLib);
+        return client == LoadClients.KAFKA ? jars(kafka.resolve("lib")) + ":" + own : own;
     }
 
     /** All jars of a folder, as a class path. */

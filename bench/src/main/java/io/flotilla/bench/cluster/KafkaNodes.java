@@ -83,11 +83,4 @@ public final class KafkaNodes implements Nodes {
     public String client(int node, Ports ports) {
         return ports.endpoint(node, CLIENT);
     }
-
-    /** Kafka's own versions of the libraries that both use come first. */
-    @Override
-    public String driverClassPath() {
-        return Home.jars(home.kafka().resolve("lib")) + ":" + Home.jars(home.benchLib()) + ":"
-                + Home.jars(home.flotillaLib());
-    }
 }

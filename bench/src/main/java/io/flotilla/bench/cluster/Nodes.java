@@ -19,7 +19,4 @@ public interface Nodes {
 
     /** Where clients connect to a node. */
     String client(int node, Ports ports);
-
-    /** The class path of its client, the load generator included. */
-    String driverClassPath();
 }

@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
             ConsumeCommand.class,
             TimedProduceCommand.class,
             TimedConsumeCommand.class,
+            PerfTestCommand.class,
             AckGapCommand.class,
             FirstAckCommand.class,
             LeaderCommand.class,

@@ -5,18 +5,14 @@ import io.flotilla.bench.cluster.Driver;
 import java.io.IOException;
 
 /** The longest gap between acknowledgements when the leader of a partition dies, which is not the active controller. */
-record LeaderKill() implements Workload {
+record LeaderKill(String name, boolean kafkaClient) implements Workload {
     private static final int NODES = 3;
     private static final int TOPICS_MAX = 20;
 
     @Override
-    public String name() {
-        return "leader-kill";
-    }
-
-    @Override
     public String description() {
-        return "longest gap between acks at 500 records/s when the partition's leader is killed (-9), defaults";
+        return "longest gap between acks at 500 records/s when the partition's leader is killed (-9), defaults"
+                + (kafkaClient ? ", with Kafka's client against both systems" : "");
     }
 
     @Override
@@ -38,6 +34,9 @@ record LeaderKill() implements Workload {
     public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
         String topic = ledByAnotherThanTheController(cluster);
+        if (kafkaClient) {
+            cluster.useKafkaClient();
+        }
         double cpuBefore = cluster.cpuSeconds();
         try (Driver load = cluster.drive("ack-gap", topic)) {
             load.await("running");
