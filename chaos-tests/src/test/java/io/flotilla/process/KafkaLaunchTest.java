@@ -50,6 +50,8 @@ class KafkaLaunchTest {
                             + " --producer.config producer.properties <<<hello");
             assertThat(flotilla(1, "topics --delete" + topic)).contains("delete.topic.enable=false");
             assertThat(flotilla(2, "topics --list --zookeeper localhost:2181")).contains("use --bootstrap-server");
+            assertThat(flotilla(1, "topics --list --zookeeper localhost:2181" + topic))
+                    .contains("needs no ZooKeeper");
             assertThat(flotilla(1, "server -daemon server.properties")).contains("the node exited");
             assertThat(flotilla(0, "server stop server.properties --override node.id=3")
                             .lines())

@@ -1,11 +1,14 @@
 package io.flotilla.cli;
 
+import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.IParameterExceptionHandler;
+import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.ParameterException;
 
 /** Prints the failures of a command as messages for users; FLOTILLA_LOG_LEVEL=DEBUG adds the stack trace. */
@@ -41,6 +44,12 @@ public final class CommandErrors {
     private static void install(CommandLine root) {
         IParameterExceptionHandler usage = root.getParameterExceptionHandler();
         root.setParameterExceptionHandler((failure, args) -> {
+            // In place of "Missing required option: --bootstrap-server".
+            if (failure instanceof MissingParameterException
+                    && Stream.of(args).anyMatch(arg -> arg.split("=", 2)[0].equals(ClusterOptions.ZOOKEEPER))) {
+                return usage.handleParseException(
+                        new ParameterException(failure.getCommandLine(), ClusterOptions.NO_ZOOKEEPER), args);
+            }
             Matcher converter = CONVERTER_EXCEPTION.matcher(String.valueOf(failure.getMessage()));
             return usage.handleParseException(
                     converter.find()

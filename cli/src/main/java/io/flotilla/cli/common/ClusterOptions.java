@@ -17,11 +17,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** How every tool finds its cluster. */
 public final class ClusterOptions {
+    public static final String ZOOKEEPER = "--zookeeper";
+    public static final String NO_ZOOKEEPER =
+            ZOOKEEPER + ": Flotilla needs no ZooKeeper; use --bootstrap-server with a broker's address";
+
     /** Common in Kafka client files, but without meaning for tools that pass bytes and have no transactions. */
     private static final List<String> IGNORED_KEYS =
             List.of("key.serializer", "value.serializer", "key.deserializer", "value.deserializer", "isolation.level");
@@ -41,17 +44,11 @@ public final class ClusterOptions {
     @Option(names = "--command-config", paramLabel = "FILE", description = "client properties file")
     private @Nullable Path commandConfig;
 
+    @Option(names = ZOOKEEPER, hidden = true, description = "rejected: use --bootstrap-server")
+    private @Nullable String zookeeper;
+
     /** Read once, since it may be a pipe. */
     private @Nullable PropertiesFile file;
-
-    /** Fails while parsing, before the missing --bootstrap-server would. */
-    @Option(names = "--zookeeper", hidden = true, description = "rejected: use --bootstrap-server")
-    @SuppressWarnings("DoNotCallSuggester") // picocli calls it
-    void zookeeper(String ignored) {
-        throw new ParameterException(
-                spec.commandLine(),
-                "--zookeeper: Flotilla needs no ZooKeeper; use --bootstrap-server with a broker's address");
-    }
 
     /** The contents of --command-config; empty without that option. */
     public Map<String, String> fileValues() throws IOException {
@@ -78,6 +75,9 @@ public final class ClusterOptions {
     private Map<String, String> merge(
             Map<String, String> overrides, Set<String> ownKeys, Consumer<Map<String, String>> validator)
             throws IOException, CommandFailure {
+        if (zookeeper != null) {
+            throw new CommandFailure(NO_ZOOKEEPER);
+        }
         Map<String, String> config = new TreeMap<>(fileValues());
         config.keySet().removeIf(key -> !ownKeys.contains(key) && isClientKey(key));
         config.put(ClientConfig.BOOTSTRAP_SERVERS, bootstrapServer);
