@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -104,20 +105,23 @@ public final class ConfigMigration {
             throw new IllegalArgumentException("broker.id must be set to a number from 0; Flotilla generates no ids");
         }
         Map<String, Endpoint> listeners = KraftFile.listeners(LISTENERS, entries.getOrDefault(LISTENERS, ""));
-        Endpoint first = listeners.values().stream()
-                .findFirst()
+        // Traffic between nodes stays on the interface that Kafka used for it.
+        String interBroker =
+                entries.getOrDefault("inter.broker.listener.name", "PLAINTEXT").toUpperCase(Locale.ROOT);
+        Endpoint peers = Optional.ofNullable(listeners.get(interBroker))
+                .or(() -> listeners.values().stream().findFirst())
                 .orElseThrow(() -> new IllegalArgumentException("listeners is empty"));
         Map<Integer, Endpoint> voters = KraftFile.parsed("--voters", voterList, VoterList::parse);
         if (voters.isEmpty()) {
             int port = 1
                     + listeners.values().stream().mapToInt(Endpoint::port).max().orElseThrow();
             voters.put(
-                    Integer.valueOf(id), new Endpoint(first.isWildcard() ? KraftFile.hostName() : first.host(), port));
+                    Integer.valueOf(id), new Endpoint(peers.isWildcard() ? KraftFile.hostName() : peers.host(), port));
             notes.add("this node is a cluster of its own; for several, migrate each file with the same --voters");
         }
         Endpoint voter = voters.get(Integer.valueOf(id));
         if (voter != null) {
-            listeners.put("CONTROLLER", new Endpoint(first.host(), voter.port()));
+            listeners.put("CONTROLLER", new Endpoint(peers.host(), voter.port()));
         }
         entries.put(LISTENERS, KraftFile.format(listeners, "://"));
         entries.put(KraftFile.CONTROLLER_LISTENER_NAMES, "CONTROLLER");

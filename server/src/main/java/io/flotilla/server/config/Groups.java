@@ -72,8 +72,9 @@ public record Groups(
 
     /** What does not fit together, in words for people. */
     static void check(ServerProperties properties, List<String> problems) {
-        Sessions sessions = of(properties).sessions();
-        ClassicSettings classic = of(properties).classic();
+        Groups groups = of(properties);
+        Sessions sessions = groups.sessions();
+        ClassicSettings classic = groups.classic();
         if (properties.isValid(ServerKey.GROUP_MIN_SESSION_TIMEOUT_MS, ServerKey.GROUP_MAX_SESSION_TIMEOUT_MS)
                 && classic.sessionTimeoutMsMin() > classic.sessionTimeoutMsMax()) {
             problems.add("group.min.session.timeout.ms=" + classic.sessionTimeoutMsMin()

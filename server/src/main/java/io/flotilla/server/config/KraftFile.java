@@ -121,7 +121,7 @@ final class KraftFile {
             }
         }
         for (String name : kafkaAdvertised.keySet()) {
-            if (!kafkaBound.containsKey(name)) {
+            if (!kafkaBound.containsKey(name) && !controllerNames().contains(name)) {
                 throw new IllegalArgumentException(
                         "advertised.listeners contains " + name + ", which is not in listeners");
             }

@@ -72,6 +72,13 @@ class KafkaFilesTest {
         assertThat(broker.clusterId()).isEqualTo(load(STOCK).clusterId());
     }
 
+    @Test
+    void aBrokerIgnoresAnAdvertisedControllerListenerAsKafkaDoes() throws Exception {
+        NodeConfig broker = load(STOCK + "process.roles=broker\nnode.id=2\nlisteners=PLAINTEXT://:9092");
+
+        assertThat(broker.listeners().advertised()).containsEntry("INTERNAL", new Endpoint("localhost", 10092));
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -144,6 +151,17 @@ class KafkaFilesTest {
         assertThat(config.topicDefaults().partitions()).isEqualTo(4);
         assertThat(load(ConfigMigration.migrate(file(ZOOKEEPER), "")).quorum().voters())
                 .containsOnlyKeys(2);
+    }
+
+    @Test
+    void migrationKeepsNodeTrafficOnTheInterBrokerInterface() throws Exception {
+        String migrated = ConfigMigration.migrate(file(ZOOKEEPER + """
+                listeners=EXT://0.0.0.0:9092,REPL://private:9094
+                advertised.listeners=EXT://public:9092
+                listener.security.protocol.map=EXT:PLAINTEXT,REPL:PLAINTEXT
+                inter.broker.listener.name=REPL"""), "2@private:9093");
+
+        assertThat(load(migrated).listeners().bound("INTERNAL")).isEqualTo(new Endpoint("private", 9093));
     }
 
     private NodeConfig load(String text) throws IOException, ConfigException {
