@@ -32,8 +32,11 @@ final class ShardErrors {
      */
     FlotillaError afterAppend(FlotillaError error) {
         return switch (error.code()) {
-            case NOT_LEADER_OR_FOLLOWER, LEADER_NOT_AVAILABLE, FENCED_LEADER_EPOCH, KAFKA_STORAGE_ERROR ->
-                reworded(ErrorCode.NOT_COORDINATOR, error);
+            case NOT_LEADER_OR_FOLLOWER,
+                    LEADER_NOT_AVAILABLE,
+                    FENCED_LEADER_EPOCH,
+                    KAFKA_STORAGE_ERROR,
+                    UNKNOWN_TOPIC_OR_PARTITION -> reworded(ErrorCode.NOT_COORDINATOR, error);
             case NOT_ENOUGH_REPLICAS, REQUEST_TIMED_OUT, UNKNOWN_LEADER_EPOCH ->
                 reworded(ErrorCode.COORDINATOR_NOT_AVAILABLE, error);
             default -> error;

@@ -185,7 +185,7 @@ record GroupOffsetsHandler(KafkaContext context) {
                 .handle((found, failure) -> {
                     var response = new OffsetFetchResponseGroup().setGroupId(group.groupId());
                     if (failure != null) {
-                        response.setErrorCode(KafkaErrors.ofCoordinator(KafkaErrors.of(failure))
+                        response.setErrorCode(KafkaErrors.ofOffsetFetch(KafkaErrors.of(failure))
                                 .code());
                     } else if (all || !topics.isEmpty()) { // the native API takes an empty list to mean all
                         found.getOffsetsList()

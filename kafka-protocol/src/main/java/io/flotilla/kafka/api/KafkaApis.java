@@ -66,7 +66,7 @@ public final class KafkaApis {
             case JOIN_GROUP, SYNC_GROUP, HEARTBEAT, LEAVE_GROUP, CONSUMER_GROUP_HEARTBEAT ->
                 orError(
                         request,
-                        KafkaErrors::ofMembership,
+                        request.api() == SupportedApi.SYNC_GROUP ? KafkaErrors::ofSyncGroup : KafkaErrors::ofMembership,
                         () -> new MembershipHandler(context, request, caller).handle());
             case LIST_GROUPS, DESCRIBE_GROUPS, CONSUMER_GROUP_DESCRIBE, DELETE_GROUPS ->
                 orError(

@@ -68,6 +68,18 @@ public final class KafkaErrors {
         return error.code() == ErrorCode.POLICY_VIOLATION ? Errors.GROUP_MAX_SIZE_REACHED : ofCoordinator(error);
     }
 
+    /** The Java client throws on COORDINATOR_LOAD_IN_PROGRESS in a SyncGroup response. */
+    public static Errors ofSyncGroup(FlotillaError error) {
+        Errors code = ofMembership(error);
+        return code == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.REBALANCE_IN_PROGRESS : code;
+    }
+
+    /** Java clients before 3.9 throw on COORDINATOR_NOT_AVAILABLE in an OffsetFetch response. */
+    public static Errors ofOffsetFetch(FlotillaError error) {
+        Errors code = ofCoordinator(error);
+        return code == Errors.COORDINATOR_NOT_AVAILABLE ? Errors.NOT_COORDINATOR : code;
+    }
+
     public static Errors ofAdmin(FlotillaError error) {
         return error.code() == ErrorCode.OVERLOADED ? Errors.REQUEST_TIMED_OUT : same(error);
     }

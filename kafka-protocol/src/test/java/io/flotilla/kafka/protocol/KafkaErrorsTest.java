@@ -21,6 +21,16 @@ class KafkaErrorsTest {
     }
 
     @ParameterizedTest
+    @EnumSource(
+            names = {"OVERLOADED", "COORDINATOR_LOAD_IN_PROGRESS", "COORDINATOR_NOT_AVAILABLE", "REQUEST_TIMED_OUT"})
+    void syncGroupAndOffsetFetchGetOnlyCodesThatTheJavaConsumerHandles(ErrorCode code) {
+        FlotillaError error = FlotillaError.notApplied(code, "");
+
+        assertThat(KafkaErrors.ofSyncGroup(error)).isIn(Errors.REBALANCE_IN_PROGRESS, Errors.COORDINATOR_NOT_AVAILABLE);
+        assertThat(KafkaErrors.ofOffsetFetch(error)).isIn(Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.NOT_COORDINATOR);
+    }
+
+    @ParameterizedTest
     @EnumSource
     void whatFlotillaRetriesKafkaClientsRetryToo(ErrorCode code) {
         FlotillaError error = FlotillaError.notApplied(code, "");

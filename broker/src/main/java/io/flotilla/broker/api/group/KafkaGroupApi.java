@@ -84,7 +84,7 @@ public final class KafkaGroupApi {
     }
 
     public CompletableFuture<List<OffsetResult>> commit(OffsetCommit commit, CallContext caller) {
-        return submit(commit.group(), (core, now) -> core.commit(commit, now));
+        return CallbackFuture.of(reply -> shards.commit(commit, reply));
     }
 
     public CompletableFuture<List<OffsetResult>> deleteOffsets(
@@ -93,23 +93,19 @@ public final class KafkaGroupApi {
     }
 
     public CompletableFuture<GroupDescription> describe(String group, CallContext caller) {
-        return submit(group, (core, now) -> core.describe(group));
+        return CallbackFuture.of(reply -> shards.describe(group, reply));
     }
 
     public CompletableFuture<Nothing> delete(String group, CallContext caller) {
-        return submit(group, (core, now) -> core.delete(group));
+        return CallbackFuture.of(reply -> shards.delete(group, reply));
     }
 
     /** The groups that this broker coordinates. */
     public CompletableFuture<GroupListing> list(CallContext caller) {
-        var reply = new CallbackFuture<GroupListing>();
-        shards.list(Set.of(), reply);
-        return reply.future();
+        return CallbackFuture.of(reply -> shards.list(Set.of(), reply));
     }
 
     private <R> CompletableFuture<R> submit(String group, BiFunction<GroupCore, EventTime, Decision<R>> request) {
-        var reply = new CallbackFuture<R>();
-        shards.submit(group, request, reply);
-        return reply.future();
+        return CallbackFuture.of(reply -> shards.submit(group, request, reply));
     }
 }

@@ -1,0 +1,64 @@
+package io.flotilla.broker.api.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.broker.coordinator.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.OffsetsPartitions;
+import io.flotilla.broker.coordinator.ScriptedLog;
+import io.flotilla.broker.group.GroupQuota;
+import io.flotilla.broker.group.GroupSettings;
+import io.flotilla.broker.group.assignor.UniformAssignor;
+import io.flotilla.broker.group.classic.ClassicJoin;
+import io.flotilla.broker.group.classic.ClassicMember;
+import io.flotilla.broker.group.classic.ClassicResponse;
+import io.flotilla.broker.metadata.SimulatedLoop;
+import io.flotilla.broker.partition.loop.LoopSettings;
+import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.api.Test;
+
+class KafkaGroupApiTest {
+    private final SimulatedLoop loop = new SimulatedLoop();
+    private final GroupCoordinatorService shards = new GroupCoordinatorService(
+            new GroupCoordinatorService.Ports(
+                    1,
+                    new PartitionLoop(LoopSettings.defaults(), loop),
+                    loop,
+                    (partition, epoch) -> new ScriptedLog(),
+                    new OffsetsPartitions(() -> MetadataImage.EMPTY, broker -> "")),
+            GroupSettings.defaults(),
+            List.of(new UniformAssignor()),
+            GroupQuota.unlimited());
+
+    @Test
+    void aClassicJoinWaitsForItsFeatureLevel() {
+        assertThat(joinAt(FeatureRange.CLASSIC_GROUPS - 1))
+                .failsWithin(Duration.ZERO)
+                .withThrowableOfType(ExecutionException.class)
+                .withMessageContaining("classic groups need feature level 6, the cluster is at 5");
+        assertThat(joinAt(FeatureRange.CLASSIC_GROUPS))
+                .as("queued for the coordinator")
+                .isNotDone();
+    }
+
+    private CompletableFuture<ClassicResponse> joinAt(int featureLevel) {
+        var member = new ClassicMember(
+                "",
+                Optional.empty(),
+                new ClassicMember.Client("", ""),
+                10_000,
+                10_000,
+                List.of(new ClassicMember.Protocol("range", ByteString.EMPTY)),
+                ByteString.EMPTY);
+        return new KafkaGroupApi(shards, () -> 1, () -> featureLevel)
+                .join("g", new ClassicJoin("consumer", member, "m", true, true), CallContext.internal("test"));
+    }
+}

@@ -1,0 +1,22 @@
+package io.flotilla.broker.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class ShardErrorsTest {
+    @Test
+    void anAppendToAStoppedReplicaSendsTheClientToAnotherCoordinator() {
+        var stopped = FlotillaError.notApplied(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "stopped");
+
+        assertThat(new ShardErrors(new ShardId(new PartitionId(new TopicId(new UUID(1, 1)), 0), 0))
+                        .afterAppend(stopped)
+                        .code())
+                .isEqualTo(ErrorCode.NOT_COORDINATOR);
+    }
+}
