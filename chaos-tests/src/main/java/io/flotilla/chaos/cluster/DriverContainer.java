@@ -31,6 +31,7 @@ public final class DriverContainer implements AutoCloseable {
             "-XX:+UseSerialGC",
             ContainerNode.SHORT_LIVED_JVM,
             "-XX:SharedArchiveFile=/opt/flotilla/classes.jsa",
+            "-Dlogback.configurationFile=logback-workload.xml",
             "-cp",
             "/opt/flotilla/lib/*:" + JAR,
             WorkloadCommand.class.getName());

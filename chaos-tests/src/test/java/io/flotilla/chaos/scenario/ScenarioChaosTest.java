@@ -22,8 +22,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ScenarioChaosTest {
     private static final double MINUTES = Double.parseDouble(System.getProperty("flotilla.chaos.minutes", "0.1"));
     private static final String IMAGE = ImageUnderTest.NAME + "-cds";
-    private static final String SELECTION = "kill-leader,kill-controller,hung-disk-controller,drop-inbound,"
-            + "corrupt-segment,power-loss,power-loss-replicated,rolling-upgrade";
+    private static final String SELECTION =
+            "kill-leader,kafka-clients,kill-controller,hung-disk-controller,drop-inbound,"
+                    + "corrupt-segment,power-loss,power-loss-replicated,rolling-upgrade";
 
     static Stream<Scenario> scenarios() {
         String names = System.getProperty("flotilla.chaos.scenarios", SELECTION);
