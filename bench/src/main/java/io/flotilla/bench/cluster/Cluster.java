@@ -136,9 +136,9 @@ public final class Cluster implements AutoCloseable {
         return process.info().totalCpuDuration().orElse(Duration.ZERO).toMillis() / MILLIS;
     }
 
-    /** Makes later load generators use Kafka's client instead of the system's own. */
-    public void useKafkaClient() {
-        client = LoadClients.KAFKA;
+    /** Whether later load generators use Kafka's client instead of the system's own. */
+    public void useKafkaClient(boolean kafka) {
+        client = kafka ? LoadClients.KAFKA : nodes.variant().system();
     }
 
     /** Starts a load generator against this cluster. */

@@ -29,7 +29,7 @@ record KafkaPerfTest(String name, int nodes, boolean consume) implements Workloa
         cluster.start();
         int partitions = round.partitions(PARTITIONS);
         Topics.create(cluster, partitions);
-        cluster.useKafkaClient();
+        cluster.useKafkaClient(true);
         String records = "--records=" + (consume ? 1_500_000 : 300_000);
         if (consume) {
             try (Driver driver = cluster.drive(

@@ -34,12 +34,11 @@ record LeaderKill(String name, boolean kafkaClient) implements Workload {
     public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
         String topic = ledByAnotherThanTheController(cluster);
-        if (kafkaClient) {
-            cluster.useKafkaClient();
-        }
+        cluster.useKafkaClient(kafkaClient);
         double cpuBefore = cluster.cpuSeconds();
         try (Driver load = cluster.drive("ack-gap", topic)) {
             load.await("running");
+            cluster.useKafkaClient(false);
             int leader = leaders(cluster, topic)[0];
             load.signal();
             cluster.kill(leader);
