@@ -12,6 +12,8 @@ set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source=scripts/hosts.sh
 . "$FLOTILLA_SCRIPTS/hosts.sh"
+# shellcheck source=scripts/secrets.sh
+. "$FLOTILLA_SCRIPTS/secrets.sh"
 
 while [ $# -gt 0 ]; do
   case "$1" in
@@ -21,6 +23,7 @@ while [ $# -gt 0 ]; do
 done
 open_hosts
 inspect_hosts
+open_secrets
 
 healthy=true running=0
 for host in "${!unreachable[@]}"; do
@@ -32,7 +35,7 @@ for id in $(found_ids); do
   if [ "${node_state[$id]}" = running ]; then state="running  pid ${node_pid_at[$id]}" running=$((running + 1)); else
     state=down healthy=false
   fi
-  if [ "${node_http_at[$id]}" != - ]; then state+="  http://${node_http_at[$id]}/metrics"; fi
+  if [ "${node_http_at[$id]}" != - ]; then state+="  $scheme://${node_http_at[$id]}/metrics"; fi
   say "$(if $remote; then echo "$host  "; fi)node $id  $state  ${node_roles_at[$id]}  ${node_home[$id]}"
 done
 [ ${#node_at[@]} -gt 0 ] ||
@@ -41,11 +44,13 @@ done
 
 flotilla=$FLOTILLA_SCRIPTS/flotilla endpoints=$(found_endpoints)
 [ -n "$endpoints" ] || die "these hosts run no broker; add the broker hosts to see more"
+require_secrets
+connection=(--bootstrap-server "$endpoints" ${command_config[@]+"${command_config[@]}"})
 say ""
-"$flotilla" cluster describe --bootstrap-server "$endpoints" || exit 1
+"$flotilla" cluster describe "${connection[@]}" || exit 1
 say ""
-"$flotilla" metadata-quorum describe --status --bootstrap-server "$endpoints" || healthy=false
-under=$("$flotilla" topics --bootstrap-server "$endpoints" --describe --under-replicated-partitions)
+"$flotilla" metadata-quorum describe --status "${connection[@]}" || healthy=false
+under=$("$flotilla" topics "${connection[@]}" --describe --under-replicated-partitions)
 if [ -n "$under" ]; then
   say ""
   say "under-replicated partitions:"

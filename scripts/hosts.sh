@@ -98,6 +98,7 @@ on_host() {
 node_program() {
   printf 'set -euo pipefail\n'
   cat "$FLOTILLA_SCRIPTS/lib.sh" "$FLOTILLA_SCRIPTS/node.sh"
+  if [ -n "${node_pem:-}" ]; then printf 'node_pem=%q ca_pem=%q\n' "$node_pem" "${ca_pem:-}"; fi
   # shellcheck disable=SC2016  # for the bash that reads it
   printf 'node_command "$@"\n'
 }
@@ -139,12 +140,13 @@ inspect() { on_host "$1" inspect; }
 
 # inspect_hosts: asks every host what is there. The reachable ones are in reachable, the others keys of unreachable.
 # Sets by node id: node_at, node_state, node_pid_at, node_cluster, node_roles_at, node_client, node_internal, node_http_at,
-# node_used, node_voters, node_home; by host: java_at, dir_at, packages_at.
+# node_used, node_voters, node_home; by host: java_at, dir_at, packages_at; and secure_first_host, which is empty
+# unless a node uses TLS.
 inspect_hosts() {
   local host kind rest
   declare -gA node_at=() node_state=() node_pid_at=() node_cluster=() node_roles_at=() node_client=() node_internal=() \
     node_http_at=() node_used=() node_voters=() node_home=() java_at=() dir_at=() packages_at=()
-  reachable=()
+  reachable=() secure_first_host=''
   each_host inspect "${hosts[@]}" || true
   if $dry_run; then
     reachable=("${hosts[@]}")
@@ -167,6 +169,7 @@ inspect_hosts() {
 
 found_host() { read -r "java_at[$1]" "dir_at[$1]" <<<"$2"; }
 found_package() { packages_at[$1]+=" $2 "; }
+found_secure() { secure_first_host=$2; }
 found_node() {
   local id=${2%% *}
   if [ -n "${node_at[$id]:-}" ]; then
@@ -196,9 +199,12 @@ found_endpoints() {
 }
 
 # again: the options with which another script finds the same cluster.
-again() {
+again() { shell_words ${cluster_options[@]+"${cluster_options[@]}"}; }
+
+# shell_words WORD...: each after a space, and quoted where a shell needs it.
+shell_words() {
   local word
-  for word in ${cluster_options[@]+"${cluster_options[@]}"}; do
+  for word in "$@"; do
     if [[ $word == *[!A-Za-z0-9@=_.,:/-]* ]]; then word=$(quoted "$word"); fi
     printf ' %s' "$word"
   done

@@ -18,6 +18,7 @@ node_command() {
 #   host JAVA DIR                                        JAVA is - or its major version
 #   package NAME
 #   node ID STATE PID CLUSTER ROLES CLIENT INTERNAL HTTP USED VOTERS DIR    STATE is running or down, USED is yes or no
+#   secure HOST                                          after a node that uses TLS; HOST is its first controller's
 host_inspect() {
   local id state pid used java package
   java=$(java_major)
@@ -34,6 +35,9 @@ host_inspect() {
       "$(or_dash "$(node_endpoint "$id" CLIENT)")" "$(or_dash "$(node_endpoint "$id" INTERNAL)")" \
       "$(or_dash "$(node_http "$id")")" "$used" \
       "$(or_dash "$(node_property "$id" controller.quorum.voters | tr -d ' ')")" "$(node_dir "$id")"
+    if [[ $(node_property "$id" listener.security.protocol.map | tr -d ' ') =~ (^|,)(CLIENT|INTERNAL):(SASL_)?SSL ]]; then
+      printf 'secure %s\n' "$(or_dash "$(node_property "$id" controller.quorum.bootstrap.servers | cut -d: -f1)")"
+    fi
   done
 }
 
@@ -120,6 +124,20 @@ host_unpack() {
   tar -xf "$name.tar" -C ".$name.new"
   mv ".$name.new" "$name"
   rm -f "$name.tar"
+}
+
+# host_keys ID: writes the variables node_pem and ca_pem to the node's folder. As arguments, ps would show them.
+host_keys() {
+  local home
+  home=$(node_dir "$1")
+  mkdir -p "$home" || return
+  write_private "$home/ca.pem" "${ca_pem:?}" && write_private "$home/node.pem" "${node_pem:?}"
+}
+
+# write_private FILE TEXT: atomically, with mode 600.
+write_private() {
+  local new
+  new=$(mktemp "$1.XXXXXX") && printf '%s\n' "$2" >"$new" && mv "$new" "$1"
 }
 
 # host_write ID PROPERTIES: a node that has its configuration keeps it.

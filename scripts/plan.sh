@@ -86,6 +86,21 @@ planned_properties() {
   if $enable_http_api && has_role "$1" broker; then echo "http.api.enable=true"; fi
 }
 
+# security_properties ID: what a new node of a secure cluster has in addition. These are not compared with an existing
+# node's file, so the operator may edit them.
+security_properties() {
+  local home=${dir_at[${plan_host[$1]}]:-$cluster_dir}/node-$1
+  echo "listener.security.protocol.map=CLIENT:SASL_SSL,INTERNAL:SSL"
+  echo "ssl.client.auth=requested"
+  echo "ssl.keystore.type=PEM"
+  echo "ssl.keystore.location=$home/node.pem"
+  echo "ssl.truststore.type=PEM"
+  echo "ssl.truststore.location=$home/ca.pem"
+  echo "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+  echo "super.users=User:CN=admin"
+  if has_role "$1" broker; then echo "http.api.enable=true"; fi
+}
+
 # shape_text NODES CONTROLLERS BROKERS
 shape_text() { if [ "$1" -gt 0 ]; then echo "$1 combined nodes"; else echo "$2 controllers and $3 brokers"; fi; }
 

@@ -4,7 +4,7 @@
 # topic. Reported times are measured from the start of this script.
 #
 # Usage: start-cluster.sh [--nodes N | --controllers N --brokers N] [--base-port PORT] [--timeout SECONDS] [--dry-run]
-#                         [--dir DIR] [--clean]
+#                         [--dir DIR] [--secure] [--clean]
 #        start-cluster.sh --hosts HOST,HOST,... [the options above but --clean] [--install-java]
 #                         [--user USER] [--identity FILE] [--ssh-option OPTION]...
 #
@@ -17,7 +17,9 @@
 #   --dry-run            print the commands and files without running or writing them
 #   --dir DIR            directory for configuration, data and logs (default run/cluster); with --hosts, a directory on
 #                        each host (default flotilla in the user's home), where the package is also installed
-#   --clean              first delete the data of a stopped cluster in DIR; local clusters only
+#   --secure             create the cluster with TLS, authentication and ACLs (docs/security.md); needs openssl. The CA and
+#                        the administrator's credentials go to DIR/secrets; with --hosts, to run/secrets on this machine
+#   --clean              first delete the data and secrets of a stopped cluster in DIR; local clusters only
 #   --hosts HOST,...     HOST or USER@HOST, resolvable by all hosts and clients; nodes are placed round-robin
 #   --install-java       install a Java runtime if missing (Debian, as root)
 #   --user, --identity   passed as ssh -l and ssh -i
@@ -32,6 +34,8 @@ set -euo pipefail
 started=$(now_ms)
 # shellcheck source=scripts/hosts.sh
 . "$FLOTILLA_SCRIPTS/hosts.sh"
+# shellcheck source=scripts/secrets.sh
+. "$FLOTILLA_SCRIPTS/secrets.sh"
 # shellcheck source=scripts/plan.sh
 . "$FLOTILLA_SCRIPTS/plan.sh"
 # shellcheck source=scripts/package.sh
@@ -45,6 +49,7 @@ while [ $# -gt 0 ]; do
     --brokers) brokers=${2:?--brokers needs a number}; shift 2 ;;
     --base-port) base_port=${2:?--base-port needs a port}; shift 2 ;;
     --timeout) timeout=${2:?--timeout needs seconds}; shift 2 ;;
+    --secure) secure=true; shift ;;
     --clean) clean=true; shift ;;
     --dry-run) dry_run=true; shift ;;
     --install-java) install_java=true; shift ;;
@@ -76,17 +81,22 @@ if $dry_run && $remote; then
   say "and scripts/node.sh. No host was contacted; a real run skips the steps that are already done."
 fi
 inspect_hosts
-if $clean && [ ${#node_at[@]} -gt 0 ]; then
+if $clean && { [ ${#node_at[@]} -gt 0 ] || [ -f "$cluster_dir/secrets/ca.pem" ]; }; then
   for id in $(found_ids); do
     [ "${node_state[$id]}" = down ] || die "node $id of $cluster_dir is running; stop it first: scripts/stop-cluster.sh$(again)"
   done
   for id in $(found_ids); do
     if $dry_run; then say "rm -rf ${node_home[$id]}"; else rm -rf --one-file-system -- "${node_home[$id]:?}"; fi
   done
-  # What is not a node's is not the cluster's.
+  if [ -f "$cluster_dir/secrets/ca.pem" ]; then
+    if $dry_run; then say "rm -rf $cluster_dir/secrets"; else rm -rf --one-file-system -- "$cluster_dir/secrets"; fi
+  fi
+  # Anything else is not the cluster's.
   if ! $dry_run; then rmdir --ignore-fail-on-non-empty -- "$cluster_dir"; fi
   inspect_hosts
 fi
+open_secrets
+require_secrets
 if [ ${#node_at[@]} -gt 0 ]; then
   take_over_shape
 elif [ ${#unreachable[@]} -gt 0 ]; then
@@ -96,10 +106,10 @@ elif [ -z "$nodes$controllers" ]; then
 fi
 plan_nodes "${nodes:-0}" "${controllers:-0}" "${brokers:-0}" "${base_port:-9092}"
 match_plan
-# The HTTP API has no authentication, so only a new cluster on loopback gets it. An older build in FLOTILLA_LIB, which has
-# no gateway, would reject the key.
+# Without --secure the HTTP API has no authentication, so only a new cluster on loopback gets it. An older build in
+# FLOTILLA_LIB, which has no gateway, would reject the key.
 enable_http_api=false gateway_jar=("$FLOTILLA_LIB"/flotilla-gateway-*.jar)
-if ! $remote && [ ${#node_at[@]} = 0 ] && [ -f "${gateway_jar[0]}" ]; then enable_http_api=true; fi
+if ! $secure && ! $remote && [ ${#node_at[@]} = 0 ] && [ -f "${gateway_jar[0]}" ]; then enable_http_api=true; fi
 if $dry_run; then cluster_id='(generated on first start)'; fi
 cluster_id=${cluster_id:-$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')}
 
@@ -150,7 +160,8 @@ start() {
 write() {
   local id
   for id in $(down_on "$1"); do
-    on_host "$1" write "$id" "$(planned_properties "$id" "$cluster_id")" || return
+    if $secure && [ -z "${node_at[$id]:-}" ]; then send_keys "$1" "$id" || return; fi
+    on_host "$1" write "$id" "$(planned_properties "$id" "$cluster_id"; if $secure; then security_properties "$id"; fi)" || return
   done
 }
 
@@ -173,7 +184,7 @@ watch() {
 wait_ready() {
   local command waiter watcher status=0
   command=("$FLOTILLA_SCRIPTS/flotilla" cluster ready --bootstrap-server "$endpoints" --brokers "$serving"
-    --started-at-ms "$started" --timeout-ms "${timeout}000")
+    --started-at-ms "$started" --timeout-ms "${timeout}000" ${command_config[@]+"${command_config[@]}"})
   if [ ${#node_at[@]} = 0 ]; then
     command+=(--first-write)
   elif [ ${#down[@]} -gt 0 ] && [ ${#unreachable[@]} = 0 ] && [ ${#left_out[@]} = 0 ]; then
@@ -200,6 +211,11 @@ wait_ready() {
 
 each_host check "${reachable[@]}" || die "nothing was started"
 if [ ${#down[@]} -gt 0 ]; then
+  if $secure; then
+    issue_certificates "${down[@]}"
+  elif $remote && ! $dry_run && [ ${#node_at[@]} = 0 ]; then
+    say "warning: without --secure, traffic is not encrypted and anyone who can reach the ports has full access" >&2
+  fi
   if $remote; then
     each_host java "${down_hosts[@]}" || die "nothing was started"
     name_package
@@ -224,22 +240,25 @@ else
 fi
 say "  endpoints  $endpoints"
 http=${node_http_at[${plan_ids[0]}]:-$(endpoint_of "${plan_ids[0]}" http)}
-if [ "$http" != - ]; then say "  metrics    http://$http/metrics (likewise on each node); /health/ready reports readiness"; fi
+if [ "$http" != - ]; then say "  metrics    $scheme://$http/metrics (likewise on each node); /health/ready reports readiness"; fi
 for host in "${reachable[@]}"; do
   ids=$(planned_on "$host" | paste -sd' ')
   if $remote && [ -n "$ids" ]; then say "  $host  node $ids  ${dir_at[$host]} (package, configuration, data and logs)"; fi
 done
 if ! $remote; then say "  folder     $cluster_dir (configuration, data and logs, one directory per node)"; fi
+if $secure; then say "  secrets    $secrets (the CA and the administrator's credentials; keep a backup)"; fi
 if [ ${#unreachable[@]} -gt 0 ]; then
   die "skipped unreachable hosts: ${!unreachable[*]}; run this again when they are back"
 fi
 if [ ${#left_out[@]} -gt 0 ]; then die "skipped (see above): node ${!left_out[*]}"; fi
+connection="--bootstrap-server ${endpoints%%,*}$(shell_words ${command_config[@]+"${command_config[@]}"})" curl=curl
+if $secure; then curl+=$(shell_words --cacert "$secrets/ca.pem" --cert "$secrets/admin.pem"); fi
 say "Try next:"
-say "  scripts/flotilla topics --bootstrap-server ${endpoints%%,*} --create --topic greetings --partitions 3"
-say "  echo hello | scripts/flotilla console-producer --bootstrap-server ${endpoints%%,*} --topic greetings"
-say "  scripts/flotilla console-consumer --bootstrap-server ${endpoints%%,*} --topic greetings --from-beginning --max-messages 1"
-if $enable_http_api; then
+say "  scripts/flotilla topics $connection --create --topic greetings --partitions 3"
+say "  echo hello | scripts/flotilla console-producer $connection --topic greetings"
+say "  scripts/flotilla console-consumer $connection --topic greetings --from-beginning --max-messages 1"
+if $enable_http_api || { $secure && [ ${#node_at[@]} = 0 ]; }; then
   api=$(each_endpoint broker http)
-  say "  curl http://${api%%,*}/v1/topics/greetings/records -d '{\"records\":[{\"value\":\"hello\"}]}'"
+  say "  $curl $scheme://${api%%,*}/v1/topics/greetings/records -d '{\"records\":[{\"value\":\"hello\"}]}'"
 fi
 say "  scripts/cluster-status.sh$(again)        scripts/stop-cluster.sh$(again)"

@@ -1,0 +1,67 @@
+# A secure cluster's secrets folder, which stays on this machine: the CA, the certificates it issued, and client.properties
+# for the tools. Sourced after hosts.sh.
+# shellcheck shell=bash disable=SC2034,SC2154  # hosts.sh and plan.sh set what this file reads; others read what it sets
+
+secure=false scheme=http command_config=()
+
+# secrets_of HOST: the folder of the cluster whose first host this is. The hash tells a/b from a_b.
+secrets_of() {
+  local dir=${cluster_dir%/}
+  if ! $remote; then
+    printf '%s/secrets' "$cluster_dir"
+    return 0
+  fi
+  printf '%s/run/secrets/%s-%s-%s' "$FLOTILLA_ROOT" "$(address_of "$1")" "${dir//[!A-Za-z0-9._-]/_}" \
+    "$(sha256sum <<<"$dir" | cut -c 1-8)"
+}
+
+# open_secrets: after inspect_hosts. A cluster that is secure stays so. Sets secure, secrets, scheme and command_config.
+open_secrets() {
+  secrets=$(secrets_of "${hosts[0]}")
+  if [ -n "$secure_first_host" ]; then
+    secure=true
+    # --hosts may name only some of the hosts.
+    if ! [ -d "$secrets" ] && [ -d "$(secrets_of "$secure_first_host")" ]; then secrets=$(secrets_of "$secure_first_host"); fi
+  elif $secure && [ ${#node_at[@]} -gt 0 ]; then
+    die "--secure: the cluster in $cluster_dir was created without it; see \"Securing a running cluster\" in docs/security.md"
+  fi
+  if $secure; then scheme=https command_config=(--command-config "$secrets/client.properties"); fi
+}
+
+require_secrets() {
+  local missing=$secrets/client.properties
+  if [ -z "$secure_first_host" ] || [ -f "$missing" ]; then return 0; fi
+  [ -d "$secrets" ] || missing="its secrets folder $secrets"
+  die "the cluster in $cluster_dir is secure, but $missing is missing; restore it from a backup, or copy it from the" \
+    "machine that created the cluster (docs/security.md)"
+}
+
+certificate() {
+  local command=("$FLOTILLA_SCRIPTS/make-certificate.sh" --secrets "$secrets" "$@")
+  if $dry_run; then say "here$ ${command[*]}"; else "${command[@]}" >/dev/null; fi
+}
+
+# issue_certificates ID...: for those of the nodes that are new, and for the administrator of a new cluster.
+issue_certificates() {
+  local id
+  if [ ${#node_at[@]} = 0 ]; then
+    certificate --client admin
+    if $dry_run; then say "here$ mv $secrets/admin.properties $secrets/client.properties"; else
+      mv "$secrets/admin.properties" "$secrets/client.properties"
+    fi
+  fi
+  for id in "$@"; do
+    [ -z "${node_at[$id]:-}" ] || continue
+    if [ ${#node_at[@]} -gt 0 ] && ! [ -f "$secrets/ca.key" ]; then
+      die "$secrets/ca.key is missing, and is needed to issue the certificate of the new node $id; restore it"
+    fi
+    certificate --node "$id" --host "$(address_of "${plan_host[$id]}")"
+  done
+}
+
+# send_keys HOST ID: node_program passes the two variables through ssh's standard input.
+send_keys() {
+  local node_pem='' ca_pem=''
+  if ! $dry_run; then node_pem=$(cat "$secrets/node-$2.pem") && ca_pem=$(cat "$secrets/ca.pem") || return; fi
+  on_host "$1" keys "$2"
+}
