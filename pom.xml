@@ -59,6 +59,8 @@
     <snappy.version>1.1.10.12</snappy.version>
     <!-- RE2's syntax in linear time: a member's pattern must not stall the coordinator of all others. -->
     <re2j.version>1.8</re2j.version>
+    <!-- Verifies JWTs against a JWKS. -->
+    <nimbus.version>10.10</nimbus.version>
     <!-- Command line parsing with help, completion and suggestions. -->
     <picocli.version>4.7.7</picocli.version>
     <!-- Latency percentiles of producer-perf-test. -->
@@ -128,6 +130,7 @@
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
       <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>${snappy.version}</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>
+      <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>${nimbus.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-bom</artifactId><version>${prometheus.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.fasterxml.jackson</groupId><artifactId>jackson-bom</artifactId><version>${jackson.version}</version><type>pom</type><scope>import</scope></dependency>

@@ -65,6 +65,7 @@ final class Administration {
                     return unchanged(image, answer);
                 }
             }
+            case ALTER_SECURITY -> answer = AlterSecurity.decide(draft, operation.getAlterSecurity());
             default -> {
                 return Decision.reject(ErrorCode.INVALID_REQUEST, "this version does not support the operation type");
             }
@@ -79,16 +80,17 @@ final class Administration {
 
     /** Why the operation is refused as a whole. */
     private static Optional<Decision> refusal(MetadataImage image, AdministrativeOperation operation) {
-        if (image.featureLevel() < FeatureRange.OPERATIONS
-                && operation.getOperationCase() != OperationCase.UPDATE_FEATURES) {
+        int level = operation.hasAlterSecurity() ? FeatureRange.SECURITY : FeatureRange.OPERATIONS;
+        if (image.featureLevel() < level && operation.getOperationCase() != OperationCase.UPDATE_FEATURES) {
             return Optional.of(Decision.reject(
                     ErrorCode.UNSUPPORTED_VERSION,
                     "the cluster runs at feature level " + image.featureLevel() + ", and this needs level "
-                            + FeatureRange.OPERATIONS + "; raise it with 'flotilla features --upgrade' once every node"
+                            + level + "; raise it with 'flotilla features --upgrade' once every node"
                             + " runs this version"));
         }
         int wishes = operation.getCreatePartitions().getTopicsCount()
-                + operation.getAlterPartitionReassignments().getReassignmentsCount();
+                + operation.getAlterPartitionReassignments().getReassignmentsCount()
+                + AlterSecurity.entries(operation.getAlterSecurity());
         return wishes <= RESULTS_KEPT_MAX
                 ? Optional.empty()
                 : Optional.of(Decision.reject(

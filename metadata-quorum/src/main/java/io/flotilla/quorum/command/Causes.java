@@ -53,6 +53,7 @@ final class Causes {
             case CREATE_PARTITIONS -> "added partitions to the topic";
             case ALTER_PARTITION_REASSIGNMENTS -> "requested a reassignment";
             case UPDATE_FEATURES -> "changed the feature level";
+            case ALTER_SECURITY -> "changed ACLs, users or quotas";
             case OPERATION_NOT_SET -> "requested an unknown operation";
         };
     }

@@ -2,6 +2,7 @@ package io.flotilla.quorum.raft;
 
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -20,11 +21,26 @@ public record RaftRuntime(
         FatalStop fatal,
         LeadershipListener leadership,
         Clock clock,
-        ProbeWriter probeWriter) {
+        ProbeWriter probeWriter,
+        Optional<RaftTls> tls) {
+    /** Without TLS. */
+    public RaftRuntime(
+            ExecutorService pool,
+            ScheduledExecutorService timer,
+            FatalStop fatal,
+            LeadershipListener leadership,
+            Clock clock,
+            ProbeWriter probeWriter) {
+        this(pool, timer, fatal, leadership, clock, probeWriter, Optional.empty());
+    }
 
     /** With the machine's clock and disk. */
     public RaftRuntime(
             ExecutorService pool, ScheduledExecutorService timer, FatalStop fatal, LeadershipListener leadership) {
         this(pool, timer, fatal, leadership, new SystemClock(), ProbeWriter.FSYNC);
+    }
+
+    public RaftRuntime withTls(Optional<RaftTls> newTls) {
+        return new RaftRuntime(pool, timer, fatal, leadership, clock, probeWriter, newTls);
     }
 }

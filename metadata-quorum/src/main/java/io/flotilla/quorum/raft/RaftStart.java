@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
@@ -64,6 +65,7 @@ final class RaftStart {
                         group, own.voters().stream().map(Peers::of).toList()))
                 .setOption(option)
                 .setProperties(RaftSettings.of(own, space.isShort()))
+                .setParameters(runtime.tls().isPresent() ? runtime.tls().get().parameters() : new Parameters())
                 .setStateMachine(machine)
                 .build();
         try {

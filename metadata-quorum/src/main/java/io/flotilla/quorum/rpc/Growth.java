@@ -49,7 +49,8 @@ final class Growth {
                 operation.getAlterConfigs().getAlterationsList().stream()
                         .flatMap(alteration -> alteration.getChangesList().stream())
                         .anyMatch(ConfigChange::hasValue);
-            case ELECT_LEADERS, UPDATE_FEATURES, OPERATION_NOT_SET -> false;
+            // A revocation may be a new DENY or a new password.
+            case ALTER_SECURITY, ELECT_LEADERS, UPDATE_FEATURES, OPERATION_NOT_SET -> false;
         };
     }
 }

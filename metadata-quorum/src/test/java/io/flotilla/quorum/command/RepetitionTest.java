@@ -171,6 +171,11 @@ class RepetitionTest {
             case UPDATE_FEATURES ->
                 AdministrativeOperation.newBuilder()
                         .setUpdateFeatures(UpdateFeaturesRequest.newBuilder().setLevel(2));
+            case ALTER_SECURITY -> {
+                cluster.accepted(Operations.command(AdministrativeOperation.newBuilder()
+                        .setUpdateFeatures(UpdateFeaturesRequest.newBuilder().setLevel(7))));
+                yield AdministrativeOperation.newBuilder().setAlterSecurity(AlterSecurityTest.creating(0, 1));
+            }
             case OPERATION_NOT_SET -> throw new AssertionError("not an operation");
         };
     }

@@ -19,7 +19,7 @@ class UpdateFeaturesTest {
     void theLevelIsNeverLowered() {
         assertThat(update(1).getError().getMessage()).contains("downgrades are not supported");
         assertThat(update(1).getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(cluster.image().featureLevel()).isEqualTo(6);
+        assertThat(cluster.image().featureLevel()).isEqualTo(7);
     }
 
     @Test

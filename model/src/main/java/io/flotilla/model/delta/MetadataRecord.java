@@ -3,7 +3,12 @@ package io.flotilla.model.delta;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.QuotaKey;
+import io.flotilla.model.security.ScramCredential;
+import io.flotilla.model.security.ScramUser;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /** One change of the metadata: a fact that was decided. Applying records in order is the only way an image changes. */
@@ -34,6 +39,15 @@ public sealed interface MetadataRecord {
 
     /** A partition was created or changed; this is its whole state. */
     record PartitionSet(TopicId topic, int partition, PartitionState state) implements MetadataRecord {}
+
+    /** An ACL was added or removed. */
+    record AclSet(Acl acl, boolean present) implements MetadataRecord {}
+
+    /** A user's credential was set, or removed when there is none. */
+    record ScramCredentialSet(ScramUser user, Optional<ScramCredential> credential) implements MetadataRecord {}
+
+    /** A quota was set, or removed when there is no value. */
+    record QuotaSet(QuotaKey key, OptionalLong value) implements MetadataRecord {}
 
     /** Producer ids below {@code next} are given away. */
     record ProducerIdsReserved(long next) implements MetadataRecord {}

@@ -1,5 +1,6 @@
 package io.flotilla.model.delta;
 
+import io.flotilla.model.delta.MetadataRecord.AclSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerRemoved;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
@@ -7,7 +8,9 @@ import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
+import io.flotilla.model.delta.MetadataRecord.QuotaSet;
 import io.flotilla.model.delta.MetadataRecord.RequestAnswered;
+import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
@@ -72,6 +75,12 @@ public final class Replay {
             return image.withTopics(image.topics().without(removed.id()));
         } else if (record instanceof BrokerConfigSet set) {
             return image.withBrokerConfigs(image.brokerConfigs().with(set.brokerId(), set.key(), set.value()));
+        } else if (record instanceof AclSet set) {
+            return image.withSecurity(image.security().withAcl(set.acl(), set.present()));
+        } else if (record instanceof ScramCredentialSet set) {
+            return image.withSecurity(image.security().withCredential(set.user(), set.credential()));
+        } else if (record instanceof QuotaSet set) {
+            return image.withSecurity(image.security().withQuota(set.key(), set.value()));
         } else if (record instanceof ProducerIdsReserved reserved) {
             return image.withNextProducerId(reserved.next());
         } else if (record instanceof RequestAnswered answered) {

@@ -1,19 +1,24 @@
 package io.flotilla.model.delta;
 
+import io.flotilla.model.delta.MetadataRecord.AclSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
+import io.flotilla.model.delta.MetadataRecord.QuotaSet;
 import io.flotilla.model.delta.MetadataRecord.RequestAnswered;
+import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.security.SecurityImage;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -37,6 +42,10 @@ public final class Snapshot {
         for (TopicImage topic : image.topics().byName().values()) {
             topic(topic, sink);
         }
+        SecurityImage security = image.security();
+        security.acls().stream().forEach(acl -> sink.accept(new AclSet(acl, true)));
+        security.credentials().forEach((user, keys) -> sink.accept(new ScramCredentialSet(user, Optional.of(keys))));
+        security.quotas().forEach((key, value) -> sink.accept(new QuotaSet(key, OptionalLong.of(value))));
         sink.accept(new ProducerIdsReserved(image.nextProducerId()));
         for (UUID request : image.requests().oldestFirst()) {
             sink.accept(new RequestAnswered(

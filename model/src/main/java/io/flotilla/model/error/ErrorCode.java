@@ -8,6 +8,7 @@ import static io.flotilla.model.error.ErrorKind.NOT_FOUND;
 import static io.flotilla.model.error.ErrorKind.OUT_OF_RANGE;
 import static io.flotilla.model.error.ErrorKind.PERMISSION_DENIED;
 import static io.flotilla.model.error.ErrorKind.RESOURCE_EXHAUSTED;
+import static io.flotilla.model.error.ErrorKind.UNAUTHENTICATED;
 import static io.flotilla.model.error.ErrorKind.UNAVAILABLE;
 
 import java.util.Map;
@@ -94,7 +95,13 @@ public enum ErrorCode {
     DUPLICATE_VOTER(126, ALREADY_EXISTS, false),
     VOTER_NOT_FOUND(127, NOT_FOUND, false),
     /** A bounded queue is full. Flotilla's own. */
-    OVERLOADED(10001, RESOURCE_EXHAUSTED, true);
+    OVERLOADED(10001, RESOURCE_EXHAUSTED, true),
+    NETWORK_EXCEPTION(13, UNAVAILABLE, true),
+    SECURITY_DISABLED(54, FAILED_PRECONDITION, false),
+    SASL_AUTHENTICATION_FAILED(58, UNAUTHENTICATED, false),
+    RESOURCE_NOT_FOUND(91, NOT_FOUND, false),
+    /** A certificate was rejected, or the connection lacks TLS. Flotilla's own. */
+    SSL_AUTHENTICATION_FAILED(10002, UNAUTHENTICATED, false);
 
     private static final Map<Integer, ErrorCode> BY_NUMBER = new TreeMap<>();
 

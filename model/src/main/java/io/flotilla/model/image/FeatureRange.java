@@ -3,7 +3,7 @@ package io.flotilla.model.image;
 /** Feature levels that a process understands, both ends included. */
 public record FeatureRange(int min, int max) {
     /** What this version understands. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 6);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 7);
 
     /** From this level on: planned changes of partitions, and configs of brokers that change while they run. */
     public static final int OPERATIONS = 2;
@@ -22,6 +22,9 @@ public record FeatureRange(int min, int max) {
 
     /** From this level on: the offsets topic holds groups of Kafka's classic protocol. */
     public static final int CLASSIC_GROUPS = 6;
+
+    /** From this level on: the metadata holds ACLs, SCRAM credentials and client quotas. */
+    public static final int SECURITY = 7;
 
     public FeatureRange {
         if (min < 1 || max < min) {

@@ -1,5 +1,6 @@
 package io.flotilla.model.image;
 
+import io.flotilla.model.security.SecurityImage;
 import java.util.List;
 import org.pcollections.TreePMap;
 
@@ -23,10 +24,20 @@ public record MetadataImage(
         TopicsImage topics,
         BrokerConfigsImage brokerConfigs,
         long nextProducerId,
-        RequestsImage requests) {
+        RequestsImage requests,
+        SecurityImage security) {
     /** Nothing is known. */
     public static final MetadataImage EMPTY = new MetadataImage(
-            "", "", 0, 0, BrokersImage.EMPTY, TopicsImage.EMPTY, BrokerConfigsImage.EMPTY, 0, RequestsImage.EMPTY);
+            "",
+            "",
+            0,
+            0,
+            BrokersImage.EMPTY,
+            TopicsImage.EMPTY,
+            BrokerConfigsImage.EMPTY,
+            0,
+            RequestsImage.EMPTY,
+            SecurityImage.EMPTY);
 
     /** So many revisions are skipped by a recovery from a lost majority, and fewer are ever made between two. */
     public static final long REVISIONS_OF_A_RECOVERY = 1L << 32;
@@ -60,7 +71,8 @@ public record MetadataImage(
                 topics,
                 brokerConfigs,
                 nextProducerId,
-                requests);
+                requests,
+                security);
     }
 
     public MetadataImage withRevision(long newRevision) {
@@ -73,7 +85,8 @@ public record MetadataImage(
                 topics,
                 brokerConfigs,
                 nextProducerId,
-                requests);
+                requests,
+                security);
     }
 
     public MetadataImage withFeatureLevel(int level) {
@@ -86,7 +99,8 @@ public record MetadataImage(
                 topicsUnder(level, brokerConfigs),
                 brokerConfigs,
                 nextProducerId,
-                requests);
+                requests,
+                security);
     }
 
     public MetadataImage withBrokers(BrokersImage newBrokers) {
@@ -99,7 +113,8 @@ public record MetadataImage(
                 topics,
                 brokerConfigs,
                 nextProducerId,
-                requests);
+                requests,
+                security);
     }
 
     public MetadataImage withTopics(TopicsImage newTopics) {
@@ -112,12 +127,13 @@ public record MetadataImage(
                 newTopics,
                 brokerConfigs,
                 nextProducerId,
-                requests);
+                requests,
+                security);
     }
 
     public MetadataImage withNextProducerId(long id) {
         return new MetadataImage(
-                clusterId, historyId, revision, featureLevel, brokers, topics, brokerConfigs, id, requests);
+                clusterId, historyId, revision, featureLevel, brokers, topics, brokerConfigs, id, requests, security);
     }
 
     public MetadataImage withRequests(RequestsImage newRequests) {
@@ -130,7 +146,22 @@ public record MetadataImage(
                 topics,
                 brokerConfigs,
                 nextProducerId,
-                newRequests);
+                newRequests,
+                security);
+    }
+
+    public MetadataImage withSecurity(SecurityImage newSecurity) {
+        return new MetadataImage(
+                clusterId,
+                historyId,
+                revision,
+                featureLevel,
+                brokers,
+                topics,
+                brokerConfigs,
+                nextProducerId,
+                requests,
+                newSecurity);
     }
 
     public MetadataImage withBrokerConfigs(BrokerConfigsImage newConfigs) {
@@ -143,7 +174,8 @@ public record MetadataImage(
                 topicsUnder(featureLevel, newConfigs),
                 newConfigs,
                 nextProducerId,
-                requests);
+                requests,
+                security);
     }
 
     private TopicsImage topicsUnder(int level, BrokerConfigsImage configs) {

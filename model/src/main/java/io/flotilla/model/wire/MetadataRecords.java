@@ -1,6 +1,7 @@
 package io.flotilla.model.wire;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.model.delta.MetadataRecord.AclSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerRemoved;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
@@ -8,7 +9,9 @@ import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
+import io.flotilla.model.delta.MetadataRecord.QuotaSet;
 import io.flotilla.model.delta.MetadataRecord.RequestAnswered;
+import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
@@ -19,6 +22,7 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
+import io.flotilla.proto.internal.v1.AclRecord;
 import io.flotilla.proto.internal.v1.BrokerConfigRecord;
 import io.flotilla.proto.internal.v1.BrokerRecord;
 import io.flotilla.proto.internal.v1.BrokerRemovedRecord;
@@ -67,6 +71,14 @@ public final class MetadataRecords {
                     BrokerConfigRecord.newBuilder().setBrokerId(set.brokerId()).setKey(set.key());
             set.value().ifPresent(config::setValue);
             message.setBrokerConfig(config);
+        } else if (record instanceof AclSet set) {
+            message.setAcl(AclRecord.newBuilder()
+                    .setAcl(SecurityMessages.toMessage(set.acl()))
+                    .setRemoved(!set.present()));
+        } else if (record instanceof ScramCredentialSet set) {
+            message.setScramCredential(SecurityMessages.toMessage(set));
+        } else if (record instanceof QuotaSet set) {
+            message.setClientQuota(SecurityMessages.toMessage(set.key(), set.value()));
         } else if (record instanceof ProducerIdsReserved reserved) {
             message.setProducerIds(ProducerIdsRecord.newBuilder().setNextProducerId(reserved.next()));
         } else if (record instanceof RequestAnswered answered) {
@@ -105,6 +117,12 @@ public final class MetadataRecords {
             case TOPIC_CONFIG -> config(message.getTopicConfig());
             case PARTITION -> partition(message.getPartition());
             case BROKER_CONFIG -> config(message.getBrokerConfig());
+            case ACL ->
+                new AclSet(
+                        SecurityMessages.acl(message.getAcl().getAcl()),
+                        !message.getAcl().getRemoved());
+            case SCRAM_CREDENTIAL -> SecurityMessages.credential(message.getScramCredential());
+            case CLIENT_QUOTA -> SecurityMessages.quota(message.getClientQuota());
             case PRODUCER_IDS ->
                 new ProducerIdsReserved(message.getProducerIds().getNextProducerId());
             case REQUEST ->

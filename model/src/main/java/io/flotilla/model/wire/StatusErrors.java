@@ -134,6 +134,7 @@ public final class StatusErrors {
             case FAILED_PRECONDITION -> Status.Code.FAILED_PRECONDITION;
             case RESOURCE_EXHAUSTED -> Status.Code.RESOURCE_EXHAUSTED;
             case DEADLINE_EXCEEDED -> Status.Code.DEADLINE_EXCEEDED;
+            case UNAUTHENTICATED -> Status.Code.UNAUTHENTICATED;
             case INTERNAL -> Status.Code.INTERNAL;
         };
     }

@@ -1,0 +1,69 @@
+package io.flotilla.quorum.command;
+
+import io.flotilla.model.delta.MetadataRecord.AclSet;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.AclFilter;
+import io.flotilla.model.security.SecurityImage;
+import io.flotilla.model.wire.SecurityMessages;
+import io.flotilla.proto.internal.v1.AdministrativeResult;
+import io.flotilla.proto.internal.v1.SecurityOperation;
+import io.flotilla.proto.internal.v1.SecurityResult;
+import io.flotilla.proto.v1.AclBinding;
+import java.util.List;
+
+/** Changes ACLs, credentials and quotas, all or none. An invalid entry throws IllegalArgumentException. */
+final class AlterSecurity {
+    static final int ACLS_MAX = 100_000;
+    static final int CREDENTIALS_MAX = 20_000;
+    static final int QUOTAS_MAX = 30_000;
+
+    private AlterSecurity() {}
+
+    static int entries(SecurityOperation operation) {
+        return operation.getDeleteFiltersCount()
+                + operation.getCreateAclsCount()
+                + operation.getCredentialsCount()
+                + operation.getQuotasCount();
+    }
+
+    static Administration.Answer decide(Draft draft, SecurityOperation operation) {
+        List<AclFilter> filters = operation.getDeleteFiltersList().stream()
+                .map(SecurityMessages::filter)
+                .toList();
+        List<Acl> deleted = filters.isEmpty()
+                ? List.of()
+                : security(draft).acls().stream()
+                        .filter(acl -> filters.stream().anyMatch(filter -> filter.matches(acl)))
+                        .toList();
+        if (deleted.size() > RequestBounds.NAMED_MAX) {
+            throw new IllegalArgumentException("the filters match " + deleted.size() + " ACLs, over the limit of "
+                    + RequestBounds.NAMED_MAX + "; narrow them");
+        }
+        deleted.forEach(acl -> draft.add(new AclSet(acl, false)));
+        for (AclBinding message : operation.getCreateAclsList()) {
+            Acl acl = SecurityMessages.acl(message);
+            if (!security(draft).acls().contains(acl)) {
+                draft.add(new AclSet(acl, true));
+            }
+        }
+        operation.getCredentialsList().forEach(message -> draft.add(SecurityMessages.credential(message)));
+        operation.getQuotasList().forEach(message -> draft.add(SecurityMessages.quota(message)));
+        checkCount("ACLs", security(draft).acls().size(), ACLS_MAX);
+        checkCount("credentials", security(draft).credentials().size(), CREDENTIALS_MAX);
+        checkCount("quotas", security(draft).quotas().size(), QUOTAS_MAX);
+        SecurityResult.Builder result = SecurityResult.newBuilder();
+        deleted.forEach(acl -> result.addDeletedAcls(SecurityMessages.toMessage(acl)));
+        return new Administration.Answer(AdministrativeResult.newBuilder().setAlterSecurity(result), deleted.size());
+    }
+
+    private static SecurityImage security(Draft draft) {
+        return draft.image().security();
+    }
+
+    private static void checkCount(String what, int count, int max) {
+        if (count > max) {
+            throw new IllegalArgumentException("the cluster would have " + count + " " + what + ", over the limit of "
+                    + max + "; delete some first");
+        }
+    }
+}

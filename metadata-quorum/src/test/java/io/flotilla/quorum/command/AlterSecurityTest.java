@@ -1,0 +1,100 @@
+package io.flotilla.quorum.command;
+
+import static io.flotilla.model.security.AclOperation.READ;
+import static io.flotilla.model.security.QuotaKey.Type.MAX_CONNECTIONS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.AclFilter;
+import io.flotilla.model.security.QuotaKey;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.model.security.SecurityImage;
+import io.flotilla.model.wire.SecurityMessages;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
+import io.flotilla.proto.internal.v1.Command;
+import io.flotilla.proto.internal.v1.SecurityOperation;
+import io.flotilla.proto.v1.ClientQuota;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** ACLs, credentials and quotas change together, once, and within limits. */
+class AlterSecurityTest {
+    private final TestCluster cluster = TestCluster.atLevel(7, 1);
+
+    @Test
+    void itNeedsFeatureLevelSeven() {
+        TestCluster.atLevel(6, 1).refused(ErrorCode.UNSUPPORTED_VERSION, command(creating(0, 1)));
+    }
+
+    @Test
+    void anInvalidEntryRejectsTheValidOnes() {
+        var zero = ClientQuota.newBuilder()
+                .setUser("alice")
+                .setKey("max_connections")
+                .setValue(0);
+
+        cluster.refused(ErrorCode.INVALID_REQUEST, command(creating(0, 1).addQuotas(zero)));
+
+        assertThat(cluster.image().security()).isEqualTo(SecurityImage.EMPTY);
+    }
+
+    @Test
+    void aRetryReturnsTheFirstResultAndDeletesNothingNew() {
+        cluster.accepted(command(creating(0, 1)));
+        var deletion = AdministrativeOperation.newBuilder()
+                .setRequestId(TestCluster.requestId(77))
+                .setAlterSecurity(deletingAll());
+        var first = Operations.run(cluster, deletion);
+        cluster.accepted(command(creating(1, 2)));
+
+        assertThat(cluster.accepted(Operations.command(deletion)).getAdminister())
+                .isEqualTo(first);
+        assertThat(first.getAlterSecurity().getDeletedAclsList()).containsExactly(SecurityMessages.toMessage(acl(0)));
+        assertThat(cluster.image().security().acls().stream()).containsExactly(acl(1));
+    }
+
+    @Test
+    void aRequestHasAtMostAThousandEntries() {
+        cluster.refused(ErrorCode.INVALID_REQUEST, command(creating(0, 1_001)));
+        cluster.accepted(command(creating(0, 1_000)));
+    }
+
+    @Test
+    void aClusterAtItsLimitAcceptsNoFurtherQuota() {
+        SecurityImage full = SecurityImage.EMPTY;
+        for (int user = 0; user < AlterSecurity.QUOTAS_MAX; user++) {
+            full = full.withQuota(new QuotaKey("u" + user, "", MAX_CONNECTIONS), OptionalLong.of(1));
+        }
+        var draft = new Draft(cluster.image().withSecurity(full));
+        var quota = ClientQuota.newBuilder()
+                .setUser("alice")
+                .setKey("max_connections")
+                .setValue(1);
+
+        assertThatThrownBy(() -> AlterSecurity.decide(
+                        draft, SecurityOperation.newBuilder().addQuotas(quota).build()))
+                .hasMessageContaining("30001 quotas, over the limit");
+    }
+
+    private static SecurityOperation.Builder deletingAll() {
+        return SecurityOperation.newBuilder().addDeleteFilters(SecurityMessages.toMessage(AclFilter.ANY));
+    }
+
+    static SecurityOperation.Builder creating(int from, int to) {
+        var operation = SecurityOperation.newBuilder();
+        IntStream.range(from, to).forEach(user -> operation.addCreateAcls(SecurityMessages.toMessage(acl(user))));
+        return operation;
+    }
+
+    private static Acl acl(int user) {
+        return new Acl(new ResourcePattern(Resource.Type.TOPIC, false, "orders"), "User:" + user, "*", READ, true);
+    }
+
+    private static Command.Builder command(SecurityOperation.Builder operation) {
+        return Operations.command(AdministrativeOperation.newBuilder().setAlterSecurity(operation));
+    }
+}

@@ -1,0 +1,28 @@
+package io.flotilla.model.security;
+
+/** What a principal may do with a resource, as in Kafka. */
+public enum AclOperation {
+    ALL,
+    READ,
+    WRITE,
+    CREATE,
+    DELETE,
+    ALTER,
+    DESCRIBE,
+    CLUSTER_ACTION,
+    DESCRIBE_CONFIGS,
+    ALTER_CONFIGS,
+    IDEMPOTENT_WRITE;
+
+    /** Whether an ACL that allows this operation allows the requested one. */
+    public boolean allows(AclOperation requested) {
+        return denies(requested)
+                || (requested == DESCRIBE && (this == READ || this == WRITE || this == DELETE || this == ALTER))
+                || (requested == DESCRIBE_CONFIGS && this == ALTER_CONFIGS);
+    }
+
+    /** Whether an ACL that denies this operation denies the requested one. */
+    public boolean denies(AclOperation requested) {
+        return this == ALL || this == requested;
+    }
+}

@@ -1,0 +1,22 @@
+package io.flotilla.model.security;
+
+/**
+ * The resources that an ACL covers. Construction throws IllegalArgumentException for an invalid one.
+ *
+ * @param name with {@code prefixed} the start of a name; otherwise a whole name, or * for all
+ */
+public record ResourcePattern(Resource.Type type, boolean prefixed, String name) {
+    public static final String WILDCARD = "*";
+
+    public ResourcePattern {
+        Names.check("the resource name", name, 1, Names.CHARS_MAX);
+        if (type == Resource.Type.CLUSTER && !name.equals(Resource.CLUSTER.name())) {
+            throw new IllegalArgumentException(
+                    "the cluster resource is named " + Resource.CLUSTER.name() + ", not " + name);
+        }
+    }
+
+    public boolean covers(String resourceName) {
+        return prefixed ? resourceName.startsWith(name) : name.equals(WILDCARD) || name.equals(resourceName);
+    }
+}

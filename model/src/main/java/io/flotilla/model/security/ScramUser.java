@@ -1,0 +1,20 @@
+package io.flotilla.model.security;
+
+import java.util.Comparator;
+
+/** Names one credential. Construction throws IllegalArgumentException for an invalid name. */
+public record ScramUser(String name, ScramMechanism mechanism) implements Comparable<ScramUser> {
+    public ScramUser {
+        Names.check("the user name", name, 1, Names.CHARS_MAX - Acl.USER.length());
+        if (name.contains(":")) { // HTTP's Basic scheme could not carry it
+            throw new IllegalArgumentException("user name '" + name + "' contains a colon; give it without User:");
+        }
+    }
+
+    @Override
+    public int compareTo(ScramUser other) {
+        return Comparator.comparing(ScramUser::name)
+                .thenComparing(ScramUser::mechanism)
+                .compare(this, other);
+    }
+}

@@ -1,0 +1,45 @@
+package io.flotilla.model.security;
+
+import static io.flotilla.model.security.AclOperation.ALL;
+import static io.flotilla.model.security.AclOperation.READ;
+import static io.flotilla.model.security.QuotaKey.Type.MAX_CONNECTIONS;
+import static io.flotilla.model.security.QuotaKey.Type.PRODUCER_BYTE_RATE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.delta.Replay;
+import io.flotilla.model.delta.Snapshot;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.MetadataRecords;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+/** ACLs, credentials and quotas survive a snapshot. */
+class SecurityImageTest {
+    @Test
+    void loadingTheSnapshotRestoresTheImage() {
+        var orders = new ResourcePattern(Resource.Type.TOPIC, true, "orders");
+        var mechanism = ScramMechanism.SCRAM_SHA_512;
+        SecurityImage security = SecurityImage.EMPTY
+                .withAcl(new Acl(orders, "User:alice", "*", READ, true), true)
+                .withAcl(new Acl(orders, "User:*", "192.0.2.1", ALL, false), true)
+                .withCredential(
+                        new ScramUser("alice", mechanism),
+                        Optional.of(mechanism.credential(new byte[] {1}, new byte[64], 8_192)))
+                .withQuota(new QuotaKey("alice", QuotaKey.DEFAULT, PRODUCER_BYTE_RATE), OptionalLong.of(1_024))
+                .withQuota(new QuotaKey("", "app", MAX_CONNECTIONS), OptionalLong.of(3));
+        MetadataImage image = MetadataImage.EMPTY
+                .withCluster("cluster", "history")
+                .withFeatureLevel(FeatureRange.SECURITY)
+                .withSecurity(security);
+        List<MetadataRecord> snapshot = new ArrayList<>();
+
+        Snapshot.records(image, each -> snapshot.add(MetadataRecords.ofMessage(MetadataRecords.toMessage(each))));
+
+        assertThat(Replay.all(MetadataImage.EMPTY, snapshot)).isEqualTo(image);
+    }
+}
