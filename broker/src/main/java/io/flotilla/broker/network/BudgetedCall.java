@@ -15,6 +15,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.netty.channel.Channel;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -22,7 +23,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A call, seen as serialized messages, that reads through a {@link RequestReader} and may write in chunks. */
-final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall<InputStream, InputStream> {
+final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall<InputStream, InputStream>
+        implements CallControl {
     private static final int ARRAY_OVERHEAD_BYTES = 24;
 
     private final ClientConnection connection;
@@ -59,6 +61,7 @@ final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall
     public Attributes getAttributes() {
         return super.getAttributes().toBuilder()
                 .set(CallMemory.ATTRIBUTE, reader)
+                .set(CallControl.ATTRIBUTE, this)
                 .build();
     }
 
@@ -130,8 +133,13 @@ final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall
         super.request(1);
     }
 
-    /** Fails the call, which its service sees as a cancellation. On the event loop. */
-    void refuse(ErrorCode code, String message) {
+    @Override
+    public Channel channel() {
+        return connection.channel();
+    }
+
+    @Override
+    public void refuse(ErrorCode code, String message) {
         refused = true;
         reader.stop();
         // On a stream, earlier requests may have been applied and have no response yet.

@@ -3,6 +3,7 @@ package io.flotilla.broker.network;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufHolder;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -222,6 +223,10 @@ final class ClientConnection extends Http2FrameListenerDecorator {
         } catch (RejectedExecutionException e) {
             LOG.debug("Dropped a task for client {}: the listener has stopped", this);
         }
+    }
+
+    Channel channel() {
+        return context.channel();
     }
 
     boolean inEventLoop() {

@@ -23,6 +23,7 @@ import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.util.AsciiString;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -57,24 +58,31 @@ public final class ClientTransport {
     /**
      * Adds the services, and replaces the builder's executor, message limit, window and negotiator.
      *
+     * @param interceptors see serialized messages, and have a {@link CallControl}
      * @param kafka adds the handlers of a connection that does not speak HTTP
      */
     public NettyServerBuilder configure(
-            NettyServerBuilder builder, List<ServerServiceDefinition> services, Consumer<Channel> kafka) {
-        services.forEach(service -> builder.addService(budgeted(service)));
+            NettyServerBuilder builder,
+            List<ServerServiceDefinition> services,
+            List<ServerInterceptor> interceptors,
+            Consumer<Channel> kafka) {
+        services.forEach(service -> builder.addService(budgeted(service, interceptors)));
         return builder.directExecutor()
                 .maxInboundMessageSize(messageBytesMax)
                 .flowControlWindow(RequestReader.INITIAL_WINDOW_BYTES)
                 .protocolNegotiator(new Negotiator(InternalProtocolNegotiators.serverPlaintext(), kafka));
     }
 
-    private static ServerServiceDefinition budgeted(ServerServiceDefinition service) {
+    private static ServerServiceDefinition budgeted(
+            ServerServiceDefinition service, List<ServerInterceptor> interceptors) {
         Set<String> chunked = service.getServiceDescriptor().getMethods().stream()
                 .filter(method -> method.getResponseMarshaller() instanceof OutgoingMarshaller)
                 .map(MethodDescriptor::getFullMethodName)
                 .collect(Collectors.toSet());
         return ServerInterceptors.intercept(
-                ServerInterceptors.useMarshalledMessages(service, MessageBytes.UNPARSED), new ServerInterceptor() {
+                ServerInterceptors.intercept(
+                        ServerInterceptors.useMarshalledMessages(service, MessageBytes.UNPARSED), interceptors),
+                new ServerInterceptor() {
                     @Override
                     @SuppressWarnings("unchecked") // UNPARSED makes Q and R InputStream
                     public <Q, R> ServerCall.Listener<Q> interceptCall(
@@ -152,7 +160,10 @@ public final class ClientTransport {
                                     super.onSettingsRead(context, settings);
                                 }
                             });
-            return new ProtocolSniffer(delegate.newHandler(grpc), kafka);
+            return new ProtocolSniffer(
+                    first ->
+                            Optional.of(delegate.newHandler(grpc)).filter(handler -> ProtocolSniffer.beginsHttp(first)),
+                    kafka);
         }
 
         @Override

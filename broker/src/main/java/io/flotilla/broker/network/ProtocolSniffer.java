@@ -7,7 +7,9 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,11 +17,12 @@ import org.jspecify.annotations.Nullable;
  * starts gRPC's negotiation, so gRPC writes nothing.
  */
 final class ProtocolSniffer extends ChannelInboundHandlerAdapter {
-    private final ChannelHandler grpc;
+    private final Function<ByteBuf, Optional<ChannelHandler>> grpc;
     private final Consumer<Channel> kafka;
     private @Nullable ProtocolNegotiationEvent negotiation;
 
-    ProtocolSniffer(ChannelHandler grpc, Consumer<Channel> kafka) {
+    /** @param grpc the handler for a connection with this first read; empty if it speaks Kafka's protocol */
+    ProtocolSniffer(Function<ByteBuf, Optional<ChannelHandler>> grpc, Consumer<Channel> kafka) {
         this.grpc = grpc;
         this.kafka = kafka;
     }
@@ -34,6 +37,10 @@ final class ProtocolSniffer extends ChannelInboundHandlerAdapter {
     }
 
     /** HTTP starts with a letter. As the top byte of a Kafka request's length, that would mean a gigabyte. */
+    static boolean beginsHttp(ByteBuf read) {
+        return Character.isLetter(read.getByte(read.readerIndex()));
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf read = (ByteBuf) message;
@@ -41,8 +48,9 @@ final class ProtocolSniffer extends ChannelInboundHandlerAdapter {
             read.release();
             return;
         }
-        if (Character.isLetter(read.getByte(read.readerIndex()))) {
-            context.pipeline().addAfter(context.name(), null, grpc);
+        Optional<ChannelHandler> handler = grpc.apply(read);
+        if (handler.isPresent()) {
+            context.pipeline().addAfter(context.name(), null, handler.get());
             context.fireUserEventTriggered(negotiation);
         } else {
             kafka.accept(context.channel());

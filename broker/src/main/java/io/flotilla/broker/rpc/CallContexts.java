@@ -3,6 +3,7 @@ package io.flotilla.broker.rpc;
 import com.google.common.base.CharMatcher;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.BrokerRegistration;
+import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Grpc;
@@ -11,6 +12,7 @@ import io.grpc.ServerCall;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -25,14 +27,34 @@ public final class CallContexts {
     /** Longer values are truncated: oversized headers would break a connection that all callers share. */
     private static final int FORWARDED_CHARS_MAX = 256;
 
+    /** Set on the calls of the client listener. */
+    static final Attributes.Key<String> PRINCIPAL = Attributes.Key.create("flotilla-principal");
+
     private CallContexts() {}
+
+    static boolean isForwarded(Metadata headers) {
+        return headers.containsKey(FORWARDED_PRINCIPAL);
+    }
+
+    /** The caller of a client listener's call, without its deadline and trace. */
+    static CallContext of(String principal, ServerCall<?, ?> call, Metadata headers) {
+        return new CallContext(
+                principal,
+                orEmpty(headers.get(CLIENT_ID)),
+                remoteHost(call),
+                BrokerRegistration.CLIENT_LISTENER,
+                Long.MAX_VALUE,
+                "");
+    }
 
     /** Must run in the gRPC context of the call. Only the internal listener accepts a forwarded identity. */
     static CallContext of(ServerCall<?, ?> call, Metadata headers, String listener, long nowNanos) {
         byte[] forwarded =
                 listener.equals(BrokerRegistration.INTERNAL_LISTENER) ? headers.get(FORWARDED_PRINCIPAL) : null;
         return new CallContext(
-                forwarded == null ? CallContext.ANONYMOUS : new String(forwarded, StandardCharsets.UTF_8),
+                forwarded == null
+                        ? Objects.requireNonNullElse(call.getAttributes().get(PRINCIPAL), CallContext.ANONYMOUS)
+                        : new String(forwarded, StandardCharsets.UTF_8),
                 orEmpty(headers.get(CLIENT_ID)),
                 forwarded == null ? remoteHost(call) : orEmpty(headers.get(FORWARDED_HOST)),
                 listener,

@@ -81,6 +81,7 @@ class ClientTransportTest {
                 .configure(
                         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                         List.of(service),
+                        List.of(),
                         kafka -> kafka.close().addListener(closed -> {}))
                 .build()
                 .start();

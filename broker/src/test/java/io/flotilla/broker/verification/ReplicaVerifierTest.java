@@ -23,6 +23,7 @@ import io.flotilla.broker.registration.ActiveController;
 import io.flotilla.broker.registration.GrpcControllerClient;
 import io.flotilla.broker.rpc.InProcessBroker;
 import io.flotilla.broker.rpc.admin.AdminService;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
@@ -67,7 +68,8 @@ class ReplicaVerifierTest {
                     new GrpcPeerClient(channels, loop),
                     () -> image,
                     new StaticBrokerConfig(1, List.of(), List.of()),
-                    loop),
+                    loop,
+                    Authorizer.DISABLED),
             "CLIENT",
             loop));
     private final AdminServiceGrpc.AdminServiceFutureStub admin = AdminServiceGrpc.newFutureStub(broker.channel());

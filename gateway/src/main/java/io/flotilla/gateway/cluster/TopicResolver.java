@@ -1,5 +1,6 @@
 package io.flotilla.gateway.cluster;
 
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -7,6 +8,8 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -14,6 +17,7 @@ import java.util.function.Supplier;
 
 /** Looks up topics, including those created through another broker a moment ago. Thread-safe; never blocks. */
 public final class TopicResolver {
+    private final Authorizer authorizer;
     private final Supplier<MetadataImage> image;
     private final Supplier<CompletableFuture<Long>> controllerRevision;
     private final BiFunction<Long, CallContext, CompletableFuture<MetadataImage>> awaitRevision;
@@ -25,7 +29,9 @@ public final class TopicResolver {
     public TopicResolver(
             Supplier<MetadataImage> image,
             Supplier<CompletableFuture<Long>> controllerRevision,
-            BiFunction<Long, CallContext, CompletableFuture<MetadataImage>> awaitRevision) {
+            BiFunction<Long, CallContext, CompletableFuture<MetadataImage>> awaitRevision,
+            Authorizer authorizer) {
+        this.authorizer = authorizer;
         this.image = image;
         this.controllerRevision = controllerRevision;
         this.awaitRevision = awaitRevision;
@@ -37,10 +43,15 @@ public final class TopicResolver {
      * @param partition a partition that the topic must have; 0 if any will do
      * @return fails with a FlotillaException whose outcome is NOT_APPLIED
      */
-    public CompletableFuture<TopicImage> resolve(String name, int partition, CallContext caller) {
+    public CompletableFuture<TopicImage> resolve(
+            String name, int partition, AclOperation operation, CallContext caller) {
         if (name.isEmpty()) {
             return CompletableFuture.failedFuture(
                     error(ErrorCode.INVALID_REQUEST, "topic is missing; set it to the name of a topic"));
+        }
+        Optional<FlotillaError> denied = authorizer.check(caller, operation, Resource.topic(name));
+        if (denied.isPresent()) {
+            return CompletableFuture.failedFuture(denied.get().exception());
         }
         Optional<TopicImage> known = image.get().topics().named(name).filter(topic -> has(topic, partition));
         if (known.isPresent()) {
@@ -55,6 +66,11 @@ public final class TopicResolver {
                 .thenCompose(revision -> awaitRevision
                         .apply(Math.max(1, revision), caller)
                         .thenApply(current -> require(current, revision >= 0, name, partition)));
+    }
+
+    /** Throws if the caller may not use the topic. */
+    public void authorize(String name, AclOperation operation, CallContext caller) {
+        authorizer.require(caller, operation, Resource.topic(name));
     }
 
     /** @param upToDate false if no controller confirmed the image, which after a restart may lack even old topics */

@@ -10,6 +10,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.security.AclOperation;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
@@ -115,7 +116,11 @@ abstract class AbstractSession<R> implements StreamSession {
     /** Looks up a topic that must exist for as long as the stream does, and continues on the loop. */
     final void requireTopic(String name, int partition, Consumer<TopicImage> then) {
         var unused = context.topics()
-                .resolve(name, partition, caller.until(context.clock().nanos() + Limits.TIMEOUT_NANOS))
+                .resolve(
+                        name,
+                        partition,
+                        AclOperation.READ,
+                        caller.until(context.clock().nanos() + Limits.TIMEOUT_NANOS))
                 .whenComplete((topic, failure) -> execute(() -> {
                     if (failure != null) {
                         Throwable cause = CallbackFuture.cause(failure);
@@ -134,6 +139,7 @@ abstract class AbstractSession<R> implements StreamSession {
         }
         checkedRevision = revision;
         requiredTopics.forEach((name, id) -> {
+            context.topics().authorize(name, AclOperation.READ, caller);
             if (currentTopic(name).filter(topic -> topic.id().equals(id)).isEmpty()) {
                 throw deleted(name);
             }

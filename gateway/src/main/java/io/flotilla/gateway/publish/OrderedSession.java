@@ -10,6 +10,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.record.BatchLayout;
+import io.flotilla.model.security.AclOperation;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
@@ -123,7 +124,7 @@ final class OrderedSession implements PublishSession {
             PublishRequest request, @Nullable ProducerToken token, CallContext limited, PendingPublish pending) {
         String name = request.getTopic();
         CompletableFuture<TopicImage> lookup =
-                context.topics().resolve(name, requiredPartition(request, token), limited);
+                context.topics().resolve(name, requiredPartition(request, token), AclOperation.WRITE, limited);
         if (lookup.isCompletedExceptionally()) {
             topic(name, lookup); // throws for an invalid name, which may be too long to keep
         }

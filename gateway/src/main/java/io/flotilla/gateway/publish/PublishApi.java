@@ -6,6 +6,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.CreateProducerTokenRequest;
 import io.flotilla.proto.v1.CreateProducerTokenResponse;
@@ -36,12 +37,13 @@ public final class PublishApi {
             CreateProducerTokenRequest request, CallContext caller) {
         try {
             PublishValidator.checkWritable(request.getTopic());
+            context.topics().authorize(request.getTopic(), AclOperation.WRITE, caller); // before an id is spent
         } catch (FlotillaException e) {
             return CompletableFuture.failedFuture(e);
         }
         CompletableFuture<Long> producerId = context.producerIds().next();
         CompletableFuture<CreateProducerTokenResponse> response = context.topics()
-                .resolve(request.getTopic(), 0, caller)
+                .resolve(request.getTopic(), 0, AclOperation.WRITE, caller)
                 .thenCompose(topic -> producerId.thenApply(id -> PublishRouter.newToken(id, topic)))
                 .thenApply(token -> CreateProducerTokenResponse.newBuilder()
                         .setProducerToken(token.encode())

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.network.CallMemory;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.group.GroupTransport;
@@ -99,7 +100,8 @@ final class ConsumeFixture extends ManualLoop implements Transports {
         TopicResolver topics = new TopicResolver(
                 () -> image,
                 () -> CompletableFuture.completedFuture(1L),
-                (revision, caller) -> CompletableFuture.completedFuture(image));
+                (revision, caller) -> CompletableFuture.completedFuture(image),
+                Authorizer.DISABLED);
         api = new ConsumeApi(new GatewayContext(
                 BROKER,
                 () -> image,

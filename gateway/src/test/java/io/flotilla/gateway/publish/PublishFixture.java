@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.api.data.ProducerIdSource;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.client.internal.batch.ProduceAnswer;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.fetch.FetchTransport;
@@ -95,7 +96,10 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
         }
         elect(1);
         TopicResolver topics = new TopicResolver(
-                () -> image, () -> controllerRevision, (revision, caller) -> CompletableFuture.completedFuture(image));
+                () -> image,
+                () -> controllerRevision,
+                (revision, caller) -> CompletableFuture.completedFuture(image),
+                Authorizer.DISABLED);
         api = new PublishApi(new GatewayContext(
                 new Endpoint("localhost", 1),
                 () -> image,

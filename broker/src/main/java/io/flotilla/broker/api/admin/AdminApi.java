@@ -1,39 +1,54 @@
 package io.flotilla.broker.api.admin;
 
-import com.google.protobuf.ByteString;
+import static io.flotilla.model.security.AclOperation.ALTER;
+import static io.flotilla.model.security.AclOperation.ALTER_CONFIGS;
+import static io.flotilla.model.security.AclOperation.CREATE;
+import static io.flotilla.model.security.AclOperation.DELETE;
+import static io.flotilla.model.security.AclOperation.DESCRIBE;
+import static io.flotilla.model.security.AclOperation.DESCRIBE_CONFIGS;
+import static io.flotilla.model.security.AclOperation.READ;
+
+import com.google.protobuf.Message;
+import io.flotilla.broker.api.AuthorizedItems;
 import io.flotilla.broker.api.RevisionWaiter;
+import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.peer.ControllerForwarder;
 import io.flotilla.broker.peer.PeerClient;
-import io.flotilla.broker.verification.ReplicaVerifier;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
-import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.security.Resource;
 import io.flotilla.model.time.Clock;
-import io.flotilla.model.wire.ClusterViews;
+import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
-import io.flotilla.proto.internal.v1.AdministrativeOperation;
-import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.v1.AddControllerRequest;
 import io.flotilla.proto.v1.AddControllerResponse;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.AlterConfigsResponse;
+import io.flotilla.proto.v1.AlterConfigsResult;
 import io.flotilla.proto.v1.AlterPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.AlterPartitionReassignmentsResponse;
 import io.flotilla.proto.v1.AlterReplicaLogDirsRequest;
 import io.flotilla.proto.v1.AlterReplicaLogDirsResponse;
+import io.flotilla.proto.v1.ConfigResource;
+import io.flotilla.proto.v1.ConfigResourceType;
 import io.flotilla.proto.v1.CreatePartitionsRequest;
 import io.flotilla.proto.v1.CreatePartitionsResponse;
+import io.flotilla.proto.v1.CreatePartitionsResult;
+import io.flotilla.proto.v1.CreateTopicResult;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.CreateTopicsResponse;
 import io.flotilla.proto.v1.DeleteRecordsRequest;
 import io.flotilla.proto.v1.DeleteRecordsResponse;
+import io.flotilla.proto.v1.DeleteRecordsResult;
+import io.flotilla.proto.v1.DeleteTopicResult;
 import io.flotilla.proto.v1.DeleteTopicsRequest;
 import io.flotilla.proto.v1.DeleteTopicsResponse;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResponse;
+import io.flotilla.proto.v1.DescribeConfigsResult;
 import io.flotilla.proto.v1.DescribeFeaturesRequest;
 import io.flotilla.proto.v1.DescribeFeaturesResponse;
 import io.flotilla.proto.v1.DescribeLogDirsRequest;
@@ -44,9 +59,9 @@ import io.flotilla.proto.v1.ExplainPartitionRequest;
 import io.flotilla.proto.v1.ExplainPartitionResponse;
 import io.flotilla.proto.v1.ListPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.ListPartitionReassignmentsResponse;
-import io.flotilla.proto.v1.NewTopic;
 import io.flotilla.proto.v1.RemoveControllerRequest;
 import io.flotilla.proto.v1.RemoveControllerResponse;
+import io.flotilla.proto.v1.TopicToDelete;
 import io.flotilla.proto.v1.TransferLeadershipRequest;
 import io.flotilla.proto.v1.TransferLeadershipResponse;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
@@ -54,26 +69,15 @@ import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
 import io.flotilla.proto.v1.VerifyReplicasResponse;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
-/**
- * Administrative requests. Metadata changes go to the active controller, replica operations to the brokers that host
- * the replicas. A change completes once this broker has applied it, so that clients read their own writes, or after 2 s
- * with the revision to wait for. Thread-safe; never blocks.
- */
+/** Authorizes and audits administrative requests, which {@link AdminOperations} runs. Thread-safe; never blocks. */
 public final class AdminApi {
-    private final ControllerForwarder controller;
-    private final RevisionWaiter revisions;
-    private final DescribeConfigsHandler configs;
-    private final boolean deletesTopics;
-    private final ReplicaVerifier verifier;
-    private final DeleteRecordsHandler deletion;
-    private final DescribeLogDirsHandler logDirs;
-    private final AlterReplicaLogDirsHandler logDirMoves;
+    private final AdminOperations operations;
+    private final Authorizer authorizer;
+    private final SecurityApi security;
 
     public AdminApi(
             ControllerForwarder controller,
@@ -81,172 +85,277 @@ public final class AdminApi {
             PeerClient peers,
             Supplier<MetadataImage> image,
             StaticBrokerConfig configs,
-            Clock clock) {
-        this.controller = controller;
-        this.revisions = revisions;
-        this.configs = new DescribeConfigsHandler(configs);
-        this.deletesTopics = configs.settings().stream()
-                .noneMatch(setting -> setting.key().equals("delete.topic.enable")
-                        && setting.value().equals("false"));
-        this.verifier = new ReplicaVerifier(peers, image);
-        this.deletion = new DeleteRecordsHandler(peers, image, clock);
-        this.logDirs = new DescribeLogDirsHandler(peers, image);
-        this.logDirMoves = new AlterReplicaLogDirsHandler(peers, image);
+            Clock clock,
+            Authorizer authorizer) {
+        this.operations = new AdminOperations(controller, revisions, peers, image, configs, clock);
+        this.authorizer = authorizer;
+        this.security = new SecurityApi(operations, revisions, authorizer);
     }
 
-    public CompletionStage<CreateTopicsResponse> createTopics(CreateTopicsRequest request, CallContext caller) {
-        for (NewTopic topic : request.getTopicsList()) {
-            if (InternalTopics.contains(topic.getName())) {
-                return CompletableFuture.failedFuture(FlotillaError.notApplied(
-                                ErrorCode.POLICY_VIOLATION,
-                                "topic " + topic.getName()
-                                        + " is internal; brokers create it when a consumer group first needs it")
-                        .exception());
-            }
-        }
-        Optional<FlotillaError> invalid = ConfigLengths.check(request).or(() -> ConfigConflicts.in(request));
-        if (invalid.isPresent()) {
-            return CompletableFuture.failedFuture(invalid.get().exception());
-        }
-        var forwarded = request.toBuilder()
-                .setRequestId(orRandomId(request.getRequestId()))
-                .build();
-        return controller
-                .createTopics(forwarded, caller)
-                .thenCompose(response -> awaitApplied(response.getRevision(), caller, response));
+    public SecurityApi security() {
+        return security;
     }
 
-    public CompletionStage<DeleteTopicsResponse> deleteTopics(DeleteTopicsRequest request, CallContext caller) {
-        if (!deletesTopics) {
-            return CompletableFuture.failedFuture(FlotillaError.notApplied(
-                            ErrorCode.TOPIC_DELETION_DISABLED, "this broker has delete.topic.enable=false")
-                    .exception());
-        }
-        var forwarded = request.toBuilder()
-                .setRequestId(orRandomId(request.getRequestId()))
-                .build();
-        return controller
-                .deleteTopics(forwarded, caller)
-                .thenCompose(response -> awaitApplied(response.getRevision(), caller, response));
+    public CompletableFuture<CreateTopicsResponse> createTopics(CreateTopicsRequest request, CallContext caller) {
+        var items = new AuthorizedItems<>(
+                request.getTopicsList(),
+                topic -> authorizer.allows(caller, CREATE, Resource.CLUSTER)
+                        ? Optional.empty()
+                        : authorizer.check(caller, CREATE, Resource.topic(topic.getName())));
+        CompletableFuture<CreateTopicsResponse> allowed =
+                items.run(CreateTopicsResponse.getDefaultInstance(), entries -> {
+                    var reduced = request.toBuilder()
+                            .clearTopics()
+                            .addAllTopics(entries)
+                            .build();
+                    return audited(reduced, caller, operations.createTopics(reduced, caller));
+                });
+        return CompletableFutures.transform(
+                allowed,
+                response -> response.toBuilder()
+                        .clearResults()
+                        .addAllResults(items.merge(
+                                response.getResultsList(),
+                                (topic, error) -> CreateTopicResult.newBuilder()
+                                        .setName(topic.getName())
+                                        .setError(Errors.toMessage(error))
+                                        .build()))
+                        .build());
     }
 
-    public CompletionStage<AlterConfigsResponse> alterConfigs(AlterConfigsRequest request, CallContext caller) {
-        var operation = AdministrativeOperation.newBuilder().setAlterConfigs(request);
-        return checked(request, caller)
-                .thenCompose(valid ->
-                        administer(operation, request.getRequestId(), caller, AdministrativeResult::getAlterConfigs));
+    public CompletableFuture<DeleteTopicsResponse> deleteTopics(DeleteTopicsRequest request, CallContext caller) {
+        var items = new AuthorizedItems<>(request.getTopicsList(), topic -> checkDeletion(topic, caller));
+        CompletableFuture<DeleteTopicsResponse> allowed =
+                items.run(DeleteTopicsResponse.getDefaultInstance(), entries -> {
+                    var reduced = request.toBuilder()
+                            .clearTopics()
+                            .addAllTopics(entries)
+                            .build();
+                    return audited(reduced, caller, operations.deleteTopics(reduced, caller));
+                });
+        return CompletableFutures.transform(
+                allowed,
+                response -> response.toBuilder()
+                        .clearResults()
+                        .addAllResults(items.merge(
+                                response.getResultsList(),
+                                (topic, error) -> DeleteTopicResult.newBuilder()
+                                        .setName(topic.getName())
+                                        .setId(topic.getId())
+                                        .setError(Errors.toMessage(error))
+                                        .build()))
+                        .build());
     }
 
-    public CompletionStage<CreatePartitionsResponse> createPartitions(
+    public CompletableFuture<CreatePartitionsResponse> createPartitions(
             CreatePartitionsRequest request, CallContext caller) {
-        var operation = AdministrativeOperation.newBuilder().setCreatePartitions(request);
-        return administer(operation, request.getRequestId(), caller, AdministrativeResult::getCreatePartitions);
+        var items = new AuthorizedItems<>(
+                request.getTopicsList(), topic -> authorizer.check(caller, ALTER, Resource.topic(topic.getTopic())));
+        CompletableFuture<CreatePartitionsResponse> allowed =
+                items.run(CreatePartitionsResponse.getDefaultInstance(), entries -> {
+                    var reduced = request.toBuilder()
+                            .clearTopics()
+                            .addAllTopics(entries)
+                            .build();
+                    return audited(reduced, caller, operations.createPartitions(reduced, caller));
+                });
+        return CompletableFutures.transform(
+                allowed,
+                response -> response.toBuilder()
+                        .clearResults()
+                        .addAllResults(items.merge(
+                                response.getResultsList(),
+                                (topic, error) -> CreatePartitionsResult.newBuilder()
+                                        .setTopic(topic.getTopic())
+                                        .setError(Errors.toMessage(error))
+                                        .build()))
+                        .build());
     }
 
-    public CompletionStage<ElectLeadersResponse> electLeaders(ElectLeadersRequest request, CallContext caller) {
-        var operation = AdministrativeOperation.newBuilder().setElectLeaders(request);
-        return administer(operation, request.getRequestId(), caller, AdministrativeResult::getElectLeaders);
+    public CompletableFuture<DeleteRecordsResponse> deleteRecords(DeleteRecordsRequest request, CallContext caller) {
+        var items = new AuthorizedItems<>(
+                request.getPartitionsList(),
+                entry -> authorizer.check(caller, DELETE, Resource.topic(entry.getTopic())));
+        CompletableFuture<DeleteRecordsResponse> allowed =
+                items.run(DeleteRecordsResponse.getDefaultInstance(), entries -> {
+                    var reduced = request.toBuilder()
+                            .clearPartitions()
+                            .addAllPartitions(entries)
+                            .build();
+                    return audited(reduced, caller, operations.deleteRecords(reduced, caller));
+                });
+        return CompletableFutures.transform(
+                allowed,
+                response -> response.toBuilder()
+                        .clearResults()
+                        .addAllResults(items.merge(
+                                response.getResultsList(),
+                                (entry, error) -> DeleteRecordsResult.newBuilder()
+                                        .setTopic(entry.getTopic())
+                                        .setPartition(entry.getPartition())
+                                        .setLowWatermark(-1)
+                                        .setError(Errors.toMessage(error))
+                                        .build()))
+                        .build());
     }
 
-    public CompletionStage<AlterPartitionReassignmentsResponse> alterPartitionReassignments(
-            AlterPartitionReassignmentsRequest request, CallContext caller) {
-        var operation = AdministrativeOperation.newBuilder().setAlterPartitionReassignments(request);
-        return administer(
-                operation, request.getRequestId(), caller, AdministrativeResult::getAlterPartitionReassignments);
-    }
-
-    public CompletionStage<UpdateFeaturesResponse> updateFeatures(UpdateFeaturesRequest request, CallContext caller) {
-        var operation = AdministrativeOperation.newBuilder().setUpdateFeatures(request);
-        return administer(operation, request.getRequestId(), caller, AdministrativeResult::getUpdateFeatures);
+    public CompletableFuture<AlterConfigsResponse> alterConfigs(AlterConfigsRequest request, CallContext caller) {
+        var items = new AuthorizedItems<>(
+                request.getAlterationsList(),
+                entry -> authorizer.check(caller, ALTER_CONFIGS, owner(entry.getResource())));
+        CompletableFuture<AlterConfigsResponse> allowed =
+                items.run(AlterConfigsResponse.getDefaultInstance(), entries -> {
+                    var reduced = request.toBuilder()
+                            .clearAlterations()
+                            .addAllAlterations(entries)
+                            .build();
+                    return audited(reduced, caller, operations.alterConfigs(reduced, caller));
+                });
+        return CompletableFutures.transform(
+                allowed,
+                response -> response.toBuilder()
+                        .clearResults()
+                        .addAllResults(items.merge(
+                                response.getResultsList(),
+                                (entry, error) -> AlterConfigsResult.newBuilder()
+                                        .setResource(entry.getResource())
+                                        .setError(Errors.toMessage(error))
+                                        .build()))
+                        .build());
     }
 
     public CompletableFuture<DescribeConfigsResponse> describeConfigs(
             DescribeConfigsRequest request, CallContext caller) {
-        return revisions.read(request.getMinRevision(), caller, image -> configs.describe(request, image));
+        var items = new AuthorizedItems<>(
+                request.getResourcesList(), resource -> authorizer.check(caller, DESCRIBE_CONFIGS, owner(resource)));
+        CompletableFuture<DescribeConfigsResponse> allowed =
+                items.run(DescribeConfigsResponse.getDefaultInstance(), entries -> {
+                    var reduced = request.toBuilder()
+                            .clearResources()
+                            .addAllResources(entries)
+                            .build();
+                    return operations.describeConfigs(reduced, caller);
+                });
+        return CompletableFutures.transform(
+                allowed,
+                response -> response.toBuilder()
+                        .clearResults()
+                        .addAllResults(items.merge(
+                                response.getResultsList(),
+                                (resource, error) -> DescribeConfigsResult.newBuilder()
+                                        .setResource(resource)
+                                        .setError(Errors.toMessage(error))
+                                        .build()))
+                        .build());
+    }
+
+    public CompletableFuture<ElectLeadersResponse> electLeaders(ElectLeadersRequest request, CallContext caller) {
+        return authorizer.ifAllowed(
+                caller,
+                ALTER,
+                Resource.CLUSTER,
+                () -> audited(request, caller, operations.electLeaders(request, caller)));
+    }
+
+    public CompletableFuture<AlterPartitionReassignmentsResponse> alterPartitionReassignments(
+            AlterPartitionReassignmentsRequest request, CallContext caller) {
+        return authorizer.ifAllowed(
+                caller,
+                ALTER,
+                Resource.CLUSTER,
+                () -> audited(request, caller, operations.alterPartitionReassignments(request, caller)));
+    }
+
+    public CompletableFuture<UpdateFeaturesResponse> updateFeatures(UpdateFeaturesRequest request, CallContext caller) {
+        return authorizer.ifAllowed(
+                caller,
+                ALTER,
+                Resource.CLUSTER,
+                () -> audited(request, caller, operations.updateFeatures(request, caller)));
+    }
+
+    public CompletableFuture<AlterReplicaLogDirsResponse> alterReplicaLogDirs(
+            AlterReplicaLogDirsRequest request, CallContext caller) {
+        return authorizer.ifAllowed(
+                caller,
+                ALTER,
+                Resource.CLUSTER,
+                () -> audited(request, caller, operations.alterReplicaLogDirs(request, caller)));
+    }
+
+    public CompletableFuture<AddControllerResponse> addController(AddControllerRequest request, CallContext caller) {
+        return authorizer.ifAllowed(
+                caller,
+                ALTER,
+                Resource.CLUSTER,
+                () -> audited(request, caller, operations.addController(request, caller)));
+    }
+
+    public CompletableFuture<RemoveControllerResponse> removeController(
+            RemoveControllerRequest request, CallContext caller) {
+        return authorizer.ifAllowed(
+                caller,
+                ALTER,
+                Resource.CLUSTER,
+                () -> audited(request, caller, operations.removeController(request, caller)));
+    }
+
+    public CompletableFuture<TransferLeadershipResponse> transferLeadership(
+            TransferLeadershipRequest request, CallContext caller) {
+        return authorizer.ifAllowed(
+                caller,
+                ALTER,
+                Resource.CLUSTER,
+                () -> audited(request, caller, operations.transferLeadership(request, caller)));
     }
 
     public CompletableFuture<ListPartitionReassignmentsResponse> listPartitionReassignments(
             ListPartitionReassignmentsRequest request, CallContext caller) {
-        return revisions.read(request.getMinRevision(), caller, image -> ListReassignmentsHandler.list(request, image));
+        return authorizer.ifAllowed(
+                caller, DESCRIBE, Resource.CLUSTER, () -> operations.listPartitionReassignments(request, caller));
     }
 
+    public CompletableFuture<DescribeLogDirsResponse> describeLogDirs(
+            DescribeLogDirsRequest request, CallContext caller) {
+        return authorizer.ifAllowed(
+                caller, DESCRIBE, Resource.CLUSTER, () -> operations.describeLogDirs(request, caller));
+    }
+
+    public CompletableFuture<ExplainPartitionResponse> explainPartition(
+            ExplainPartitionRequest request, CallContext caller) {
+        return authorizer.ifAllowed(
+                caller,
+                DESCRIBE,
+                Resource.topic(request.getTopic()),
+                () -> operations.explainPartition(request, caller));
+    }
+
+    public CompletableFuture<VerifyReplicasResponse> verifyReplicas(VerifyReplicasRequest request, CallContext caller) {
+        return authorizer.ifAllowed(
+                caller, READ, Resource.topic(request.getTopic()), () -> operations.verifyReplicas(request, caller));
+    }
+
+    /** Needs no ACL. */
     public CompletableFuture<DescribeFeaturesResponse> describeFeatures(
             DescribeFeaturesRequest request, CallContext caller) {
-        return revisions.read(request.getMinRevision(), caller, ClusterViews::features);
+        return operations.describeFeatures(request, caller);
     }
 
-    public CompletionStage<VerifyReplicasResponse> verifyReplicas(VerifyReplicasRequest request, CallContext caller) {
-        return verifier.compare(request, caller);
+    private Optional<FlotillaError> checkDeletion(TopicToDelete topic, CallContext caller) {
+        Optional<TopicId> id = Optional.of(topic.getId())
+                .filter(bytes -> bytes.size() == 2 * Long.BYTES)
+                .map(Ids::topic);
+        return authorizer.checkTopic(caller, DELETE, topic.getName(), id);
     }
 
-    public CompletionStage<DeleteRecordsResponse> deleteRecords(DeleteRecordsRequest request, CallContext caller) {
-        return deletion.delete(request, caller);
+    private static Resource owner(ConfigResource resource) {
+        return resource.getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC
+                ? Resource.topic(resource.getName())
+                : Resource.CLUSTER;
     }
 
-    public CompletionStage<DescribeLogDirsResponse> describeLogDirs(
-            DescribeLogDirsRequest request, CallContext caller) {
-        return logDirs.describe(request, caller);
-    }
-
-    public CompletionStage<AlterReplicaLogDirsResponse> alterReplicaLogDirs(
-            AlterReplicaLogDirsRequest request, CallContext caller) {
-        return logDirMoves.alter(request, caller);
-    }
-
-    public CompletionStage<ExplainPartitionResponse> explainPartition(
-            ExplainPartitionRequest request, CallContext caller) {
-        return controller.explainPartition(request, caller);
-    }
-
-    public CompletionStage<AddControllerResponse> addController(AddControllerRequest request, CallContext caller) {
-        return controller.addController(request, caller);
-    }
-
-    public CompletionStage<RemoveControllerResponse> removeController(
-            RemoveControllerRequest request, CallContext caller) {
-        return controller.removeController(request, caller);
-    }
-
-    public CompletionStage<TransferLeadershipResponse> transferLeadership(
-            TransferLeadershipRequest request, CallContext caller) {
-        return controller.transferLeadership(request, caller);
-    }
-
-    /** Fails if a config is too long, or the request would leave a topic with configs that contradict each other. */
-    private CompletionStage<AlterConfigsRequest> checked(AlterConfigsRequest request, CallContext caller) {
-        Optional<FlotillaError> tooLong = ConfigLengths.check(request);
-        if (tooLong.isPresent()) {
-            return CompletableFuture.failedFuture(tooLong.get().exception());
-        }
-        if (!ConfigConflicts.isPossible(request)) {
-            return CompletableFuture.completedFuture(request);
-        }
-        return revisions.await(1, caller).thenApply(image -> {
-            Optional<FlotillaError> conflict = ConfigConflicts.in(request, image);
-            if (conflict.isPresent()) {
-                throw conflict.get().exception();
-            }
-            return request;
-        });
-    }
-
-    private <R> CompletionStage<R> administer(
-            AdministrativeOperation.Builder operation,
-            ByteString requestId,
-            CallContext caller,
-            Function<AdministrativeResult, R> response) {
-        return controller
-                .administer(operation.setRequestId(orRandomId(requestId)).build(), caller)
-                .thenCompose(result -> awaitApplied(result.getRevision(), caller, response.apply(result)));
-    }
-
-    /** Delays a response until this broker has applied its revision, for at most 2 s. */
-    private <R> CompletionStage<R> awaitApplied(long revision, CallContext caller, R response) {
-        return revisions.awaitBestEffort(revision, caller).thenApply(image -> response);
-    }
-
-    /** Forwarding retries, so it needs a request id even if the client sent none. */
-    private static ByteString orRandomId(ByteString requestId) {
-        return requestId.isEmpty() ? Ids.bytes(new TopicId(UUID.randomUUID())) : requestId;
+    private <R extends Message> CompletableFuture<R> audited(
+            Message request, CallContext caller, CompletionStage<R> result) {
+        return authorizer.audit().change(caller, request, result);
     }
 }

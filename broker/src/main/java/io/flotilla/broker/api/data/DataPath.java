@@ -1,6 +1,15 @@
 package io.flotilla.broker.api.data;
 
+import io.flotilla.broker.api.TopicReference;
+import io.flotilla.broker.partition.Partition;
+import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.security.Authorizer;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.time.Clock;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
@@ -17,8 +26,9 @@ public record DataPath(
         Executor readers,
         StreamLimits settings,
         String listener,
-        RequestEvents events) {
-    /** Without metrics. */
+        RequestEvents events,
+        Authorizer authorizer) {
+    /** Without metrics or ACLs. */
     public DataPath(
             PartitionResolver partitions,
             PartitionLookup.Ports lookups,
@@ -26,7 +36,27 @@ public record DataPath(
             Executor readers,
             StreamLimits settings,
             String listener) {
-        this(partitions, lookups, clock, readers, settings, listener, RequestEvents.NONE);
+        this(partitions, lookups, clock, readers, settings, listener, RequestEvents.NONE, Authorizer.DISABLED);
+    }
+
+    /**
+     * Throws if the operation is denied. A topic id that this broker has not seen yet is checked once the lookup has
+     * found it, by the returned callback.
+     */
+    ResultCallback<Partition> authorize(
+            CallContext caller, AclOperation operation, TopicReference topic, ResultCallback<Partition> reply) {
+        Optional<FlotillaError> error = authorizer.checkTopic(caller, operation, topic.name(), topic.id());
+        if (error.isEmpty()) {
+            return reply;
+        }
+        if (error.get().code() != ErrorCode.UNKNOWN_TOPIC_ID) {
+            throw error.get().exception();
+        }
+        return new FunctionCallback<>(
+                partition -> authorizer
+                        .checkTopic(caller, operation, topic.name(), topic.id())
+                        .ifPresentOrElse(reply::onFailure, () -> reply.onResult(partition)),
+                reply::onFailure);
     }
 
     /** A lookup for the requests of one call. */

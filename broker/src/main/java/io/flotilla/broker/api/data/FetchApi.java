@@ -1,5 +1,7 @@
 package io.flotilla.broker.api.data;
 
+import static io.flotilla.model.security.AclOperation.READ;
+
 import io.flotilla.broker.api.TopicReference;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.Cancellation;
@@ -28,6 +30,7 @@ public final class FetchApi {
     /** How long a fetch may wait for a new partition beyond its max_wait_ms, which may be 0. */
     private static final long NEW_PARTITION_WAIT_NANOS = 2_000_000_000L;
 
+    private final DataPath path;
     private final PartitionLookup lookup;
     private final StreamLimits settings;
 
@@ -38,6 +41,7 @@ public final class FetchApi {
     }
 
     public FetchApi(DataPath path) {
+        this.path = path;
         this.lookup = path.newLookup();
         this.settings = path.settings();
     }
@@ -50,15 +54,39 @@ public final class FetchApi {
     public void fetch(FetchRequest request, CallContext caller, long nowNanos, Callback callback) {
         try {
             FetchParams params = params(request, nowNanos);
+            TopicReference topic = TopicReference.of(request.getTopic());
+            ResultCallback<FetchResult> reply =
+                    params.deadlineNanos() == nowNanos || path.authorizer().isUnrestricted(caller.principal())
+                            ? callback
+                            : reauthorizing(caller, topic, callback);
             lookup.find(
-                    TopicReference.of(request.getTopic()),
+                    topic,
                     request.getPartition(),
                     params.deadlineNanos() + NEW_PARTITION_WAIT_NANOS,
-                    new FunctionCallback<>(
-                            partition -> callback.onSubmitted(partition.fetch(params, callback)), callback::onFailure));
+                    path.authorize(
+                            caller,
+                            READ,
+                            topic,
+                            new FunctionCallback<>(
+                                    partition -> callback.onSubmitted(partition.fetch(params, reply)),
+                                    callback::onFailure)));
         } catch (FlotillaException e) {
             callback.onFailure(e.error());
         }
+    }
+
+    /** A long poll must not return records that were written after its ACL was revoked. */
+    private ResultCallback<FetchResult> reauthorizing(CallContext caller, TopicReference topic, Callback callback) {
+        return new FunctionCallback<>(
+                result -> path.authorizer()
+                        .checkTopic(caller, READ, topic.name(), topic.id())
+                        .ifPresentOrElse(
+                                error -> {
+                                    result.records().close();
+                                    callback.onFailure(error);
+                                },
+                                () -> callback.onResult(result)),
+                callback::onFailure);
     }
 
     private FetchParams params(FetchRequest request, long nowNanos) {

@@ -1,5 +1,7 @@
 package io.flotilla.broker.api.data;
 
+import static io.flotilla.model.security.AclOperation.DESCRIBE;
+
 import io.flotilla.broker.api.TopicReference;
 import io.flotilla.broker.isr.EpochEnd;
 import io.flotilla.broker.log.segment.CorruptLogException;
@@ -49,8 +51,8 @@ public final class OffsetsApi {
     public CompletableFuture<ListOffsetsResponse> listOffsets(ListOffsetsRequest request, CallContext caller) {
         long deadlineNanos = deadlineNanos(caller);
         PartitionLookup lookup = path.newLookup();
-        CompletableFuture<List<ListOffsetsResult>> results =
-                runAll(request.getQueriesList(), (query, result) -> find(lookup, query, deadlineNanos, result));
+        CompletableFuture<List<ListOffsetsResult>> results = runAll(
+                request.getQueriesList(), (query, result) -> find(lookup, query, caller.until(deadlineNanos), result));
         return results.thenApply(
                 all -> ListOffsetsResponse.newBuilder().addAllResults(all).build());
     }
@@ -67,7 +69,7 @@ public final class OffsetsApi {
         PartitionLookup lookup = path.newLookup();
         CompletableFuture<List<EpochResult>> results = runAll(
                 request.getQueriesList(),
-                (query, result) -> findEpochEnd(lookup, query, withLogStart, deadlineNanos, result));
+                (query, result) -> findEpochEnd(lookup, query, withLogStart, caller.until(deadlineNanos), result));
         return results.thenApply(all ->
                 OffsetsForLeaderEpochResponse.newBuilder().addAllResults(all).build());
     }
@@ -90,7 +92,8 @@ public final class OffsetsApi {
     }
 
     private void find(
-            PartitionLookup lookup, ListOffsetsQuery query, long deadlineNanos, Consumer<ListOffsetsResult> result) {
+            PartitionLookup lookup, ListOffsetsQuery query, CallContext caller, Consumer<ListOffsetsResult> result) {
+        long deadlineNanos = caller.deadlineNanos();
         FunctionCallback<OffsetSearch> reply =
                 new FunctionCallback<>(search -> search(search, result), error -> result.accept(notFound(error)));
         try {
@@ -99,11 +102,17 @@ public final class OffsetsApi {
                     spec(query),
                     query.getTimestampMs(),
                     deadlineNanos);
+            TopicReference topic = TopicReference.of(query.getTopic());
             lookup.find(
-                    TopicReference.of(query.getTopic()),
+                    topic,
                     query.getPartition(),
                     deadlineNanos,
-                    new FunctionCallback<>(partition -> partition.findOffset(params, reply), reply::onFailure));
+                    path.authorize(
+                            caller,
+                            DESCRIBE,
+                            topic,
+                            new FunctionCallback<>(
+                                    partition -> partition.findOffset(params, reply), reply::onFailure)));
         } catch (FlotillaException e) {
             reply.onFailure(e.error());
         }
@@ -154,8 +163,9 @@ public final class OffsetsApi {
             PartitionLookup lookup,
             EpochQuery query,
             boolean withLogStart,
-            long deadlineNanos,
+            CallContext caller,
             Consumer<EpochResult> result) {
+        long deadlineNanos = caller.deadlineNanos();
         FunctionCallback<EpochEndResult> reply = new FunctionCallback<>(
                 response -> result.accept(epochResult(response.end(), withLogStart)),
                 error -> result.accept(EpochResult.newBuilder()
@@ -168,11 +178,17 @@ public final class OffsetsApi {
                     query.hasLeaderEpoch() ? query.getLeaderEpoch() : Partition.ANY_EPOCH,
                     query.getAskedEpoch(),
                     deadlineNanos);
+            TopicReference topic = TopicReference.of(query.getTopic());
             lookup.find(
-                    TopicReference.of(query.getTopic()),
+                    topic,
                     query.getPartition(),
                     deadlineNanos,
-                    new FunctionCallback<>(partition -> partition.findEpochEnd(params, reply), reply::onFailure));
+                    path.authorize(
+                            caller,
+                            DESCRIBE,
+                            topic,
+                            new FunctionCallback<>(
+                                    partition -> partition.findEpochEnd(params, reply), reply::onFailure)));
         } catch (FlotillaException e) {
             reply.onFailure(e.error());
         }

@@ -1,11 +1,14 @@
 package io.flotilla.broker.api.data;
 
+import static io.flotilla.model.security.AclOperation.WRITE;
+
 import io.flotilla.broker.api.TopicReference;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.Acks;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
 import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -18,6 +21,7 @@ import io.flotilla.proto.v1.InitProducerResponse;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.SparseSequences;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -30,11 +34,13 @@ public final class ProduceApi {
     private static final int TIMEOUT_MS_DEFAULT = 30_000;
     public static final int TIMEOUT_MS_MAX = 15 * 60_000;
 
+    private final DataPath path;
     private final PartitionResolver partitions;
     private final PartitionLookup lookup;
     private final Executor readers;
 
     public ProduceApi(DataPath path) {
+        this.path = path;
         this.partitions = path.partitions();
         this.lookup = path.newLookup();
         this.readers = path.readers();
@@ -74,15 +80,25 @@ public final class ProduceApi {
                     topic,
                     request.getPartition(),
                     context.deadlineNanos(),
-                    new FunctionCallback<>(
-                            partition -> partition.append(append, callback), error -> reject(callback, error)));
+                    path.authorize(
+                            caller,
+                            WRITE,
+                            topic,
+                            new FunctionCallback<>(
+                                    partition -> partition.append(append, callback),
+                                    error -> reject(callback, error))));
         } catch (FlotillaException e) {
             reject(callback, e.error());
         }
     }
 
     /** Allocates a producer id. Any thread; cancel the result to stop waiting. */
-    public static CompletableFuture<InitProducerResponse> initProducer(ProducerIdSource ids, CallContext caller) {
+    public static CompletableFuture<InitProducerResponse> initProducer(
+            ProducerIdSource ids, Authorizer authorizer, CallContext caller) {
+        Optional<FlotillaError> denied = authorizer.checkProducer(caller);
+        if (denied.isPresent()) {
+            return CompletableFuture.failedFuture(denied.get().exception());
+        }
         return CompletableFutures.transform(
                 ids.next(),
                 id -> InitProducerResponse.newBuilder().setProducerId(id).build());

@@ -1,12 +1,18 @@
 package io.flotilla.broker.api.group;
 
+import static io.flotilla.model.security.AclOperation.DELETE;
+import static io.flotilla.model.security.AclOperation.DESCRIBE;
+import static io.flotilla.model.security.AclOperation.READ;
+
+import io.flotilla.broker.api.AuthorizedItems;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.coordinator.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.OffsetsPartitions;
 import io.flotilla.broker.group.FetchedOffset;
 import io.flotilla.broker.group.JoinParams;
-import io.flotilla.broker.group.OffsetResult;
+import io.flotilla.broker.group.NamedPartitions;
 import io.flotilla.broker.partition.context.BrokerEndpoints;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -28,8 +34,11 @@ import io.flotilla.proto.v1.ResetOffsetsRequest;
 import io.flotilla.proto.v1.ResetOffsetsResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 
 /**
  * Consumer group requests. Membership, offset commits and offset fetches need this broker to be the coordinator; other
@@ -44,13 +53,16 @@ public final class GroupApi {
     private final OffsetsTopicCreator topic;
     private final OffsetsPartitions places;
     private final BrokerEndpoints endpoints;
+    private final GroupAuthorizer authorizer;
 
     public GroupApi(
             GroupCoordinatorService shards,
             GroupRequestRouter queries,
             OffsetsTopicCreator topic,
             OffsetsPartitions places,
-            BrokerEndpoints endpoints) {
+            BrokerEndpoints endpoints,
+            Authorizer authorizer) {
+        this.authorizer = new GroupAuthorizer(authorizer);
         this.shards = shards;
         this.queries = queries;
         this.topic = topic;
@@ -60,63 +72,131 @@ public final class GroupApi {
 
     /** The requests of Kafka's group protocols. */
     public KafkaGroupApi kafka() {
-        return new KafkaGroupApi(shards, connectionIds::incrementAndGet, places::featureLevel);
+        return new KafkaGroupApi(shards, connectionIds::incrementAndGet, places::featureLevel, authorizer);
     }
 
     public MemberConnection connect(CallContext caller) {
         return new MemberConnection(
-                shards, new JoinParams.Peer(connectionIds.incrementAndGet(), caller.clientId(), caller.host()));
+                shards,
+                new JoinParams.Peer(connectionIds.incrementAndGet(), caller.clientId(), caller.host()),
+                authorizer.acls());
     }
 
     public CompletionStage<FindCoordinatorsResponse> findCoordinators(
             FindCoordinatorsRequest request, CallContext caller) {
         GroupRequestRouter.checkCount(request.getGroupsCount());
-        return topic.ensureExists().thenApply(image -> coordinators(request));
+        var groups = new AuthorizedItems<>(request.getGroupsList(), group -> authorizer.check(caller, DESCRIBE, group));
+        return groups.run(
+                        List.<GroupCoordinator>of(),
+                        allowed -> topic.ensureExists()
+                                .thenApply(image ->
+                                        allowed.stream().map(this::coordinator).toList()))
+                .thenApply(found -> FindCoordinatorsResponse.newBuilder()
+                        .addAllCoordinators(groups.merge(
+                                found,
+                                (group, error) -> GroupCoordinator.newBuilder()
+                                        .setGroup(group)
+                                        .setBrokerId(-1)
+                                        .setError(Errors.toMessage(error))
+                                        .build()))
+                        .build());
     }
 
     public CompletionStage<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request, CallContext caller) {
-        CallbackFuture<List<OffsetResult>> results = new CallbackFuture<>();
-        shards.commit(GroupMessages.commit(request), results);
-        return results.future()
+        return authorizer
+                .commit(GroupMessages.commit(request), caller, shards)
                 .thenApply(all -> CommitOffsetsResponse.newBuilder()
                         .addAllResults(all.stream().map(GroupMessages::result).toList())
                         .build());
     }
 
+    /** Fails if the request names a topic that the caller may not describe; a request for all omits those. */
     public CompletionStage<FetchOffsetsResponse> fetchOffsets(FetchOffsetsRequest request, CallContext caller) {
-        CallbackFuture<List<FetchedOffset>> offsets = new CallbackFuture<>();
-        shards.fetchOffsets(
-                request.getGroup(), GroupMessages.partitions(request.getPartitionsList()), request.getRenew(), offsets);
-        return offsets.future()
+        List<NamedPartitions> wanted = GroupMessages.partitions(request.getPartitionsList());
+        Optional<FlotillaError> denied = authorizer
+                .check(caller, request.getRenew() ? READ : DESCRIBE, request.getGroup())
+                .or(() -> wanted.stream()
+                        .flatMap(each -> authorizer.check(caller, DESCRIBE, each.topic()).stream())
+                        .filter(error -> error.code() != ErrorCode.UNKNOWN_TOPIC_ID)
+                        .findFirst());
+        if (denied.isPresent()) {
+            return CompletableFuture.failedFuture(denied.get().exception());
+        }
+        return CallbackFuture.<List<FetchedOffset>>of(
+                        reply -> shards.fetchOffsets(request.getGroup(), wanted, request.getRenew(), reply))
                 .thenApply(all -> FetchOffsetsResponse.newBuilder()
-                        .addAllOffsets(
-                                all.stream().map(GroupMessages::committed).toList())
+                        .addAllOffsets(all.stream()
+                                .filter(offset -> authorizer.acls().mayDescribeTopic(caller, offset.topic()))
+                                .map(GroupMessages::committed)
+                                .toList())
                         .build());
     }
 
     public CompletionStage<ListGroupsResponse> listGroups(ListGroupsRequest request, CallContext caller) {
-        return queries.list(request, caller);
+        return queries.list(request, caller).thenApply(all -> {
+            Predicate<String> listable = authorizer.listable(caller);
+            return all.toBuilder()
+                    .clearGroups()
+                    .addAllGroups(all.getGroupsList().stream()
+                            .filter(group -> listable.test(group.getGroup()))
+                            .toList())
+                    .build();
+        });
     }
 
     public CompletionStage<DescribeGroupsResponse> describeGroups(DescribeGroupsRequest request, CallContext caller) {
-        return queries.describe(request, caller);
+        GroupRequestRouter.checkCount(request.getGroupsCount());
+        var groups = new AuthorizedItems<>(request.getGroupsList(), group -> authorizer.check(caller, DESCRIBE, group));
+        return groups.run(
+                        DescribeGroupsResponse.getDefaultInstance(),
+                        allowed -> queries.describe(
+                                request.toBuilder()
+                                        .clearGroups()
+                                        .addAllGroups(allowed)
+                                        .build(),
+                                caller))
+                .thenApply(found -> DescribeGroupsResponse.newBuilder()
+                        .addAllGroups(groups.merge(
+                                found.getGroupsList().stream()
+                                        .map(group -> authorizer.visible(group, caller))
+                                        .toList(),
+                                LocalGroupHandler::failed))
+                        .build());
     }
 
     public CompletionStage<DeleteGroupsResponse> deleteGroups(DeleteGroupsRequest request, CallContext caller) {
-        return queries.delete(request, caller);
+        GroupRequestRouter.checkCount(request.getGroupsCount());
+        var groups = new AuthorizedItems<>(request.getGroupsList(), group -> authorizer.check(caller, DELETE, group));
+        return groups.run(DeleteGroupsResponse.getDefaultInstance(), allowed -> {
+                    var reduced = DeleteGroupsRequest.newBuilder()
+                            .addAllGroups(allowed)
+                            .build();
+                    return authorizer.acls().audit().change(caller, reduced, queries.delete(reduced, caller));
+                })
+                .thenApply(deleted -> DeleteGroupsResponse.newBuilder()
+                        .addAllResults(groups.merge(deleted.getResultsList(), LocalGroupHandler::result))
+                        .build());
     }
 
-    /** Creates the group if it does not exist. */
+    /** Creates the group if it does not exist. Needs READ on it and on every topic. */
     public CompletionStage<ResetOffsetsResponse> resetOffsets(ResetOffsetsRequest request, CallContext caller) {
-        return topic.ensureExists().thenCompose(image -> queries.reset(request, caller));
-    }
-
-    private FindCoordinatorsResponse coordinators(FindCoordinatorsRequest request) {
-        FindCoordinatorsResponse.Builder response = FindCoordinatorsResponse.newBuilder();
-        for (String group : request.getGroupsList()) {
-            response.addCoordinators(coordinator(group));
-        }
-        return response.build();
+        Optional<FlotillaError> denied = authorizer
+                .check(caller, READ, request.getGroup())
+                .or(() -> request.getOffsetsList().stream()
+                        .filter(offset -> !authorizer.acls().isUnrestricted(caller.principal()))
+                        .flatMap(offset -> authorizer
+                                .check(caller, READ, GroupMessages.entry(offset).topic())
+                                .stream())
+                        .findFirst());
+        return denied.isPresent()
+                ? CompletableFuture.failedFuture(denied.get().exception())
+                : authorizer
+                        .acls()
+                        .audit()
+                        .change(
+                                caller,
+                                request,
+                                topic.ensureExists().thenCompose(image -> queries.reset(request, caller)));
     }
 
     private GroupCoordinator coordinator(String group) {

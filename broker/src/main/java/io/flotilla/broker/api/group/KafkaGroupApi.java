@@ -1,5 +1,10 @@
 package io.flotilla.broker.api.group;
 
+import static io.flotilla.model.security.AclOperation.DELETE;
+import static io.flotilla.model.security.AclOperation.DESCRIBE;
+import static io.flotilla.model.security.AclOperation.READ;
+
+import com.google.protobuf.Message;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.coordinator.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.GroupListing;
@@ -21,6 +26,9 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.proto.v1.DeleteGroupsRequest;
+import io.flotilla.proto.v1.ResetOffsetsRequest;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -28,6 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The group requests that only Kafka's protocol has. This broker must be the coordinator; nothing is forwarded. Futures
@@ -37,8 +47,14 @@ public final class KafkaGroupApi {
     private final GroupCoordinatorService shards;
     private final LongSupplier requestIds;
     private final IntSupplier featureLevel;
+    private final GroupAuthorizer authorizer;
 
-    KafkaGroupApi(GroupCoordinatorService shards, LongSupplier requestIds, IntSupplier featureLevel) {
+    KafkaGroupApi(
+            GroupCoordinatorService shards,
+            LongSupplier requestIds,
+            IntSupplier featureLevel,
+            GroupAuthorizer authorizer) {
+        this.authorizer = authorizer;
         this.shards = shards;
         this.requestIds = requestIds;
         this.featureLevel = featureLevel;
@@ -55,54 +71,127 @@ public final class KafkaGroupApi {
                     .exception());
         }
         long id = requestIds.getAsLong();
-        var reply = new CallbackFuture<ClassicResponse>();
-        shards.submitParked(group, id, (core, now) -> core.joinClassic(group, join, id, now), reply);
-        return reply.future();
+        return authorizer.ifAllowed(
+                caller,
+                READ,
+                group,
+                () -> CallbackFuture.<ClassicResponse>of(reply ->
+                        shards.submitParked(group, id, (core, now) -> core.joinClassic(group, join, id, now), reply)));
     }
 
     /** Completes when the leader's assignment is committed. */
     public CompletableFuture<ClassicResponse> sync(String group, ClassicSync sync, CallContext caller) {
         long id = requestIds.getAsLong();
-        var reply = new CallbackFuture<ClassicResponse>();
-        shards.submitParked(group, id, (core, now) -> core.syncClassic(group, sync, id, now), reply);
-        return reply.future();
+        return authorizer.ifAllowed(
+                caller,
+                READ,
+                group,
+                () -> CallbackFuture.<ClassicResponse>of(reply ->
+                        shards.submitParked(group, id, (core, now) -> core.syncClassic(group, sync, id, now), reply)));
     }
 
     public CompletableFuture<Nothing> heartbeat(
             String group, MemberIdentity member, int generation, CallContext caller) {
-        return submit(group, (core, now) -> core.heartbeatClassic(group, member, generation, now));
+        return authorizer.ifAllowed(
+                caller,
+                READ,
+                group,
+                () -> submit(group, (core, now) -> core.heartbeatClassic(group, member, generation, now)));
     }
 
     /** The result has each member's error. */
     public CompletableFuture<List<Optional<FlotillaError>>> leave(
             String group, List<MemberIdentity> members, CallContext caller) {
-        return submit(group, (core, now) -> core.leaveClassic(group, members, now));
+        return authorizer.ifAllowed(
+                caller, READ, group, () -> submit(group, (core, now) -> core.leaveClassic(group, members, now)));
     }
 
     public CompletableFuture<Assignment> poll(ConsumerHeartbeat heartbeat, CallContext caller) {
-        return submit(heartbeat.group(), (core, now) -> core.poll(heartbeat, now));
+        Optional<FlotillaError> denied = authorizer.checkMember(
+                caller, heartbeat.group(), heartbeat.topics().orElse(List.of()));
+        return denied.isPresent()
+                ? CompletableFuture.failedFuture(denied.get().exception())
+                : submit(heartbeat.group(), (core, now) -> core.poll(heartbeat, now))
+                        .thenApply(assignment -> authorizer.visible(assignment, caller));
     }
 
     public CompletableFuture<List<OffsetResult>> commit(OffsetCommit commit, CallContext caller) {
-        return CallbackFuture.of(reply -> shards.commit(commit, reply));
+        return authorizer.commit(commit, caller, shards);
     }
 
+    /** Needs DELETE on the group, and READ on each topic. */
     public CompletableFuture<List<OffsetResult>> deleteOffsets(
             String group, List<NamedPartitions> partitions, CallContext caller) {
-        return submit(group, (core, now) -> core.deleteOffsets(group, partitions));
+        return authorizer.ifAllowed(caller, DELETE, group, () -> {
+            List<NamedPartitions> allowed = new ArrayList<>();
+            List<OffsetResult> denied = new ArrayList<>();
+            var audited = ResetOffsetsRequest.newBuilder().setGroup(group);
+            for (NamedPartitions each : partitions) {
+                Optional<FlotillaError> error = authorizer.check(caller, READ, each.topic());
+                if (error.isPresent()) {
+                    each.partitions()
+                            .forEach(partition -> denied.add(new OffsetResult(each.topic(), partition, error)));
+                } else {
+                    allowed.add(each);
+                    each.partitions()
+                            .forEach(partition -> audited.addOffsetsBuilder()
+                                    .setPartition(partition)
+                                    .getTopicBuilder()
+                                    .setName(each.topic().name()));
+                }
+            }
+            return audited(caller, audited.build(), submit(group, (core, now) -> core.deleteOffsets(group, allowed)))
+                    .thenApply(results ->
+                            Stream.concat(results.stream(), denied.stream()).toList());
+        });
     }
 
+    /** As in Kafka, a group that is not classic also needs DESCRIBE on the topics that its members hold. */
     public CompletableFuture<GroupDescription> describe(String group, CallContext caller) {
-        return CallbackFuture.of(reply -> shards.describe(group, reply));
+        return authorizer
+                .ifAllowed(
+                        caller,
+                        DESCRIBE,
+                        group,
+                        () -> CallbackFuture.<GroupDescription>of(reply -> shards.describe(group, reply)))
+                .thenApply(found -> {
+                    if (found.classic().isEmpty()
+                            && found.members().stream()
+                                    .flatMap(member ->
+                                            Stream.concat(member.assigned().stream(), member.target().stream()))
+                                    .anyMatch(topic -> !authorizer.acls().mayDescribeTopic(caller, topic.topic()))) {
+                        throw FlotillaError.notApplied(
+                                        ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+                                        "the group has topics that this client may not describe")
+                                .exception();
+                    }
+                    return found;
+                });
     }
 
     public CompletableFuture<Nothing> delete(String group, CallContext caller) {
-        return CallbackFuture.of(reply -> shards.delete(group, reply));
+        var request = DeleteGroupsRequest.newBuilder().addGroups(group).build();
+        return authorizer.ifAllowed(
+                caller,
+                DELETE,
+                group,
+                () -> audited(caller, request, CallbackFuture.<Nothing>of(reply -> shards.delete(group, reply))));
     }
 
     /** The groups that this broker coordinates. */
     public CompletableFuture<GroupListing> list(CallContext caller) {
-        return CallbackFuture.of(reply -> shards.list(Set.of(), reply));
+        Predicate<String> listable = authorizer.listable(caller);
+        return CallbackFuture.<GroupListing>of(reply -> shards.list(Set.of(), reply))
+                .thenApply(all -> new GroupListing(
+                        all.groups().stream()
+                                .filter(group -> listable.test(group.group()))
+                                .toList(),
+                        all.errors()));
+    }
+
+    /** @param request the equivalent native one */
+    private <R> CompletableFuture<R> audited(CallContext caller, Message request, CompletableFuture<R> result) {
+        return authorizer.acls().audit().change(caller, request, result);
     }
 
     private <R> CompletableFuture<R> submit(String group, BiFunction<GroupCore, EventTime, Decision<R>> request) {

@@ -2,12 +2,16 @@ package io.flotilla.broker.api.group;
 
 import io.flotilla.broker.coordinator.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.MemberStream;
+import io.flotilla.broker.group.Assignment;
 import io.flotilla.broker.group.JoinParams;
 import io.flotilla.broker.group.MemberStreamId;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.proto.v1.JoinHello;
 import io.flotilla.proto.v1.JoinRequest;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class MemberConnection {
     private final GroupCoordinatorService shards;
     private final JoinParams.Peer peer;
+    private final GroupAuthorizer authorizer;
 
     /** Set once the coordinator knows that the connection has ended. */
     private final AtomicBoolean ended = new AtomicBoolean();
@@ -22,14 +27,19 @@ public final class MemberConnection {
     /** Set by the first request. */
     private volatile @Nullable MemberStreamId member;
 
-    public MemberConnection(GroupCoordinatorService shards, JoinParams.Peer peer) {
+    public MemberConnection(GroupCoordinatorService shards, JoinParams.Peer peer, Authorizer authorizer) {
+        this.authorizer = new GroupAuthorizer(authorizer);
         this.shards = shards;
         this.peer = peer;
     }
 
     /** Passes a join, heartbeat or leave to the coordinator. An invalid request ends the stream. */
-    public void handle(JoinRequest request, CallContext caller, MemberStream stream) {
+    public void handle(JoinRequest request, CallContext caller, MemberStream target) {
+        MemberStream stream = authorizer.acls().isUnrestricted(caller.principal())
+                ? target
+                : new Filtered(target, authorizer, caller);
         try {
+            authorize(request, caller);
             switch (request.getKindCase()) {
                 case HELLO -> join(request.getHello(), stream);
                 case HEARTBEAT ->
@@ -40,6 +50,53 @@ public final class MemberConnection {
         } catch (FlotillaException e) {
             disconnect();
             stream.end(e.error());
+        }
+    }
+
+    /** Every heartbeat is checked, so a revocation ends the stream. */
+    private void authorize(JoinRequest request, CallContext caller) {
+        Optional<FlotillaError> denied = Optional.empty();
+        if (request.hasHello()) {
+            denied = authorizer.checkMember(
+                    caller,
+                    request.getHello().getGroup(),
+                    request.getHello().getSubscription().getTopicsList());
+        } else if (request.hasHeartbeat()) {
+            denied = authorizer.checkMember(
+                    caller,
+                    requireJoined().group(),
+                    request.getHeartbeat().getSubscription().getTopicsList());
+        }
+        if (denied.isPresent()) {
+            throw denied.get().exception();
+        }
+    }
+
+    private record Filtered(MemberStream target, GroupAuthorizer authorizer, CallContext caller)
+            implements MemberStream {
+        @Override
+        public void onJoined(Assignment assignment) {
+            target.onJoined(authorizer.visible(assignment, caller));
+        }
+
+        @Override
+        public void assign(Assignment assignment) {
+            target.assign(authorizer.visible(assignment, caller));
+        }
+
+        @Override
+        public void onHeartbeatAccepted(int memberEpoch) {
+            target.onHeartbeatAccepted(memberEpoch);
+        }
+
+        @Override
+        public void onLeft() {
+            target.onLeft();
+        }
+
+        @Override
+        public void end(FlotillaError error) {
+            target.end(error);
         }
     }
 

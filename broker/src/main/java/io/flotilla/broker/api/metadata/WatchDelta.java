@@ -3,6 +3,7 @@ package io.flotilla.broker.api.metadata;
 import io.flotilla.broker.metadata.MetadataChange;
 import io.flotilla.model.delta.MetadataDelta;
 import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.delta.MetadataRecord.AclSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerRemoved;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
@@ -27,6 +28,7 @@ import java.util.function.Predicate;
 final class WatchDelta {
     private final MetadataImage after;
     private final long previousRevision;
+    private final boolean changesAcls;
     private final Set<Integer> brokers = new LinkedHashSet<>();
     private final Set<TopicId> topics = new LinkedHashSet<>();
     private final Map<TopicId, String> removedTopics = new LinkedHashMap<>();
@@ -34,6 +36,7 @@ final class WatchDelta {
     private WatchDelta(MetadataChange change, MetadataDelta delta) {
         this.after = change.after();
         this.previousRevision = change.before().revision();
+        this.changesAcls = delta.records().stream().anyMatch(AclSet.class::isInstance);
         if (change.changesTopicDefaults()) {
             topics.addAll(after.topics().byId().keySet());
         }
@@ -67,6 +70,11 @@ final class WatchDelta {
 
     long previousRevision() {
         return previousRevision;
+    }
+
+    /** Whether it may show or hide any topic, which takes a snapshot. */
+    boolean changesAcls() {
+        return changesAcls;
     }
 
     long revision() {

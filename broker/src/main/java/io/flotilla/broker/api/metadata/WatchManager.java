@@ -5,7 +5,6 @@ import io.flotilla.broker.metadata.MetadataChange;
 import io.flotilla.broker.metadata.MetadataListener;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.proto.v1.WatchRequest;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.IntSupplier;
@@ -47,8 +46,7 @@ public final class WatchManager implements MetadataListener {
     }
 
     /** Serves a watch until its client cancels. */
-    void watch(WatchRequest request, WatchSink stream) {
-        Watcher watcher = new Watcher(request, stream);
+    void watch(Watcher watcher, WatchSink stream) {
         stream.setHandlers(
                 () -> loop.execute(() -> {
                     if (watchers.contains(watcher)) {

@@ -6,6 +6,7 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.wire.ClusterViews;
 import io.flotilla.proto.v1.WatchResponse;
 import java.util.Iterator;
+import java.util.List;
 import java.util.function.Predicate;
 
 /** One image in messages of bounded size, made as they are sent. Owned by its watcher. */
@@ -17,9 +18,11 @@ final class WatchSnapshot {
 
     private final MetadataImage image;
     private final Iterator<TopicImage> topics;
+    private final List<String> unauthorized;
     private boolean started;
 
-    WatchSnapshot(MetadataImage image, Predicate<String> followed) {
+    WatchSnapshot(MetadataImage image, Predicate<String> followed, List<String> unauthorized) {
+        this.unauthorized = unauthorized;
         this.image = image;
         this.topics = image.topics().byName().values().stream()
                 .filter(topic -> followed.test(topic.name()))
@@ -31,6 +34,7 @@ final class WatchSnapshot {
         WatchResponse.Builder message = WatchDelta.response(image, controllerId).setSnapshot(true);
         if (!started) {
             started = true;
+            message.addAllUnauthorizedTopics(unauthorized);
             for (BrokerRegistration broker : image.brokers().all()) {
                 message.addBrokers(ClusterViews.broker(broker, image.brokerConfigs()));
             }

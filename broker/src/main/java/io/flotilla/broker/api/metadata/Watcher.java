@@ -3,9 +3,11 @@ package io.flotilla.broker.api.metadata;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.WatchRequest;
 import io.flotilla.proto.v1.WatchResponse;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,7 @@ final class Watcher {
     private final WatchSink stream;
     private final String historyId;
     private final Predicate<String> followed;
+    private final Supplier<List<String>> unauthorized;
     /** Revision that the client has after the messages sent. */
     private long position;
 
@@ -23,12 +26,15 @@ final class Watcher {
     private boolean sentRecently;
     private @Nullable WatchSnapshot snapshot;
 
-    Watcher(WatchRequest request, WatchSink stream) {
+    /** @param visible whether the client may currently describe a topic */
+    Watcher(WatchRequest request, WatchSink stream, Predicate<String> visible) {
         this.stream = stream;
         this.historyId = request.getHistoryId();
         this.position = request.getFromRevision();
         Set<String> names = Set.copyOf(request.getTopicsList());
-        this.followed = names.isEmpty() ? name -> true : names::contains;
+        this.followed = name -> (names.isEmpty() || names.contains(name)) && visible.test(name);
+        this.unauthorized =
+                () -> names.stream().filter(visible.negate()).sorted().toList();
     }
 
     /** Sends what is due, as far as there is room. A client ahead of this broker waits for it. */
@@ -40,7 +46,7 @@ final class Watcher {
         if (!placed) {
             placed = true;
             if (!historyId.equals(image.historyId())) {
-                snapshot = new WatchSnapshot(image, followed);
+                snapshot = new WatchSnapshot(image, followed, unauthorized.get());
             }
         }
         while (stream.isReady() && !stream.isCancelled() && (snapshot != null || position < image.revision())) {
@@ -51,12 +57,12 @@ final class Watcher {
     private void step(WatchHistory history, int controllerId) {
         if (snapshot == null) {
             Optional<WatchDelta> next = history.after(position);
-            if (next.isPresent()) {
+            if (next.isPresent() && !next.get().changesAcls()) {
                 next.get().view(followed, controllerId).ifPresent(this::send);
                 position = next.get().revision();
                 return;
             }
-            snapshot = new WatchSnapshot(history.image(), followed);
+            snapshot = new WatchSnapshot(history.image(), followed, unauthorized.get());
         }
         WatchResponse message = snapshot.next(controllerId);
         send(message);

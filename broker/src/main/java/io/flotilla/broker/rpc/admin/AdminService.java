@@ -1,10 +1,12 @@
 package io.flotilla.broker.rpc.admin;
 
 import io.flotilla.broker.api.admin.AdminApi;
+import io.flotilla.broker.api.admin.SecurityApi;
 import io.flotilla.broker.rpc.ServiceBuilder;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.QuorumAdminServiceGrpc;
+import io.flotilla.proto.v1.SecurityServiceGrpc;
 import io.grpc.ServerServiceDefinition;
 
 /** Serves {@link AdminApi} over gRPC. */
@@ -28,6 +30,18 @@ public final class AdminService {
                 .cancellable(AdminServiceGrpc.getDescribeConfigsMethod(), api::describeConfigs)
                 .cancellable(AdminServiceGrpc.getListPartitionReassignmentsMethod(), api::listPartitionReassignments)
                 .cancellable(AdminServiceGrpc.getDescribeFeaturesMethod(), api::describeFeatures)
+                .build();
+    }
+
+    public static ServerServiceDefinition securityDefinition(SecurityApi api, String listener, Clock clock) {
+        return new ServiceBuilder(SecurityServiceGrpc.getServiceDescriptor(), listener, clock)
+                .unary(SecurityServiceGrpc.getCreateAclsMethod(), api::createAcls)
+                .unary(SecurityServiceGrpc.getDeleteAclsMethod(), api::deleteAcls)
+                .unary(SecurityServiceGrpc.getAlterUsersMethod(), api::alterUsers)
+                .unary(SecurityServiceGrpc.getAlterClientQuotasMethod(), api::alterQuotas)
+                .cancellable(SecurityServiceGrpc.getDescribeAclsMethod(), api::describeAcls)
+                .cancellable(SecurityServiceGrpc.getDescribeUsersMethod(), api::describeUsers)
+                .cancellable(SecurityServiceGrpc.getDescribeClientQuotasMethod(), api::describeQuotas)
                 .build();
     }
 

@@ -43,7 +43,7 @@ public final class LogService {
         return new ServiceBuilder(LogServiceGrpc.getServiceDescriptor(), path.listener(), path.clock())
                         .cancellable(
                                 LogServiceGrpc.getInitProducerMethod(),
-                                (request, caller) -> ProduceApi.initProducer(producerIds, caller))
+                                (request, caller) -> ProduceApi.initProducer(producerIds, path.authorizer(), caller))
                         .stream(produceMethod(pool), this::produce)
                         .stream(FETCH, this::fetch)
                         .unary(LogServiceGrpc.getListOffsetsMethod(), offsets::listOffsets)

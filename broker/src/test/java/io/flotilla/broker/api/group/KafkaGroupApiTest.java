@@ -15,6 +15,7 @@ import io.flotilla.broker.group.classic.ClassicResponse;
 import io.flotilla.broker.metadata.SimulatedLoop;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
@@ -58,7 +59,7 @@ class KafkaGroupApiTest {
                 10_000,
                 List.of(new ClassicMember.Protocol("range", ByteString.EMPTY)),
                 ByteString.EMPTY);
-        return new KafkaGroupApi(shards, () -> 1, () -> featureLevel)
+        return new KafkaGroupApi(shards, () -> 1, () -> featureLevel, new GroupAuthorizer(Authorizer.DISABLED))
                 .join("g", new ClassicJoin("consumer", member, "m", true, true), CallContext.internal("test"));
     }
 }

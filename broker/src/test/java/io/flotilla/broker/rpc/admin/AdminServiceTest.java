@@ -21,6 +21,7 @@ import io.flotilla.broker.registration.ActiveController;
 import io.flotilla.broker.registration.FakeQuorum;
 import io.flotilla.broker.registration.GrpcControllerClient;
 import io.flotilla.broker.rpc.InProcessBroker;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
@@ -94,7 +95,8 @@ public class AdminServiceTest {
                             1,
                             List.of(new StaticBrokerConfig.Setting("node.id", "1", true)),
                             List.of(new StaticBrokerConfig.Setting("retention.ms", "60000", true))),
-                    loop),
+                    loop,
+                    Authorizer.DISABLED),
             "CLIENT",
             loop));
     private final AdminServiceGrpc.AdminServiceFutureStub admin = AdminServiceGrpc.newFutureStub(broker.channel());

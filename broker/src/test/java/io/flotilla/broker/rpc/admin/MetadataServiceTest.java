@@ -23,6 +23,7 @@ import io.flotilla.broker.registration.ActiveController;
 import io.flotilla.broker.registration.FakeQuorum;
 import io.flotilla.broker.registration.GrpcControllerClient;
 import io.flotilla.broker.rpc.InProcessBroker;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.BrokerRemoved;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
@@ -78,7 +79,8 @@ class MetadataServiceTest {
                     new GrpcControllerForwarder(
                             loop,
                             loop,
-                            new GrpcControllerClient(channels, new ActiveController(quorum.endpoints()), 1, 10_000))),
+                            new GrpcControllerClient(channels, new ActiveController(quorum.endpoints()), 1, 10_000)),
+                    Authorizer.DISABLED),
             "CLIENT",
             loop));
     private final MetadataServiceGrpc.MetadataServiceFutureStub metadata =

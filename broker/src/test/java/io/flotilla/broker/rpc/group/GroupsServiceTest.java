@@ -27,6 +27,7 @@ import io.flotilla.broker.registration.GrpcControllerClient;
 import io.flotilla.broker.rpc.InProcessBroker;
 import io.flotilla.broker.rpc.StubStream;
 import io.flotilla.broker.rpc.replication.ReplicaAdmission;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
@@ -110,7 +111,8 @@ class GroupsServiceTest {
                             new OffsetsTopicCreator.Environment(loop, () -> new UUID(8, 8)),
                             new OffsetsTopicCreator.Settings(1, 0)),
                     places,
-                    id -> "client" + id + ":9092"),
+                    id -> "client" + id + ":9092",
+                    Authorizer.DISABLED),
             "CLIENT",
             loop));
     private final GroupsServiceGrpc.GroupsServiceFutureStub groups = GroupsServiceGrpc.newFutureStub(broker.channel());

@@ -15,6 +15,7 @@ import io.flotilla.broker.metadata.SimulatedLoop;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
 import io.flotilla.broker.rpc.FakeCall;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -46,7 +47,8 @@ class JoinStreamTest {
                             GroupSettings.defaults(),
                             List.of(new UniformAssignor()),
                             GroupQuota.unlimited()),
-                    new JoinParams.Peer(1, "", "")));
+                    new JoinParams.Peer(1, "", ""),
+                    Authorizer.DISABLED));
 
     @Test
     void whoReadsGetsEverything() {

@@ -1,0 +1,122 @@
+package io.flotilla.broker.api.group;
+
+import static io.flotilla.model.security.AclOperation.DESCRIBE;
+import static io.flotilla.model.security.AclOperation.READ;
+
+import io.flotilla.broker.api.AuthorizedItems;
+import io.flotilla.broker.api.CallbackFuture;
+import io.flotilla.broker.coordinator.GroupCoordinatorService;
+import io.flotilla.broker.group.Assignment;
+import io.flotilla.broker.group.NamedTopic;
+import io.flotilla.broker.group.OffsetCommit;
+import io.flotilla.broker.group.OffsetResult;
+import io.flotilla.broker.security.Authorizer;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.proto.v1.GroupDescription;
+import io.flotilla.proto.v1.GroupPartitions;
+import io.flotilla.proto.v1.MemberDescription;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** The ACL checks that the native and Kafka's group requests share. Thread-safe. */
+record GroupAuthorizer(Authorizer acls) {
+    <T> CompletableFuture<T> ifAllowed(
+            CallContext caller, AclOperation operation, String group, Supplier<? extends CompletionStage<T>> action) {
+        return acls.ifAllowed(caller, operation, Resource.group(group), action);
+    }
+
+    Optional<FlotillaError> check(CallContext caller, AclOperation operation, String group) {
+        return acls.check(caller, operation, Resource.group(group));
+    }
+
+    Optional<FlotillaError> check(CallContext caller, AclOperation operation, NamedTopic topic) {
+        return acls.checkTopic(caller, operation, topic.name(), topic.id());
+    }
+
+    /** A member needs READ on its group, and DESCRIBE on the topics that it names. */
+    Optional<FlotillaError> checkMember(CallContext caller, String group, Collection<String> topics) {
+        return check(caller, READ, group)
+                .or(() -> topics.stream()
+                        .flatMap(topic -> acls.check(caller, DESCRIBE, Resource.topic(topic)).stream())
+                        .findFirst());
+    }
+
+    /** Needs READ on the group, and on each offset's topic. */
+    CompletableFuture<List<OffsetResult>> commit(
+            OffsetCommit commit, CallContext caller, GroupCoordinatorService shards) {
+        return ifAllowed(caller, READ, commit.group(), () -> {
+            var offsets = new AuthorizedItems<>(commit.offsets(), offset -> check(caller, READ, offset.topic()));
+            return offsets.run(
+                            List.<OffsetResult>of(),
+                            allowed -> CallbackFuture.<List<OffsetResult>>of(reply -> shards.commit(
+                                    new OffsetCommit(
+                                            commit.group(),
+                                            commit.memberId(),
+                                            commit.instanceId(),
+                                            commit.memberEpoch(),
+                                            allowed),
+                                    reply)))
+                    .thenApply(results -> offsets.merge(
+                            results,
+                            (offset, error) ->
+                                    new OffsetResult(offset.topic(), offset.partition(), Optional.of(error))));
+        });
+    }
+
+    /** DESCRIBE on the cluster lists every group. */
+    Predicate<String> listable(CallContext caller) {
+        boolean all = acls.allows(caller, DESCRIBE, Resource.CLUSTER);
+        return group -> all || acls.allows(caller, DESCRIBE, Resource.group(group));
+    }
+
+    /** Withholds the topics that a regular expression matched and the member may not see. */
+    Assignment visible(Assignment assignment, CallContext caller) {
+        return new Assignment(
+                assignment.memberEpoch(),
+                assignment.topics().stream()
+                        .filter(topic -> acls.mayDescribeTopic(caller, topic.topic()))
+                        .toList(),
+                assignment.heartbeatIntervalMs(),
+                assignment.sessionTimeoutMs(),
+                assignment.pending());
+    }
+
+    GroupDescription visible(GroupDescription group, CallContext caller) {
+        if (acls.isUnrestricted(caller.principal())) {
+            return group;
+        }
+        Predicate<String> topics = topic -> acls.mayDescribeTopic(caller, topic);
+        GroupDescription.Builder shown = group.toBuilder()
+                .clearOffsets()
+                .addAllOffsets(group.getOffsetsList().stream()
+                        .filter(offset -> topics.test(offset.getTopic().getName()))
+                        .toList());
+        for (MemberDescription.Builder member : shown.getMembersBuilderList()) {
+            MemberDescription all = member.build();
+            member.clearAssigned()
+                    .addAllAssigned(visible(all.getAssignedList(), topics))
+                    .clearTarget()
+                    .addAllTarget(visible(all.getTargetList(), topics));
+            member.getSubscriptionBuilder()
+                    .clearTopics()
+                    .addAllTopics(all.getSubscription().getTopicsList().stream()
+                            .filter(topics)
+                            .toList());
+        }
+        return shown.build();
+    }
+
+    private static List<GroupPartitions> visible(List<GroupPartitions> partitions, Predicate<String> topics) {
+        return partitions.stream()
+                .filter(each -> topics.test(each.getTopic().getName()))
+                .toList();
+    }
+}

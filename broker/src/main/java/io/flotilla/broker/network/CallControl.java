@@ -1,0 +1,15 @@
+package io.flotilla.broker.network;
+
+import io.flotilla.model.error.ErrorCode;
+import io.grpc.Attributes;
+import io.netty.channel.Channel;
+
+/** The transport of a call on the client listener. Call its methods on the channel's event loop. */
+public interface CallControl {
+    Attributes.Key<CallControl> ATTRIBUTE = Attributes.Key.create("flotilla-call-control");
+
+    Channel channel();
+
+    /** Fails the call, which its service sees as a cancellation. */
+    void refuse(ErrorCode code, String message);
+}

@@ -1,0 +1,215 @@
+package io.flotilla.broker.security;
+
+import com.google.common.cache.CacheBuilder;
+import com.google.common.io.BaseEncoding;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.ScramCredential;
+import io.flotilla.model.security.ScramMechanism;
+import io.flotilla.model.security.ScramUser;
+import io.flotilla.model.time.Clock;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Establishes who a client is, from its certificate, password or token. Failures are FlotillaExceptions. Thread-safe;
+ * only the methods that say so block.
+ */
+public final class Authenticator {
+    public static final String PLAIN = "PLAIN";
+    public static final String OAUTHBEARER = "OAUTHBEARER";
+
+    /** An address may fail this often at once, and then once per second. */
+    static final int FAILURES_BURST = 20;
+
+    private static final long FAILURE_NANOS = 1_000_000_000L;
+    private static final int ADDRESSES_MAX = 100_000;
+
+    private final Settings settings;
+    private final Supplier<Optional<MetadataImage>> metadata;
+    private final Authorizer authorizer;
+    private final Optional<TokenVerifier> tokens;
+    private final Executor workers;
+    private final Clock clock;
+    private final Map<String, TokenBucket> failures = CacheBuilder.newBuilder()
+            .maximumSize(ADDRESSES_MAX)
+            .<String, TokenBucket>build()
+            .asMap();
+
+    /** @param mechanisms the enabled SASL mechanisms; unless empty, a TLS client must authenticate */
+    public record Settings(boolean requiresTls, List<String> mechanisms) {}
+
+    /** @param workers check passwords and tokens */
+    public Authenticator(
+            Settings settings,
+            Supplier<Optional<MetadataImage>> metadata,
+            Authorizer authorizer,
+            Optional<TokenVerifier> tokens,
+            Executor workers,
+            Clock clock) {
+        this.settings = settings;
+        this.metadata = metadata;
+        this.authorizer = authorizer;
+        this.tokens = tokens;
+        this.workers = workers;
+        this.clock = clock;
+    }
+
+    public List<String> mechanisms() {
+        return settings.mechanisms();
+    }
+
+    /** The identity of a client that sends no password or token. */
+    public Identity ofConnection(@Nullable SSLSession tls, String host) {
+        if (tls == null && settings.requiresTls()) {
+            throw audited(
+                    host,
+                    FlotillaError.notApplied(
+                            ErrorCode.SSL_AUTHENTICATION_FAILED,
+                            "this listener requires TLS; use https, or security.protocol=SSL or SASL_SSL"));
+        }
+        Optional<Identity> certified = Optional.ofNullable(tls).flatMap(this::ofCertificate);
+        if (certified.isEmpty() && tls != null && !mechanisms().isEmpty()) {
+            throw audited(
+                    host,
+                    failed("this listener requires a password, a token or a client certificate")
+                            .error());
+        }
+        Identity identity = certified.orElse(Identity.ANONYMOUS);
+        if (!identity.isValid()) {
+            throw audited(host, FlotillaError.notApplied(ErrorCode.NETWORK_EXCEPTION, Identity.EXPIRED));
+        }
+        authorizer.requireReady(identity.principal());
+        return identity;
+    }
+
+    private Optional<Identity> ofCertificate(SSLSession tls) {
+        try {
+            var certificate = (X509Certificate) tls.getPeerCertificates()[0];
+            @SuppressWarnings("JavaUtilDate") // the type of the JDK's API
+            long expiresAtMs = certificate.getNotAfter().getTime();
+            return Optional.of(new Identity(
+                    Acl.USER + certificate.getSubjectX500Principal().getName(), () -> clock.wallMs() <= expiresAtMs));
+        } catch (SSLPeerUnverifiedException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Checks an HTTP {@code Authorization} header, Basic or Bearer. */
+    public CompletableFuture<Identity> ofHeader(String header, String host) {
+        return attempt(host, () -> {
+            String[] parts = header.strip().split(" +", 2);
+            if (parts.length == 2 && parts[0].equalsIgnoreCase("Bearer")) {
+                return ofToken(parts[1]);
+            }
+            boolean basic = parts.length == 2
+                    && parts[0].equalsIgnoreCase("Basic")
+                    && BaseEncoding.base64().canDecode(parts[1]);
+            String[] pair = (basic ? new String(BaseEncoding.base64().decode(parts[1]), StandardCharsets.UTF_8) : "")
+                    .split(":", 2);
+            if (pair.length < 2) {
+                throw failed("the authorization header must be 'Basic base64(user:password)' or 'Bearer token'");
+            }
+            if (mechanisms().equals(List.of(OAUTHBEARER))) {
+                throw failed("passwords are not in sasl.enabled.mechanisms; send a bearer token");
+            }
+            return ofPassword(pair[0], pair[1]);
+        });
+    }
+
+    /** Runs a check on a worker, unless the address has failed too often. A failure counts against it. */
+    public <T> CompletableFuture<T> attempt(String host, Supplier<T> check) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    TokenBucket failed = failures.get(host);
+                    if (failed != null && failed.delayNanos(clock.nanos()) > 0) {
+                        throw audited(
+                                host,
+                                FlotillaError.notApplied(
+                                                ErrorCode.THROTTLING_QUOTA_EXCEEDED,
+                                                "too many failed logins from " + host + "; retry in a second")
+                                        .withRetryAfterMs(1_000));
+                    }
+                    if (metadata.get().isEmpty()) {
+                        throw Authorizer.NOT_READY.exception();
+                    }
+                    try {
+                        return check.get();
+                    } catch (FlotillaException e) {
+                        failures.computeIfAbsent(
+                                        host,
+                                        any -> new TokenBucket((FAILURES_BURST - 1) * FAILURE_NANOS, clock.nanos()))
+                                .spend(FAILURE_NANOS, clock.nanos());
+                        throw audited(host, e.error());
+                    }
+                },
+                workers);
+    }
+
+    /** Blocks; only within {@link #attempt}. An unknown user takes as long as a wrong password. */
+    public Identity ofPassword(String user, String password) {
+        ScramMechanism mechanism = Stream.of(ScramMechanism.values())
+                .filter(each -> credential(user, each).isPresent())
+                .findFirst()
+                .orElse(ScramMechanism.SCRAM_SHA_256);
+        Optional<ScramCredential> stored = credential(user, mechanism);
+        byte[] salt = stored.map(ScramCredential::salt).orElseGet(() -> new byte[1]);
+        int iterations = stored.map(ScramCredential::iterations).orElse(ScramCredential.ITERATIONS_MIN);
+        ScramCredential given =
+                mechanism.credential(salt, mechanism.saltedPassword(password, salt, iterations), iterations);
+        if (!stored.equals(Optional.of(given))) {
+            throw wrongPassword();
+        }
+        return ofCredential(user, mechanism, given);
+    }
+
+    public Optional<ScramCredential> credential(String user, ScramMechanism mechanism) {
+        try {
+            var key = new ScramUser(user, mechanism);
+            return metadata.get().map(image -> image.security().credentials().get(key));
+        } catch (IllegalArgumentException invalidName) {
+            return Optional.empty();
+        }
+    }
+
+    /** The identity of a user who has proved to know this credential's password. */
+    public Identity ofCredential(String user, ScramMechanism mechanism, ScramCredential proved) {
+        return new Identity(Acl.USER + user, () -> credential(user, mechanism).equals(Optional.of(proved)));
+    }
+
+    /** Blocks; only within {@link #attempt}. */
+    public Identity ofToken(String token) {
+        TokenVerifier.Claims claims = tokens.filter(any -> mechanisms().contains(OAUTHBEARER))
+                .orElseThrow(() -> failed("this listener accepts no tokens; see sasl.oauthbearer.jwks.endpoint.url"))
+                .verify(token);
+        return new Identity(Acl.USER + claims.subject(), () -> clock.wallMs() < claims.expiresAtMs());
+    }
+
+    /** Does not name the user, in whose place people type passwords. */
+    public static FlotillaException wrongPassword() {
+        return failed("the user is unknown or the password is wrong");
+    }
+
+    public static FlotillaException failed(String reason) {
+        return FlotillaError.notApplied(ErrorCode.SASL_AUTHENTICATION_FAILED, "authentication failed: " + reason)
+                .exception();
+    }
+
+    private FlotillaException audited(String host, FlotillaError error) {
+        authorizer.audit().authenticationFailed(host, error.message());
+        return error.exception();
+    }
+}
