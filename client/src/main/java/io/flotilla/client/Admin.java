@@ -59,6 +59,7 @@ public final class Admin implements AutoCloseable {
     private final QuorumAdmin quorum;
     private final GroupAdmin groups;
     private final LogDirAdmin logDirs;
+    private final SecurityAdmin security;
     /** The newest revision that a change of ours has made. */
     private final AtomicLong revision = new AtomicLong();
 
@@ -80,6 +81,7 @@ public final class Admin implements AutoCloseable {
         this.quorum = new QuorumAdmin(new QuorumCalls(calls), ClientWiring.clock());
         this.groups = new GroupAdmin(new GroupCalls(calls));
         this.logDirs = new LogDirAdmin(calls);
+        this.security = new SecurityAdmin(calls);
         this.metadata = engine.metadata(random);
         this.lookup = new OffsetLookup(metadata, engine.fetches(), client.retries(), random);
         this.queries = new OffsetQueries(engine.loop(), lookup, config.apiTimeoutMs());
@@ -105,6 +107,11 @@ public final class Admin implements AutoCloseable {
         public void crashed(Throwable cause) {
             metadata.close();
         }
+    }
+
+    /** Returns the client for ACLs, users and quotas. */
+    public SecurityAdmin security() {
+        return security;
     }
 
     /** Creates topics. Each succeeds or fails independently; results are in request order. */

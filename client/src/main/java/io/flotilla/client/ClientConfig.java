@@ -21,7 +21,8 @@ public record ClientConfig(
         String clientId,
         long requestTimeoutMs,
         Backoff.Limits retries,
-        Backoff.Limits reconnects) {
+        Backoff.Limits reconnects,
+        SecurityConfig security) {
     public static final String BOOTSTRAP_SERVERS = "bootstrap.servers";
     public static final String CLIENT_ID = "client.id";
     public static final String REQUEST_TIMEOUT_MS = "request.timeout.ms";
@@ -49,25 +50,32 @@ public record ClientConfig(
         bootstrap = List.copyOf(bootstrap);
     }
 
+    /** Without TLS. */
+    public ClientConfig(
+            List<Endpoint> bootstrap,
+            String clientId,
+            long requestTimeoutMs,
+            Backoff.Limits retries,
+            Backoff.Limits reconnects) {
+        this(bootstrap, clientId, requestTimeoutMs, retries, reconnects, SecurityConfig.PLAINTEXT);
+    }
+
     /** Returns the common keys and the given client-specific keys, with their defaults. */
     static Map<String, String> withDefaults(Map<String, String> own) {
         Map<String, String> all = new TreeMap<>(DEFAULTS);
+        all.putAll(SecurityConfig.DEFAULTS);
         all.putAll(own);
         return all;
     }
 
     static ClientConfig of(ConfigValues values) {
-        String protocol = values.text(SECURITY_PROTOCOL);
-        if (!protocol.equalsIgnoreCase(PLAINTEXT)) {
-            throw new IllegalArgumentException(SECURITY_PROTOCOL + "=" + protocol
-                    + " is not supported: Flotilla has no TLS or SASL; use " + PLAINTEXT);
-        }
         return new ClientConfig(
                 values.endpoints(BOOTSTRAP_SERVERS),
                 values.text(CLIENT_ID),
                 values.integer(REQUEST_TIMEOUT_MS, 1),
                 limits(values, RETRY_BACKOFF_MS, RETRY_BACKOFF_MAX_MS),
-                limits(values, RECONNECT_BACKOFF_MS, RECONNECT_BACKOFF_MAX_MS));
+                limits(values, RECONNECT_BACKOFF_MS, RECONNECT_BACKOFF_MAX_MS),
+                SecurityConfig.of(values));
     }
 
     private static Backoff.Limits limits(ConfigValues values, String first, String longest) {

@@ -50,6 +50,6 @@ final class ClientWiring {
     }
 
     static TransportWiring transport(ClientConfig config) {
-        return new TransportWiring(config.clientId());
+        return new TransportWiring(config.clientId(), config.security().tls());
     }
 }

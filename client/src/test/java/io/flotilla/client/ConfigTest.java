@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 
 class ConfigTest {
     /** Shorter here, so that a dead leader is replaced fast; and there is no default list of brokers. */
-    private static final Set<String> UNLIKE_KAFKA =
-            Set.of("retry.backoff.ms", "retry.backoff.max.ms", "reconnect.backoff.ms", "bootstrap.servers");
+    private static final Set<String> UNLIKE_KAFKA = Set.of(
+            "retry.backoff.ms", "retry.backoff.max.ms", "reconnect.backoff.ms", "bootstrap.servers", "sasl.mechanism");
 
     private static ProducerConfig producer(String... settings) {
         return ProducerConfig.of(config(settings));
@@ -147,13 +147,12 @@ class ConfigTest {
     }
 
     @Test
-    void plaintextIsTheOnlySecurityProtocol() {
+    void plaintextIsTheDefaultSecurityProtocol() {
         for (var parser : parsers()) {
             assertThat(parser.apply(config("security.protocol", "PLAINTEXT")))
                     .isEqualTo(parser.apply(config("security.protocol", "plaintext")))
                     .isEqualTo(parser.apply(config()));
-            assertThatThrownBy(() -> parser.apply(config("security.protocol", "SASL_SSL")))
-                    .hasMessageContainingAll("security.protocol=SASL_SSL is not supported", "PLAINTEXT");
+            assertThat(parser.apply(config("security.protocol", "SSL"))).isNotEqualTo(parser.apply(config()));
         }
     }
 

@@ -115,7 +115,7 @@ final class RecordRouter {
 
     private long patienceNanos() {
         long blockNanos = TimeUnit.MILLISECONDS.toNanos(settings.batching().maxBlockMs());
-        return metadata.isComplete() ? Math.min(UNKNOWN_TOPIC_GRACE_NANOS, blockNanos) : blockNanos;
+        return metadata.isSettled() ? Math.min(UNKNOWN_TOPIC_GRACE_NANOS, blockNanos) : blockNanos;
     }
 
     private FlotillaError unroutable(PendingRecord record) {
@@ -126,10 +126,8 @@ final class RecordRouter {
                     "partition " + record.partition() + " does not exist: topic " + record.topic()
                             + " has partitions 0 to " + (topic.partitions().size() - 1));
         }
-        return metadata.isComplete()
-                ? FlotillaError.notApplied(
-                        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-                        "topic " + record.topic() + " does not exist; create it first")
+        return metadata.isSettled()
+                ? metadata.missing(record.topic(), "topic " + record.topic() + " does not exist; create it first")
                 : FlotillaError.notApplied(
                         ErrorCode.REQUEST_TIMED_OUT,
                         "no metadata received for topic " + record.topic() + " within max.block.ms "

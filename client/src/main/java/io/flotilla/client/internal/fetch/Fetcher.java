@@ -259,7 +259,7 @@ public final class Fetcher implements FetchLinks.Reader {
 
     private long missing(Cursor cursor, long now) {
         leaderMissing = true;
-        if (!metadata.isComplete() || metadata.view().has(cursor.partition) || cursor.pinned || cursor.asking) {
+        if (!metadata.isSettled() || metadata.view().has(cursor.partition) || cursor.pinned || cursor.asking) {
             return NEVER;
         }
         if (cursor.missingSinceNanos == NEVER) {
@@ -269,8 +269,7 @@ public final class Fetcher implements FetchLinks.Reader {
         if (left <= 0) {
             positions.fail(
                     cursor,
-                    FlotillaError.notApplied(
-                            ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "partition " + cursor.partition + " does not exist"));
+                    metadata.missing(cursor.partition.topic(), "partition " + cursor.partition + " does not exist"));
             return NEVER;
         }
         return left;

@@ -145,10 +145,10 @@ public final class OffsetLookup {
         if (inquiry.asked && left > 0) {
             return left;
         }
-        boolean missing = metadata.isComplete() && !metadata.view().has(inquiry.partition);
+        boolean missing = metadata.isSettled() && !metadata.view().has(inquiry.partition);
         if (missing && now - inquiry.startedNanos >= UNKNOWN_PARTITION_GRACE_NANOS) {
-            inquiry.end(FlotillaError.notApplied(
-                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "partition " + inquiry.partition + " does not exist"));
+            inquiry.end(
+                    metadata.missing(inquiry.partition.topic(), "partition " + inquiry.partition + " does not exist"));
             return NEVER;
         }
         if (left <= 0) {

@@ -2,6 +2,7 @@ package io.flotilla.client.internal.routing;
 
 import io.flotilla.client.internal.routing.MetadataUpdate.Point;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.ErrorKind;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.id.Endpoint;
@@ -9,6 +10,7 @@ import io.flotilla.model.id.TopicId;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -53,6 +55,12 @@ public final class MetadataFollower {
     private Point newest = Point.NONE;
     /** Whether the view holds everything that is followed now. */
     private boolean complete;
+
+    /** The followed topics that the last snapshot withheld. */
+    private final Set<String> unauthorized = new TreeSet<>();
+
+    /** Why the last watch failed, if a broker rejected this client's credentials or certificate. */
+    private Optional<FlotillaError> authenticationFailure = Optional.empty();
 
     private @Nullable Attempt attempt;
     private int ring;
@@ -107,6 +115,8 @@ public final class MetadataFollower {
         @Override
         public void broken(FlotillaError error) {
             if (attempt == this) {
+                authenticationFailure =
+                        Optional.of(error).filter(known -> known.code().kind() == ErrorKind.UNAUTHENTICATED);
                 leave(answered && now - startedNanos >= WORKED_AFTER_NANOS);
                 pauseNanos = Math.max(pauseNanos, TimeUnit.MILLISECONDS.toNanos(error.retryAfterMs()));
             }
@@ -141,6 +151,19 @@ public final class MetadataFollower {
     /** True once the view holds every followed topic that exists. */
     public boolean isComplete() {
         return complete;
+    }
+
+    /** Whether more metadata is unlikely to arrive: it is complete, or brokers reject this client. */
+    public boolean isSettled() {
+        return complete || authenticationFailure.isPresent();
+    }
+
+    /** The error for a topic or partition that the view lacks, once it is settled. */
+    public FlotillaError missing(String topic, String notFound) {
+        return authenticationFailure.orElseGet(() -> unauthorized.contains(topic)
+                ? FlotillaError.notApplied(
+                        ErrorCode.TOPIC_AUTHORIZATION_FAILED, "no ACL allows this client to access topic " + topic)
+                : FlotillaError.notApplied(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, notFound));
     }
 
     /** Adds a topic to those that are followed; its state appears in the view after a round trip. */
@@ -306,6 +329,11 @@ public final class MetadataFollower {
             leave(false);
             return;
         }
+        if (update.snapshot()) {
+            unauthorized.clear();
+            run.forEach(part -> unauthorized.addAll(part.topics().unauthorized()));
+        }
+        authenticationFailure = Optional.empty();
         view = next;
         point = update.point();
         newest = point;

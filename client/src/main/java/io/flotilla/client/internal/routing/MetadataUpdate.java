@@ -29,5 +29,9 @@ public record MetadataUpdate(Point point, boolean snapshot, boolean last, Broker
     }
 
     /** Topics that changed, whole, and ids of those that were deleted. */
-    public record Topics(List<TopicView> changed, List<TopicId> removed) {}
+    public record Topics(List<TopicView> changed, List<TopicId> removed, List<String> unauthorized) {
+        public Topics(List<TopicView> changed, List<TopicId> removed) {
+            this(changed, removed, List.of());
+        }
+    }
 }

@@ -172,7 +172,7 @@ public final class AdminCalls {
     }
 
     /** Makes one call, which must be safe to repeat. */
-    <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
+    public <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
         return call(method, request, Optional.empty());
     }
 

@@ -3,7 +3,9 @@ package io.flotilla.client.internal.rpc;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.model.id.Endpoint;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -16,6 +18,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -27,16 +30,21 @@ public final class TransportWiring implements AutoCloseable {
     private static final int KEEPALIVE_TIME_S = 10;
     private static final int KEEPALIVE_TIMEOUT_S = 5;
 
+    private static final Metadata.Key<String> CLIENT_ID =
+            Metadata.Key.of("flotilla-client-id", Metadata.ASCII_STRING_MARSHALLER);
+
     private final EventLoopGroup events;
     private final String clientId;
+    private final Optional<SecureChannels> security;
     private final ChannelPool channels = new ChannelPool(this::connect);
 
     /**
      * Starts the event loop.
      *
-     * @param clientId told to brokers as the user agent; empty for none
+     * @param clientId sent with every call; empty for none
      */
-    public TransportWiring(String clientId) {
+    public TransportWiring(String clientId, Optional<SecureChannels.Settings> tls) {
+        this.security = tls.map(SecureChannels::new);
         var threads = new DefaultThreadFactory("flotilla-client-io", true);
         this.clientId = clientId;
         this.events = new MultiThreadIoEventLoopGroup(
@@ -60,7 +68,6 @@ public final class TransportWiring implements AutoCloseable {
 
     private ManagedChannel connect(Endpoint broker) {
         NettyChannelBuilder builder = to(broker)
-                .usePlaintext()
                 .directExecutor()
                 .eventLoopGroup(events)
                 .channelFactory(TransportWiring::socket, InetSocketAddress.class)
@@ -70,9 +77,13 @@ public final class TransportWiring implements AutoCloseable {
                 .keepAliveTime(KEEPALIVE_TIME_S, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEPALIVE_TIMEOUT_S, TimeUnit.SECONDS)
                 .disableRetry();
-        return clientId.isEmpty()
-                ? builder.build()
-                : builder.userAgent(clientId).build();
+        security.ifPresentOrElse(tls -> tls.configure(builder), builder::usePlaintext);
+        if (!clientId.isEmpty()) {
+            var headers = new Metadata();
+            headers.put(CLIENT_ID, clientId.replaceAll("[^ -~]", "?"));
+            builder.userAgent(clientId).intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
+        }
+        return builder.build();
     }
 
     private static Channel socket() {

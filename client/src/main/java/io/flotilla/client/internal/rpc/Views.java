@@ -35,7 +35,8 @@ public final class Views {
                 new MetadataUpdate.Brokers(brokers(message.getBrokersList()), message.getRemovedBrokersList()),
                 new MetadataUpdate.Topics(
                         message.getTopicsList().stream().map(Views::topic).toList(),
-                        message.getRemovedTopicsList().stream().map(Ids::topic).toList()));
+                        message.getRemovedTopicsList().stream().map(Ids::topic).toList(),
+                        message.getUnauthorizedTopicsList()));
     }
 
     /** The brokers that have an endpoint for clients. */

@@ -1,0 +1,80 @@
+package io.flotilla.client;
+
+import io.flotilla.client.internal.config.ConfigValues;
+import io.flotilla.client.internal.rpc.SecureChannels;
+import io.flotilla.client.internal.security.Login;
+import io.flotilla.client.internal.security.StoreFile;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** A client's TLS and login settings, from Kafka's keys. Immutable; its string form omits the secrets. */
+public final class SecurityConfig {
+    /** No TLS and no login. */
+    public static final SecurityConfig PLAINTEXT = new SecurityConfig(Optional.empty());
+
+    private static final String HOST_CHECK = "ssl.endpoint.identification.algorithm";
+
+    static final Map<String, String> DEFAULTS = Map.ofEntries(
+            Map.entry("ssl.truststore.location", ""),
+            Map.entry("ssl.truststore.type", "JKS"),
+            Map.entry("ssl.truststore.password", ""),
+            Map.entry("ssl.keystore.location", ""),
+            Map.entry("ssl.keystore.type", "JKS"),
+            Map.entry("ssl.keystore.password", ""),
+            Map.entry("ssl.key.password", ""),
+            Map.entry(HOST_CHECK, "https"),
+            Map.entry(Login.MECHANISM, "SCRAM-SHA-256"),
+            Map.entry(Login.JAAS_CONFIG, ""),
+            Map.entry(Login.TOKEN_URL, ""));
+
+    private final Optional<SecureChannels.Settings> tls;
+
+    private SecurityConfig(Optional<SecureChannels.Settings> tls) {
+        this.tls = tls;
+    }
+
+    static SecurityConfig of(ConfigValues values) {
+        String protocol = values.choice(ClientConfig.SECURITY_PROTOCOL, List.of("plaintext", "ssl", "sasl_ssl"));
+        for (String key : new TreeSet<>(DEFAULTS.keySet())) {
+            boolean used = key.startsWith("sasl.") ? protocol.equals("sasl_ssl") : !protocol.equals("plaintext");
+            if (!used && !values.text(key).isEmpty() && (key.endsWith(".location") || key.equals(Login.JAAS_CONFIG))) {
+                throw new IllegalArgumentException(key + " has no effect with " + ClientConfig.SECURITY_PROTOCOL + "="
+                        + values.text(ClientConfig.SECURITY_PROTOCOL) + "; remove it, or use SSL or SASL_SSL");
+            }
+        }
+        if (protocol.equals("plaintext")) {
+            return PLAINTEXT;
+        }
+        for (String store : List.of(StoreFile.KEYSTORE, StoreFile.TRUSTSTORE)) {
+            values.choice(store + ".type", List.of("pem", "pkcs12", "jks"));
+        }
+        return new SecurityConfig(Optional.of(new SecureChannels.Settings(
+                StoreFile.of(StoreFile.KEYSTORE, values::text),
+                StoreFile.of(StoreFile.TRUSTSTORE, values::text),
+                !values.text(HOST_CHECK).isEmpty()
+                        && values.choice(HOST_CHECK, List.of("https")).equals("https"),
+                protocol.equals("sasl_ssl") ? Optional.of(Login.of(values)) : Optional.empty())));
+    }
+
+    Optional<SecureChannels.Settings> tls() {
+        return tls;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof SecurityConfig that && tls.equals(that.tls);
+    }
+
+    @Override
+    public int hashCode() {
+        return tls.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return tls.map(Object::toString).orElse("PLAINTEXT");
+    }
+}

@@ -1,0 +1,131 @@
+package io.flotilla.client.internal.rpc;
+
+import com.google.common.base.Throwables;
+import io.flotilla.client.internal.security.KeyMaterial;
+import io.flotilla.client.internal.security.Login;
+import io.flotilla.client.internal.security.StoreFile;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.wire.StatusErrors;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.ssl.SslContext;
+import java.io.IOException;
+import java.security.cert.CertificateException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Adds TLS and the login to a client's channels, and reports a rejected certificate as an error that is not retried.
+ * Thread-safe.
+ */
+public final class SecureChannels implements ClientInterceptor {
+    private static final Logger LOG = LoggerFactory.getLogger(SecureChannels.class);
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+    private static final Pattern CERTIFICATE_ALERT = Pattern.compile("(?i)alert.*(certificate|unknown_ca)");
+
+    private final KeyMaterial material;
+    private final SslContext context;
+    private final Optional<Login> login;
+
+    /** The last header that could be read, for while a token file is being replaced. */
+    private volatile String header;
+
+    /** A client's settings for {@code SSL} or {@code SASL_SSL}. */
+    public record Settings(
+            StoreFile keyStore, StoreFile trustStore, boolean verifiesHostNames, Optional<Login> login) {}
+
+    /** Throws IllegalArgumentException if a file cannot be loaded. */
+    SecureChannels(Settings settings) {
+        try {
+            this.material = new KeyMaterial(settings.keyStore(), settings.trustStore(), certificate -> {});
+            this.context = GrpcSslContexts.forClient()
+                    .keyManager(material.keyManager())
+                    .trustManager(material.trustManager(
+                            settings.verifiesHostNames(), certificate -> {}, CertificateException::new))
+                    .build();
+            this.login = settings.login();
+            this.header = login.isPresent() ? login.get().header() : "";
+        } catch (IOException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
+    /** Each new channel uses the current files. */
+    void configure(NettyChannelBuilder builder) {
+        try {
+            material.reload();
+        } catch (IOException e) {
+            LOG.warn("Keeping the earlier certificates: {}", e.getMessage());
+        }
+        builder.sslContext(context).intercept(this);
+    }
+
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+        return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+            @Override
+            public void start(ClientCall.Listener<R> listener, Metadata headers) {
+                login.ifPresent(credentials -> headers.put(AUTHORIZATION, header(credentials)));
+                super.start(explaining(listener, next.authority()), headers);
+            }
+        };
+    }
+
+    private String header(Login credentials) {
+        try {
+            header = credentials.header();
+        } catch (IOException e) {
+            LOG.warn("Keeping the earlier token: {}", e.getMessage());
+        }
+        return header;
+    }
+
+    private static <R> ClientCall.Listener<R> explaining(ClientCall.Listener<R> listener, String broker) {
+        return new SimpleForwardingClientCallListener<>(listener) {
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+                Optional<String> reason = Optional.ofNullable(status.getCause()).flatMap(SecureChannels::rejection);
+                if (reason.isEmpty()) {
+                    super.onClose(status, trailers);
+                    return;
+                }
+                StatusRuntimeException error = StatusErrors.toStatus(FlotillaError.notApplied(
+                        ErrorCode.SSL_AUTHENTICATION_FAILED, "TLS with " + broker + " failed: " + reason.get()));
+                super.onClose(error.getStatus(), Objects.requireNonNull(error.getTrailers()));
+            }
+        };
+    }
+
+    /** Empty for a timeout or a lost connection, which a retry may get past. */
+    private static Optional<String> rejection(Throwable failure) {
+        for (Throwable cause : Throwables.getCausalChain(failure)) {
+            String message = String.valueOf(cause.getMessage());
+            if (cause instanceof CertificateException) {
+                return Optional.of(message);
+            }
+            if (cause instanceof SSLException
+                    && CERTIFICATE_ALERT.matcher(message).find()) {
+                return Optional.of(
+                        "the broker rejected this client's certificate; its log has the reason (" + message + ")");
+            }
+        }
+        return Optional.empty();
+    }
+}
