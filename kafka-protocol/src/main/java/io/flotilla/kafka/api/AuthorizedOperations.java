@@ -1,26 +1,37 @@
 package io.flotilla.kafka.api;
 
+import static io.flotilla.model.security.AclOperation.ALTER;
+import static io.flotilla.model.security.AclOperation.ALTER_CONFIGS;
+import static io.flotilla.model.security.AclOperation.CREATE;
+import static io.flotilla.model.security.AclOperation.DELETE;
+import static io.flotilla.model.security.AclOperation.DESCRIBE;
+import static io.flotilla.model.security.AclOperation.DESCRIBE_CONFIGS;
+import static io.flotilla.model.security.AclOperation.READ;
+import static io.flotilla.model.security.AclOperation.WRITE;
+
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
 import java.util.stream.Stream;
-import org.apache.kafka.common.acl.AclOperation;
 
-/** The bit fields of KIP-430. There are no ACLs, so every operation on a resource is allowed. */
+/** The bit fields of KIP-430: what the caller may do with a resource. */
 final class AuthorizedOperations {
-    static final int TOPIC =
-            of(AclOperation.CREATE, AclOperation.ALTER, AclOperation.READ, AclOperation.WRITE, AclOperation.DELETE);
-    static final int CLUSTER =
-            of(AclOperation.CREATE, AclOperation.ALTER, AclOperation.CLUSTER_ACTION, AclOperation.IDEMPOTENT_WRITE);
-    static final int GROUP = of(AclOperation.READ, AclOperation.DELETE);
-
     /** The field's value if the client did not ask. */
     static final int OMITTED = Integer.MIN_VALUE;
 
     private AuthorizedOperations() {}
 
-    private static int of(AclOperation... specific) {
-        Stream<AclOperation> common =
-                Stream.of(AclOperation.DESCRIBE, AclOperation.DESCRIBE_CONFIGS, AclOperation.ALTER_CONFIGS);
-        return Stream.concat(common, Stream.of(specific))
-                .mapToInt(operation -> 1 << operation.code())
+    static int of(Resource resource, KafkaContext context, CallContext caller) {
+        Stream<AclOperation> specific = switch (resource.type()) {
+            case TOPIC -> Stream.of(CREATE, ALTER, READ, WRITE, DELETE);
+            case CLUSTER -> Stream.of(CREATE, ALTER, AclOperation.CLUSTER_ACTION, AclOperation.IDEMPOTENT_WRITE);
+            case GROUP -> Stream.of(READ, DELETE);
+        };
+        return Stream.concat(Stream.of(DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS), specific)
+                .filter(operation -> context.authorizer().allows(caller, operation, resource))
+                .mapToInt(operation -> 1
+                        << org.apache.kafka.common.acl.AclOperation.valueOf(operation.name())
+                                .code())
                 .sum();
     }
 }

@@ -15,6 +15,7 @@ import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.Resource;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -114,7 +115,6 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
     }
 
     private CompletionStage<DescribeGroupsResponseData> describeClassic(DescribeGroupsRequestData body) {
-        int operations = body.includeAuthorizedOperations() ? AuthorizedOperations.GROUP : AuthorizedOperations.OMITTED;
         return each(
                         body.groups(),
                         group -> api().describe(group, caller),
@@ -122,9 +122,15 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
                                 .map(GroupAdminHandler::classic)
                                 .orElseGet(() -> asClassic(found))
                                 .setGroupId(group)
-                                .setAuthorizedOperations(operations),
+                                .setAuthorizedOperations(operations(group, body.includeAuthorizedOperations())),
                         this::classicFailure)
                 .thenApply(groups -> new DescribeGroupsResponseData().setGroups(groups));
+    }
+
+    private int operations(String group, boolean requested) {
+        return requested
+                ? AuthorizedOperations.of(Resource.group(group), context, caller)
+                : AuthorizedOperations.OMITTED;
     }
 
     private DescribedGroup classicFailure(String group, FlotillaError error) {
@@ -197,11 +203,11 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
     }
 
     private CompletionStage<ConsumerGroupDescribeResponseData> describeConsumer(ConsumerGroupDescribeRequestData body) {
-        int operations = body.includeAuthorizedOperations() ? AuthorizedOperations.GROUP : AuthorizedOperations.OMITTED;
         return each(
                         body.groupIds(),
                         group -> api().describe(group, caller),
-                        (group, found) -> consumer(found).setAuthorizedOperations(operations),
+                        (group, found) -> consumer(found)
+                                .setAuthorizedOperations(operations(group, body.includeAuthorizedOperations())),
                         GroupAdminHandler::consumerFailure)
                 .thenApply(groups -> new ConsumerGroupDescribeResponseData().setGroups(groups));
     }

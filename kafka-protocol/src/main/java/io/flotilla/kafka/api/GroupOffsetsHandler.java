@@ -10,6 +10,8 @@ import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
 import io.flotilla.proto.v1.GroupPartitions;
 import io.flotilla.proto.v1.TopicRef;
@@ -175,6 +177,14 @@ record GroupOffsetsHandler(KafkaContext context) {
         Map<String, SortedMap<Integer, OffsetFetchResponsePartitions>> topics = new TreeMap<>();
         boolean all = group.topics() == null;
         for (OffsetFetchRequestTopics topic : all ? List.<OffsetFetchRequestTopics>of() : group.topics()) {
+            if (context.authorizer()
+                    .check(caller, AclOperation.DESCRIBE, Resource.topic(topic.name()))
+                    .isPresent()) {
+                topic.partitionIndexes()
+                        .forEach(partition -> entry(topics, topic.name(), partition)
+                                .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code()));
+                continue;
+            }
             request.addPartitions(GroupPartitions.newBuilder()
                     .setTopic(TopicRef.newBuilder().setName(topic.name()))
                     .addAllPartitions(topic.partitionIndexes()));
@@ -187,7 +197,8 @@ record GroupOffsetsHandler(KafkaContext context) {
                     if (failure != null) {
                         response.setErrorCode(KafkaErrors.ofOffsetFetch(KafkaErrors.of(failure))
                                 .code());
-                    } else if (all || !topics.isEmpty()) { // the native API takes an empty list to mean all
+                    } else if (all
+                            || request.getPartitionsCount() > 0) { // the native API takes an empty list to mean all
                         found.getOffsetsList()
                                 .forEach(offset -> entry(
                                                 topics, offset.getTopic().getName(), offset.getPartition())
@@ -231,7 +242,10 @@ record GroupOffsetsHandler(KafkaContext context) {
                                             .setCommittedOffset(partition.committedOffset())
                                             .setCommittedLeaderEpoch(partition.committedLeaderEpoch())
                                             .setMetadata(partition.metadata())
-                                            .setErrorCode(group.errorCode()))
+                                            .setErrorCode(
+                                                    group.errorCode() == Errors.NONE.code()
+                                                            ? partition.errorCode()
+                                                            : group.errorCode()))
                                     .toList()));
         }
         return response;

@@ -7,7 +7,9 @@ import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.proto.v1.InitProducerResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -29,7 +31,6 @@ public final class KafkaApis {
 
     private final KafkaContext context;
     private final ScheduledExecutorService loop;
-    private final String host;
     private final ProduceHandler produce;
     private final FetchApi fetch;
 
@@ -37,18 +38,15 @@ public final class KafkaApis {
     private boolean javaClient;
 
     /** @param memory counts what conversion adds to a request */
-    public KafkaApis(KafkaContext context, ScheduledExecutorService loop, String host, CallMemory memory) {
+    public KafkaApis(KafkaContext context, ScheduledExecutorService loop, CallMemory memory) {
         this.context = context;
         this.loop = loop;
-        this.host = host;
         this.produce = new ProduceHandler(context, memory);
         this.fetch = new FetchApi(context.data());
     }
 
     /** Starts a request. The previous one must have been submitted. */
-    public PendingResponse handle(KafkaRequest request) {
-        var caller = new CallContext(
-                CallContext.ANONYMOUS, request.clientId(), host, context.data().listener(), Long.MAX_VALUE, "");
+    public PendingResponse handle(KafkaRequest request, CallContext caller) {
         return switch (request.api()) {
             case PRODUCE -> produce.handle(request, caller);
             case FETCH -> PendingResponse.of(new PendingFetch(context, fetch, loop, request, caller).start());
@@ -62,7 +60,6 @@ public final class KafkaApis {
             case OFFSET_COMMIT -> PendingResponse.of(new GroupOffsetsHandler(context).commit(request, caller));
             case OFFSET_FETCH -> PendingResponse.of(new GroupOffsetsHandler(context).fetch(request, caller));
             case INIT_PRODUCER_ID -> PendingResponse.of(initProducerId(request, caller));
-            case API_VERSIONS -> PendingResponse.of(CompletableFuture.completedFuture(apiVersions(request)));
             case JOIN_GROUP, SYNC_GROUP, HEARTBEAT, LEAVE_GROUP, CONSUMER_GROUP_HEARTBEAT ->
                 orError(
                         request,
@@ -78,19 +75,25 @@ public final class KafkaApis {
                         request,
                         KafkaErrors::ofCoordinator,
                         () -> new GroupOffsetsHandler(context).delete(request, caller));
+            default -> orError(request, KafkaErrors::ofAdmin, () -> administer(request, caller));
+        };
+    }
+
+    private CompletionStage<? extends ApiMessage> administer(KafkaRequest request, CallContext caller) {
+        return switch (request.api()) {
             case CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, DELETE_RECORDS ->
-                orError(request, KafkaErrors::ofAdmin, () -> new TopicsHandler(context, request, caller).handle());
+                new TopicsHandler(context, request, caller).handle();
             case DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS ->
-                orError(request, KafkaErrors::ofAdmin, () -> new ConfigsHandler(context, request, caller).handle());
+                new ConfigsHandler(context, request, caller).handle();
             case ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, LIST_PARTITION_REASSIGNMENTS ->
-                orError(request, KafkaErrors::ofAdmin, () -> new ReplicasHandler(context, request, caller).handle());
-            case DESCRIBE_LOG_DIRS, ALTER_REPLICA_LOG_DIRS ->
-                orError(request, KafkaErrors::ofAdmin, () -> new LogDirsHandler(context, request, caller).handle());
-            case DESCRIBE_QUORUM ->
-                orError(request, KafkaErrors::ofAdmin, () -> new QuorumHandler(context).describe(caller));
-            case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS ->
-                PendingResponse.of(CompletableFuture.completedFuture(
-                        request.errorResponse(Errors.SECURITY_DISABLED, "Flotilla has no authorizer")));
+                new ReplicasHandler(context, request, caller).handle();
+            case DESCRIBE_LOG_DIRS, ALTER_REPLICA_LOG_DIRS -> new LogDirsHandler(context, request, caller).handle();
+            case DESCRIBE_QUORUM -> new QuorumHandler(context).describe(caller);
+            case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS -> new AclsHandler(context, request, caller).handle();
+            case DESCRIBE_USER_SCRAM_CREDENTIALS, ALTER_USER_SCRAM_CREDENTIALS ->
+                new UsersHandler(context, request, caller).handle();
+            case DESCRIBE_CLIENT_QUOTAS, ALTER_CLIENT_QUOTAS -> new QuotasHandler(context, request, caller).handle();
+            default -> throw new IllegalStateException(request.api() + " has no handler here");
         };
     }
 
@@ -107,7 +110,7 @@ public final class KafkaApis {
                 }));
     }
 
-    private ApiVersionsResponseData apiVersions(KafkaRequest request) {
+    public ApiVersionsResponseData apiVersions(KafkaRequest request) {
         var response = new ApiVersionsResponseData();
         for (SupportedApi api : SupportedApi.values()) {
             response.apiKeys().add(api.advertised());
@@ -134,10 +137,14 @@ public final class KafkaApis {
                     response.setErrorCode(noTransactions().code()));
         }
         CompletableFuture<InitProducerResponse> id =
-                ProduceApi.initProducer(context.apis().producerIds(), caller);
+                ProduceApi.initProducer(context.apis().producerIds(), context.authorizer(), caller);
         Future<?> timer = loop.schedule(() -> id.cancel(false), PRODUCER_ID_WAIT_SECONDS, TimeUnit.SECONDS);
         return id.handle((allocated, failure) -> {
             timer.cancel(false);
+            if (failure instanceof FlotillaException known
+                    && known.error().code() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED) {
+                return response.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
+            }
             return failure == null
                     ? response.setProducerId(allocated.getProducerId()).setProducerEpoch((short) 0)
                     : response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());

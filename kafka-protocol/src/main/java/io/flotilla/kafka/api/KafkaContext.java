@@ -8,8 +8,10 @@ import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.ProducerIdSource;
 import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.metadata.MetadataApi;
+import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.network.ThrottledWarning;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.MetadataImage;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +30,7 @@ public record KafkaContext(
         Apis apis,
         RevisionWaiter revisions,
         MemoryBudget budget,
+        ClientSecurity security,
         Executor converters,
         ThrottledWarning warning) {
     private static final int WARNING_CHARS_MAX = 700;
@@ -52,6 +55,10 @@ public record KafkaContext(
 
     int brokerId() {
         return settings.brokerId();
+    }
+
+    Authorizer authorizer() {
+        return security.authorizer();
     }
 
     AdminApi admin() {

@@ -10,6 +10,8 @@ import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
 import io.flotilla.proto.v1.CreateTopicResult;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import java.util.List;
@@ -47,11 +49,10 @@ record MetadataHandler(KafkaContext context) {
         MetadataRequestData body = request.body(MetadataRequestData.class);
         if (body.topics() == null || (request.version() == 0 && body.topics().isEmpty())) {
             return image(caller).thenApply(image -> {
-                MetadataResponseData response = cluster(image, body);
-                image.topics()
-                        .byName()
-                        .values()
-                        .forEach(topic -> response.topics().add(topic(topic, image, body)));
+                MetadataResponseData response = cluster(image, body, caller);
+                image.topics().byName().values().stream()
+                        .filter(topic -> context.authorizer().mayDescribeTopic(caller, topic.name()))
+                        .forEach(topic -> response.topics().add(topic(topic, image, body, caller)));
                 return response;
             });
         }
@@ -66,10 +67,10 @@ record MetadataHandler(KafkaContext context) {
                                 : context.currentImage(caller))
                 .thenCompose(image -> autoCreate(topics, image, body, caller).thenApply(errors -> {
                     MetadataImage now = errors.isEmpty() ? image : context.image();
-                    MetadataResponseData response = cluster(now, body);
+                    MetadataResponseData response = cluster(now, body, caller);
                     topics.forEach(wanted -> response.topics()
-                            .add(find(wanted, now)
-                                    .map(topic -> topic(topic, now, body))
+                            .add(denied(wanted, caller)
+                                    .or(() -> find(wanted, now).map(topic -> topic(topic, now, body, caller)))
                                     .orElseGet(() -> unknown(wanted, errors))));
                     return response;
                 }));
@@ -84,6 +85,7 @@ record MetadataHandler(KafkaContext context) {
                     .filter(topic -> !isById(topic) && find(topic, image).isEmpty())
                     .map(MetadataRequestTopic::name)
                     .filter(name -> TopicName.defect(name).isEmpty() && !InternalTopics.contains(name))
+                    .filter(name -> context.authorizer().mayDescribeTopic(caller, name))
                     .limit(AUTO_CREATED_MAX)
                     .forEach(name -> request.addTopicsBuilder().setName(name));
         }
@@ -123,7 +125,7 @@ record MetadataHandler(KafkaContext context) {
                                     .setPort(broker.port())
                                     .setRack(broker.rack())));
             if (body.includeClusterAuthorizedOperations()) {
-                response.setClusterAuthorizedOperations(AuthorizedOperations.CLUSTER);
+                response.setClusterAuthorizedOperations(AuthorizedOperations.of(Resource.CLUSTER, context, caller));
             }
             return response.setClusterId(image.clusterId()).setControllerId(controllerId(image));
         });
@@ -133,7 +135,7 @@ record MetadataHandler(KafkaContext context) {
         return context.revisions().await(1, caller.until(context.nowNanos() + WAIT_NANOS));
     }
 
-    private MetadataResponseData cluster(MetadataImage image, MetadataRequestData body) {
+    private MetadataResponseData cluster(MetadataImage image, MetadataRequestData body, CallContext caller) {
         var response =
                 new MetadataResponseData().setClusterId(image.clusterId()).setControllerId(controllerId(image));
         LiveBroker.all(image)
@@ -144,7 +146,7 @@ record MetadataHandler(KafkaContext context) {
                                 .setPort(broker.port())
                                 .setRack(broker.rack())));
         return body.includeClusterAuthorizedOperations()
-                ? response.setClusterAuthorizedOperations(AuthorizedOperations.CLUSTER)
+                ? response.setClusterAuthorizedOperations(AuthorizedOperations.of(Resource.CLUSTER, context, caller))
                 : response;
     }
 
@@ -166,6 +168,19 @@ record MetadataHandler(KafkaContext context) {
                 : image.topics().named(topic.name());
     }
 
+    /** As in Kafka, a denied name does not reveal whether the topic exists. */
+    private Optional<MetadataResponseTopic> denied(MetadataRequestTopic topic, CallContext caller) {
+        boolean byId = isById(topic);
+        return context.authorizer()
+                .checkTopic(
+                        caller,
+                        AclOperation.DESCRIBE,
+                        byId ? "" : topic.name(),
+                        byId ? Optional.of(TopicIds.of(topic.topicId())) : Optional.empty())
+                .map(error -> unknown(topic, Map.of())
+                        .setErrorCode(KafkaErrors.ofAdmin(error).code()));
+    }
+
     private static MetadataResponseTopic unknown(MetadataRequestTopic topic, Map<String, Errors> creationErrors) {
         if (isById(topic)) {
             return new MetadataResponseTopic()
@@ -179,7 +194,8 @@ record MetadataHandler(KafkaContext context) {
         return new MetadataResponseTopic().setName(topic.name()).setErrorCode(error.code());
     }
 
-    private static MetadataResponseTopic topic(TopicImage topic, MetadataImage image, MetadataRequestData body) {
+    private MetadataResponseTopic topic(
+            TopicImage topic, MetadataImage image, MetadataRequestData body, CallContext caller) {
         var described = new MetadataResponseTopic()
                 .setName(topic.name())
                 .setTopicId(TopicIds.toUuid(topic.id()))
@@ -201,7 +217,8 @@ record MetadataHandler(KafkaContext context) {
                                     .toList()));
         }
         return body.includeTopicAuthorizedOperations()
-                ? described.setTopicAuthorizedOperations(AuthorizedOperations.TOPIC)
+                ? described.setTopicAuthorizedOperations(
+                        AuthorizedOperations.of(Resource.topic(topic.name()), context, caller))
                 : described;
     }
 

@@ -17,7 +17,7 @@ public record PendingResponse(
         CompletableFuture<?> consumed,
         CompletableFuture<Optional<ApiMessage>> response) {
     /** For a request that keeps nothing of its frame. */
-    static PendingResponse of(CompletableFuture<? extends ApiMessage> response) {
+    public static PendingResponse of(CompletableFuture<? extends ApiMessage> response) {
         CompletableFuture<?> done = CompletableFuture.completedFuture(Optional.empty());
         return new PendingResponse(done, done, CompletableFutures.transform(response, Optional::of));
     }

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FrameReader {
     private static final int TLS_HANDSHAKE = 0x1603;
+    private static final int UNAUTHENTICATED_BYTES_MAX = 64 << 10;
 
     private final ByteBufAllocator allocator;
     private final MemoryBudget.Connection memory;
@@ -59,12 +60,12 @@ final class FrameReader {
 
     /** The next frame, or null until more bytes or memory are available. Throws {@link InvalidFrameException}. */
     @Nullable
-    Frame next() {
+    Frame next(boolean authenticated) {
         if (reservation == null) {
             if (!fill(prefix)) {
                 return null;
             }
-            reservation = memory.reserve(checkedLength(), onGranted);
+            reservation = memory.reserve(checkedLength(authenticated), onGranted);
         }
         if (!reservation.isGranted()) {
             return null;
@@ -87,10 +88,14 @@ final class FrameReader {
         return frame;
     }
 
-    private int checkedLength() {
+    private int checkedLength(boolean authenticated) {
         int length = prefix.getInt(0);
         if (length >>> Short.SIZE == TLS_HANDSHAKE) {
             throw new InvalidFrameException("it began a TLS handshake; set security.protocol=PLAINTEXT");
+        }
+        if (!authenticated && length > UNAUTHENTICATED_BYTES_MAX) {
+            throw new InvalidFrameException("a request before authentication has " + length + " bytes; the limit is "
+                    + UNAUTHENTICATED_BYTES_MAX);
         }
         if (length < KafkaRequest.FRAME_BYTES_MIN || length > ListenerOptions.MESSAGE_BYTES_MAX) {
             throw new InvalidFrameException("a request has " + length + " bytes; the limits are "

@@ -1,15 +1,21 @@
 package io.flotilla.kafka.rpc;
 
 import com.google.common.base.Ascii;
+import com.google.common.primitives.Ints;
+import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.kafka.api.KafkaApis;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.kafka.api.PendingResponse;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.SupportedApi;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.security.QuotaKey;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -18,19 +24,28 @@ import io.netty.channel.ChannelPromise;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
+import java.util.EnumSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +62,9 @@ final class KafkaConnection extends ChannelDuplexHandler {
 
     private static final int CLIENT_ID_CHARS_MAX = 100;
 
+    private static final Set<SupportedApi> PUBLIC_APIS =
+            EnumSet.of(SupportedApi.API_VERSIONS, SupportedApi.SASL_HANDSHAKE, SupportedApi.SASL_AUTHENTICATE);
+
     private final Channel channel;
     private final KafkaContext broker;
     private final MemoryBudget.Connection memory;
@@ -56,6 +74,8 @@ final class KafkaConnection extends ChannelDuplexHandler {
 
     private final FrameReader frames;
     private final KafkaApis apis;
+    private final SaslSession session;
+    private final String host;
     private final Queue<InFlight> inFlight = new ArrayDeque<>();
 
     /** A complete request that waits for those before it. */
@@ -64,15 +84,21 @@ final class KafkaConnection extends ChannelDuplexHandler {
     /** The last request is still being converted. */
     private boolean submitting;
 
+    /** Over a byte quota, the connection reads no request until a timer clears this. */
+    private boolean muted;
+
     private boolean lastWasProduce;
+    private @Nullable Future<?> unmuteTimer;
     private int unsentResponses;
     private boolean closed;
     private String clientId = "";
 
+    private record Header(SupportedApi api, short version, int correlationId) {}
+
+    /** A raw SASL token has no header, and a request that needs no authentication no caller. */
     private record InFlight(
-            SupportedApi api,
-            short version,
-            int correlationId,
+            @Nullable Header header,
+            @Nullable CallContext caller,
             int chargedBytes,
             CompletableFuture<Optional<ApiMessage>> response) {}
 
@@ -82,10 +108,9 @@ final class KafkaConnection extends ChannelDuplexHandler {
         this.memory = context.budget().connect(reason -> execute(() -> evict(reason)));
         this.account = memory.openAccount();
         this.frames = new FrameReader(channel.alloc(), memory, () -> execute(this::advance));
-        String host = channel.remoteAddress() instanceof InetSocketAddress remote
-                ? remote.getAddress().getHostAddress()
-                : "";
-        this.apis = new KafkaApis(context, channel.eventLoop(), host, account);
+        this.host = ClientSecurity.host(channel);
+        this.session = new SaslSession(context.security(), channel);
+        this.apis = new KafkaApis(context, channel.eventLoop(), account);
     }
 
     @Override
@@ -117,7 +142,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        if (cause instanceof IOException) {
+        if (cause instanceof IOException || cause.getCause() instanceof SSLException) {
             LOG.debug("Lost the connection of Kafka client {}", channel.remoteAddress(), cause);
             var unused = channel.close();
         } else {
@@ -137,6 +162,10 @@ final class KafkaConnection extends ChannelDuplexHandler {
         }
         try {
             sendResponses();
+            if (session.hasFailed() && inFlight.isEmpty()) {
+                close();
+                return;
+            }
             startRequests();
             if (channel.isActive()) {
                 channel.config().setAutoRead(!frames.hasBacklog());
@@ -156,7 +185,11 @@ final class KafkaConnection extends ChannelDuplexHandler {
                 account.release(request.chargedBytes());
                 Optional<ApiMessage> response = request.response().join();
                 if (response.isPresent()) {
-                    send(encode(request, response.get()));
+                    throttle(request.caller(), response.get());
+                    send(
+                            request.header() == null
+                                    ? encodeToken(response.get())
+                                    : encode(request.header(), response.get()));
                     wrote = true;
                 }
             }
@@ -174,7 +207,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
         }
         while (mayReadNextFrame()) {
             if (next == null) {
-                next = frames.next();
+                next = frames.next(session.isAuthenticated());
             }
             FrameReader.Frame frame = next;
             if (frame == null) {
@@ -183,7 +216,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
                 }
                 return;
             }
-            boolean produce = frame.body().getShort(0) == ApiKeys.PRODUCE.id;
+            boolean produce = !session.expectsRawToken() && frame.body().getShort(0) == ApiKeys.PRODUCE.id;
             if (!produce && !channel.isActive()) {
                 next = null;
                 frame.release();
@@ -202,25 +235,34 @@ final class KafkaConnection extends ChannelDuplexHandler {
         return !submitting
                 && (!channel.isActive()
                         || (channel.isWritable()
+                                && !muted
                                 && (inFlight.isEmpty() || (lastWasProduce && inFlight.size() < IN_FLIGHT_MAX))));
     }
 
     private void start(FrameReader.Frame frame) {
-        KafkaRequest request;
+        Header header = null;
+        CallContext caller = null;
+        int chargedBytes = lastWasProduce ? 0 : frame.body().readableBytes();
         PendingResponse pending;
         try {
-            request = KafkaRequest.decode(frame.body().nioBuffer());
-            clientId = request.clientId();
-            pending = apis.handle(request);
+            if (session.expectsRawToken()) {
+                pending = PendingResponse.of(session.authenticate(ByteBufUtil.getBytes(frame.body())));
+            } else {
+                KafkaRequest request = KafkaRequest.decode(frame.body().nioBuffer());
+                clientId = request.clientId();
+                header = new Header(request.api(), request.version(), request.correlationId());
+                chargedBytes += request.decodedBytes();
+                caller = PUBLIC_APIS.contains(request.api())
+                        ? null
+                        : admit(frame.body().readableBytes());
+                pending = caller == null ? PendingResponse.of(handlePublic(request)) : apis.handle(request, caller);
+            }
         } catch (RuntimeException e) {
             frame.release();
             throw e;
         }
-        int chargedBytes =
-                request.decodedBytes() + (lastWasProduce ? 0 : frame.body().readableBytes());
         account.charge(chargedBytes);
-        inFlight.add(new InFlight(
-                request.api(), request.version(), request.correlationId(), chargedBytes, pending.response()));
+        inFlight.add(new InFlight(header, caller, chargedBytes, pending.response()));
         // The reservation goes on to cover the converted batches.
         MemoryBudget.Reservation reservation = frame.reservation();
         var unusedConsumed = pending.consumed().whenComplete((done, failure) -> reservation.release());
@@ -239,7 +281,70 @@ final class KafkaConnection extends ChannelDuplexHandler {
         });
     }
 
-    private ByteBuf encode(InFlight request, ApiMessage response) {
+    private CompletableFuture<? extends ApiMessage> handlePublic(KafkaRequest request) {
+        return switch (request.api()) {
+            case SASL_HANDSHAKE -> CompletableFuture.completedFuture(session.handshake(request));
+            case SASL_AUTHENTICATE ->
+                session.authenticate(
+                        request.body(SaslAuthenticateRequestData.class).authBytes());
+            default -> CompletableFuture.completedFuture(apis.apiVersions(request));
+        };
+    }
+
+    /**
+     * Throws a FlotillaException, which closes the connection, unless the client is authenticated and within its quota.
+     */
+    private CallContext admit(int requestBytes) {
+        var caller = new CallContext(
+                session.principal(), clientId, host, broker.data().listener(), Long.MAX_VALUE, "");
+        broker.security().admit(channel, caller);
+        if (lastWasProduce) {
+            mute(broker.security().quotas().record(caller, QuotaKey.Type.PRODUCER_BYTE_RATE, requestBytes));
+        }
+        return caller;
+    }
+
+    /** KIP-219: the response tells the client to pause, and the connection is muted in case it does not. */
+    private void throttle(@Nullable CallContext caller, ApiMessage response) {
+        ClientQuotas quotas = broker.security().quotas();
+        if (caller != null && response instanceof ProduceResponseData produced) {
+            produced.setThrottleTimeMs(millis(quotas.delayNanos(caller, QuotaKey.Type.PRODUCER_BYTE_RATE)));
+        } else if (caller != null && response instanceof FetchResponseData fetched) {
+            session.principal(); // a long poll may outlast the credentials
+            long bytes = fetched.responses().stream()
+                    .flatMap(topic -> topic.partitions().stream())
+                    .mapToLong(FetchResponse::recordsSize)
+                    .sum();
+            long delayNanos = quotas.record(caller, QuotaKey.Type.CONSUMER_BYTE_RATE, bytes);
+            fetched.setThrottleTimeMs(millis(delayNanos));
+            mute(delayNanos);
+        }
+    }
+
+    private static int millis(long nanos) {
+        return Ints.saturatedCast(TimeUnit.NANOSECONDS.toMillis(nanos));
+    }
+
+    private void mute(long nanos) {
+        if (nanos > 0) {
+            muted = true;
+            Runnable unmute = () -> {
+                muted = false;
+                advance();
+            };
+            unmuteTimer = channel.eventLoop().schedule(unmute, nanos, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private ByteBuf encodeToken(ApiMessage response) {
+        byte[] token = ((SaslAuthenticateResponseData) response).authBytes();
+        return channel.alloc()
+                .ioBuffer(Integer.BYTES + token.length)
+                .writeInt(token.length)
+                .writeBytes(token);
+    }
+
+    private ByteBuf encode(Header request, ApiMessage response) {
         var header = new ResponseHeaderData().setCorrelationId(request.correlationId());
         short headerVersion = request.api().key().responseHeaderVersion(request.version());
         var cache = new ObjectSerializationCache();
@@ -305,6 +410,9 @@ final class KafkaConnection extends ChannelDuplexHandler {
         }
         closed = true;
         cancelInFlight();
+        if (unmuteTimer != null) {
+            unmuteTimer.cancel(false);
+        }
         memory.close();
         frames.close();
         if (next != null) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.StreamLimits;
+import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.ClientTransport;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.network.ThrottledWarning;
@@ -67,11 +68,13 @@ class SharedPortTest {
                 null,
                 null,
                 budget,
+                ClientSecurity.none(new SystemClock()),
                 Runnable::run,
                 new ThrottledWarning(KafkaContext.class, data.clock()));
         server = new ClientTransport(budget, 1 << 20, Runnable::run, clock)
                 .configure(
                         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
+                        List.of(),
                         List.of(),
                         new KafkaAcceptor(context, idleMs))
                 .handshakeTimeout(3, TimeUnit.SECONDS)

@@ -1,0 +1,120 @@
+package io.flotilla.kafka.api;
+
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.SupportedApi;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.QuotaKey;
+import io.flotilla.model.security.Resource;
+import io.flotilla.proto.v1.AlterClientQuotasRequest;
+import io.flotilla.proto.v1.ClientQuota;
+import io.flotilla.proto.v1.DescribeClientQuotasRequest;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
+import org.apache.kafka.common.message.AlterClientQuotasResponseData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
+import org.apache.kafka.common.message.DescribeClientQuotasResponseData.EntryData;
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/** Describes and alters the quotas of users and client ids (KIP-546). An invalid entry fails the whole request. */
+record QuotasHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
+    private static final String USER = "user";
+    private static final String CLIENT_ID = "client-id";
+    private static final byte MATCH_EXACT = 0;
+    private static final byte MATCH_DEFAULT = 1;
+
+    CompletionStage<? extends ApiMessage> handle() {
+        return request.api() == SupportedApi.DESCRIBE_CLIENT_QUOTAS
+                ? describe(request.body(DescribeClientQuotasRequestData.class))
+                : alter(request.body(AlterClientQuotasRequestData.class));
+    }
+
+    private CompletionStage<DescribeClientQuotasResponseData> describe(DescribeClientQuotasRequestData body) {
+        return context.currentImage(caller)
+                .thenCompose(image -> context.admin()
+                        .security()
+                        .describeQuotas(DescribeClientQuotasRequest.getDefaultInstance(), caller))
+                .thenApply(found -> {
+                    Map<Map<String, String>, EntryData> entries = new LinkedHashMap<>();
+                    for (ClientQuota quota : found.getQuotasList()) {
+                        Map<String, String> entity =
+                                new TreeMap<>(Map.of(USER, quota.getUser(), CLIENT_ID, quota.getClientId()));
+                        entity.values().removeIf(String::isEmpty);
+                        if (matches(entity, body)) {
+                            entries.computeIfAbsent(entity, QuotasHandler::entry)
+                                    .values()
+                                    .add(new DescribeClientQuotasResponseData.ValueData()
+                                            .setKey(quota.getKey())
+                                            .setValue((double) quota.getValue()));
+                        }
+                    }
+                    return new DescribeClientQuotasResponseData()
+                            .setErrorMessage(null)
+                            .setEntries(List.copyOf(entries.values()));
+                });
+    }
+
+    private static boolean matches(Map<String, String> entity, DescribeClientQuotasRequestData body) {
+        return (!body.strict() || entity.size() == body.components().size())
+                && body.components().stream().allMatch(wanted -> {
+                    String name = entity.get(wanted.entityType());
+                    return name != null
+                            && switch (wanted.matchType()) {
+                                case MATCH_EXACT -> name.equals(wanted.match());
+                                case MATCH_DEFAULT -> name.equals(QuotaKey.DEFAULT);
+                                default -> true;
+                            };
+                });
+    }
+
+    private static EntryData entry(Map<String, String> entity) {
+        var entry = new EntryData();
+        entity.forEach((type, name) -> entry.entity()
+                .add(new DescribeClientQuotasResponseData.EntityData()
+                        .setEntityType(type)
+                        .setEntityName(name.equals(QuotaKey.DEFAULT) ? null : name)));
+        return entry;
+    }
+
+    private CompletionStage<AlterClientQuotasResponseData> alter(AlterClientQuotasRequestData body) {
+        context.authorizer().require(caller, AclOperation.ALTER_CONFIGS, Resource.CLUSTER);
+        var alter = AlterClientQuotasRequest.newBuilder();
+        var response = new AlterClientQuotasResponseData();
+        for (AlterClientQuotasRequestData.EntryData entry : body.entries()) {
+            var entity = ClientQuota.newBuilder();
+            var result = new AlterClientQuotasResponseData.EntryData().setErrorMessage(null);
+            response.entries().add(result);
+            for (AlterClientQuotasRequestData.EntityData part : entry.entity()) {
+                result.entity()
+                        .add(new AlterClientQuotasResponseData.EntityData()
+                                .setEntityType(part.entityType())
+                                .setEntityName(part.entityName()));
+                String name = Objects.requireNonNullElse(part.entityName(), QuotaKey.DEFAULT);
+                switch (name.isEmpty() ? "" : part.entityType()) {
+                    case USER -> entity.setUser(name);
+                    case CLIENT_ID -> entity.setClientId(name);
+                    default ->
+                        throw FlotillaError.notApplied(
+                                        ErrorCode.INVALID_REQUEST, "a quota needs a named or default user or client-id")
+                                .exception();
+                }
+            }
+            for (AlterClientQuotasRequestData.OpData change : entry.ops()) {
+                ClientQuota.Builder quota = entity.clone().setKey(change.key());
+                alter.addQuotas(change.remove() ? quota : quota.setValue((long) change.value()));
+            }
+        }
+        return context.admin()
+                .security()
+                .alterQuotas(alter.build(), body.validateOnly(), caller)
+                .thenApply(altered -> response);
+    }
+}

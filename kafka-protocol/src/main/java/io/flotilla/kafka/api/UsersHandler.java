@@ -1,0 +1,92 @@
+package io.flotilla.kafka.api;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.SupportedApi;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.proto.v1.AlterUsersRequest;
+import io.flotilla.proto.v1.DescribeUsersRequest;
+import io.flotilla.proto.v1.UserAlteration;
+import io.flotilla.proto.v1.UserCredential;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.DescribeUserScramCredentialsResult;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Describes and alters SCRAM credentials (KIP-554). An invalid credential fails the whole request. */
+record UsersHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
+    CompletionStage<? extends ApiMessage> handle() {
+        return context.currentImage(caller)
+                .thenCompose(image -> request.api() == SupportedApi.DESCRIBE_USER_SCRAM_CREDENTIALS
+                        ? describe(request.body(DescribeUserScramCredentialsRequestData.class))
+                        : alter(request.body(AlterUserScramCredentialsRequestData.class)));
+    }
+
+    private CompletionStage<ApiMessage> describe(DescribeUserScramCredentialsRequestData body) {
+        return context.admin()
+                .security()
+                .describeUsers(DescribeUsersRequest.getDefaultInstance(), caller)
+                .thenApply(found -> {
+                    Map<String, List<UserCredential>> byUser =
+                            ByTopic.of(found.getCredentialsList(), UserCredential::getUser);
+                    Stream<String> users = body.users() == null || body.users().isEmpty()
+                            ? byUser.keySet().stream()
+                            : body.users().stream()
+                                    .map(DescribeUserScramCredentialsRequestData.UserName::name)
+                                    .distinct();
+                    return new DescribeUserScramCredentialsResponseData()
+                            .setResults(users.map(user -> described(user, byUser.getOrDefault(user, List.of())))
+                                    .toList());
+                });
+    }
+
+    private static DescribeUserScramCredentialsResult described(String user, List<UserCredential> credentials) {
+        return new DescribeUserScramCredentialsResult()
+                .setUser(user)
+                .setErrorCode((credentials.isEmpty() ? Errors.RESOURCE_NOT_FOUND : Errors.NONE).code())
+                .setErrorMessage(credentials.isEmpty() ? "the user has no credential" : null)
+                .setCredentialInfos(credentials.stream()
+                        .map(each -> new DescribeUserScramCredentialsResponseData.CredentialInfo()
+                                .setMechanism(ScramMechanism.fromMechanismName(each.getMechanism())
+                                        .type())
+                                .setIterations(each.getIterations()))
+                        .toList());
+    }
+
+    private CompletionStage<ApiMessage> alter(AlterUserScramCredentialsRequestData body) {
+        var alter = AlterUsersRequest.newBuilder();
+        body.deletions()
+                .forEach(each -> alter.addAlterationsBuilder()
+                        .setUser(each.name())
+                        .setMechanism(ScramMechanism.fromType(each.mechanism()).mechanismName()));
+        for (AlterUserScramCredentialsRequestData.ScramCredentialUpsertion each : body.upsertions()) {
+            alter.addAlterationsBuilder()
+                    .setUser(each.name())
+                    .setMechanism(ScramMechanism.fromType(each.mechanism()).mechanismName())
+                    .setIterations(each.iterations())
+                    .setSalt(ByteString.copyFrom(each.salt()))
+                    // An empty one would mean a deletion; one byte is refused for its length.
+                    .setSaltedPassword(ByteString.copyFrom(
+                            each.saltedPassword().length == 0 ? new byte[1] : each.saltedPassword()));
+        }
+        return context.admin()
+                .security()
+                .alterUsers(alter.build(), caller)
+                .thenApply(altered -> new AlterUserScramCredentialsResponseData()
+                        .setResults(alter.getAlterationsList().stream()
+                                .map(UserAlteration::getUser)
+                                .distinct()
+                                .map(user -> new AlterUserScramCredentialsResponseData.AlterUserScramCredentialsResult()
+                                        .setUser(user)
+                                        .setErrorMessage(null))
+                                .toList()));
+    }
+}

@@ -1,0 +1,154 @@
+package io.flotilla.kafka.rpc;
+
+import io.flotilla.broker.network.ClientSecurity;
+import io.flotilla.broker.security.Authenticator;
+import io.flotilla.broker.security.Identity;
+import io.flotilla.kafka.protocol.KafkaErrors;
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.Acl;
+import io.netty.channel.Channel;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import javax.security.sasl.SaslException;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.oauthbearer.internals.OAuthBearerClientInitialResponse;
+import org.jspecify.annotations.Nullable;
+
+/** Who a Kafka connection is: its certificate, or the result of its SASL exchange. One request at a time. */
+final class SaslSession {
+    private final ClientSecurity security;
+    private final Channel channel;
+    private String mechanism = "";
+    private boolean rawTokens;
+    private @Nullable ScramExchange scram;
+    private volatile @Nullable Identity identity;
+    private volatile boolean failed;
+
+    SaslSession(ClientSecurity security, Channel channel) {
+        this.security = security;
+        this.channel = channel;
+    }
+
+    /** Until then, only small requests are read. */
+    boolean isAuthenticated() {
+        return identity != null || security.mechanisms(channel).isEmpty();
+    }
+
+    /** After a version 0 handshake, tokens come without a request header. */
+    boolean expectsRawToken() {
+        return rawTokens && identity == null;
+    }
+
+    /** The connection closes once the error is sent. */
+    boolean hasFailed() {
+        return failed;
+    }
+
+    /** Throws a FlotillaException if the client has not authenticated, or no longer is. */
+    String principal() {
+        Identity known = identity;
+        if (known == null) {
+            if (!mechanism.isEmpty()) {
+                throw Authenticator.failed("the SASL exchange is not complete");
+            }
+            known = security.authenticator()
+                    .ofConnection(ClientSecurity.session(channel), ClientSecurity.host(channel));
+            identity = known;
+        }
+        if (!known.isValid()) {
+            throw FlotillaError.notApplied(ErrorCode.NETWORK_EXCEPTION, Identity.EXPIRED)
+                    .exception();
+        }
+        return known.principal();
+    }
+
+    SaslHandshakeResponseData handshake(KafkaRequest request) {
+        List<String> enabled = security.mechanisms(channel);
+        var response = new SaslHandshakeResponseData().setMechanisms(enabled);
+        String wanted = request.body(SaslHandshakeRequestData.class).mechanism();
+        if (identity != null || !mechanism.isEmpty() || enabled.isEmpty()) {
+            return response.setErrorCode(Errors.ILLEGAL_SASL_STATE.code());
+        }
+        if (!enabled.contains(wanted)) {
+            return response.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
+        }
+        mechanism = wanted;
+        rawTokens = request.version() == 0;
+        return response;
+    }
+
+    /** Clients give up on a SASL error, so a retriable failure closes the connection instead. */
+    CompletableFuture<SaslAuthenticateResponseData> authenticate(byte[] token) {
+        var response = new SaslAuthenticateResponseData();
+        if (identity != null || mechanism.isEmpty()) {
+            return CompletableFuture.completedFuture(response.setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
+                    .setErrorMessage("SaslAuthenticate must follow a SaslHandshake"));
+        }
+        return security.authenticator()
+                .attempt(ClientSecurity.host(channel), () -> evaluate(token))
+                .handle((challenge, failure) -> {
+                    if (failure == null) {
+                        return response.setAuthBytes(challenge);
+                    }
+                    FlotillaError error = KafkaErrors.of(failure);
+                    if (error.code().retriable() || rawTokens) {
+                        throw error.exception();
+                    }
+                    failed = true;
+                    return response.setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code())
+                            .setErrorMessage(error.message());
+                });
+    }
+
+    /** The libraries' messages may quote the token, so none is passed on. */
+    private byte[] evaluate(byte[] token) {
+        try {
+            return switch (mechanism) {
+                case Authenticator.PLAIN -> plain(token);
+                case Authenticator.OAUTHBEARER -> bearer(new OAuthBearerClientInitialResponse(token));
+                default -> scram(token);
+            };
+        } catch (SaslException | KafkaException | IllegalArgumentException | GeneralSecurityException e) {
+            throw Authenticator.failed("the " + mechanism + " message is malformed");
+        }
+    }
+
+    /** RFC 4616: authzid NUL user NUL password. */
+    private byte[] plain(byte[] token) {
+        String[] parts = new String(token, StandardCharsets.UTF_8).split("\0", -1);
+        if (parts.length != 3) {
+            throw new IllegalArgumentException();
+        }
+        return complete(security.authenticator().ofPassword(parts[1], parts[2]), parts[0]);
+    }
+
+    private byte[] bearer(OAuthBearerClientInitialResponse message) {
+        return complete(security.authenticator().ofToken(message.tokenValue()), message.authorizationId());
+    }
+
+    private byte[] complete(Identity proved, String authorizationId) {
+        if (!authorizationId.isEmpty() && !proved.principal().equals(Acl.USER + authorizationId)) {
+            throw Authenticator.failed("the authorization id differs from the user");
+        }
+        identity = proved;
+        return new byte[0];
+    }
+
+    private byte[] scram(byte[] token) throws SaslException, GeneralSecurityException {
+        if (scram == null) {
+            scram = new ScramExchange(security.authenticator(), mechanism, token);
+            return scram.challenge();
+        }
+        ScramExchange.Result result = scram.finish(token);
+        complete(result.identity(), scram.authorizationId());
+        return result.token();
+    }
+}
