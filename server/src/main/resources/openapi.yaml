@@ -7,7 +7,7 @@ info:
     are errors. Responses may gain fields.
 servers:
   - url: http://127.0.0.1:9095
-security: []
+security: [{}, {password: []}, {token: []}]
 paths:
   /v1/topics/{topic}/records:
     parameters:
@@ -154,12 +154,16 @@ paths:
           content: {application/yaml: {schema: {type: object}}}
         default: {$ref: "#/components/responses/Failure"}
 components:
+  securitySchemes:
+    password: {type: http, scheme: basic}
+    token: {type: http, scheme: bearer, bearerFormat: JWT}
   parameters:
     topic: {name: topic, in: path, required: true, schema: {type: string}}
   responses:
     Failure:
       description: >-
-        400 invalid request, 403 API disabled or origin refused, 404 not found, 409 conflict, 413 too large, 421 not a
+        400 invalid request, 401 not authenticated, 403 denied, API disabled or origin refused,
+        404 not found, 409 conflict, 413 too large, 421 not a
         broker, 429 overloaded, 503 unavailable.
       headers:
         Retry-After: {description: "Seconds, with 429 and 503.", schema: {type: integer}}

@@ -25,6 +25,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.server.config.NodeConfig;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -90,6 +91,7 @@ public final class Broker {
                 FollowerSettings.of(base.controllers()),
                 applied,
                 new Feed(lifecycle, onFatal));
+        base.security.follow(this::currentImage);
         this.services = new BrokerServices(base, engine, groups, applied, watch, rpc);
     }
 
@@ -148,6 +150,15 @@ public final class Broker {
 
     public MetadataImage image() {
         return base.image.get();
+    }
+
+    /** Metadata without this process's registration may be from before it started. */
+    private Optional<MetadataImage> currentImage() {
+        return Optional.of(applied.image())
+                .filter(image -> image.brokers()
+                        .broker(base.config.nodeId())
+                        .filter(own -> own.incarnation().equals(base.ports.incarnation()))
+                        .isPresent());
     }
 
     private int controllerId() {

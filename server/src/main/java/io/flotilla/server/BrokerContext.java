@@ -13,6 +13,7 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.metrics.BrokerTraffic;
+import io.flotilla.server.security.NodeSecurity;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,6 +24,7 @@ public final class BrokerContext {
     final NodeConfig config;
     final Clock clock;
     final BrokerPorts ports;
+    final NodeSecurity security;
     final BrokerIncarnation run = new BrokerIncarnation();
     final AppliedImage image = new AppliedImage();
     final ReplicaRegistry registry = new ReplicaRegistry();
@@ -33,7 +35,8 @@ public final class BrokerContext {
     final PeerClient peers;
     final ScrubVerifier copies;
 
-    public BrokerContext(NodeConfig config, BrokerPorts ports) {
+    public BrokerContext(NodeConfig config, BrokerPorts ports, NodeSecurity security) {
+        this.security = security;
         this.config = config;
         this.ports = ports;
         this.clock = ports.clock();

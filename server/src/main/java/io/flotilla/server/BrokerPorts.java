@@ -58,12 +58,12 @@ public record BrokerPorts(
     private static final int SLAB_BYTES = 4 << 20;
     private static final int SLABS_MAX = 16;
 
-    static BrokerPorts real(Clock clock, NodeThreads threads) {
+    static BrokerPorts real(Clock clock, NodeThreads threads, Function<Endpoint, ManagedChannel> channels) {
         return new BrokerPorts(
                 clock,
                 new IncarnationId(UUID.randomUUID()),
                 UUID::randomUUID,
-                Channels::open,
+                channels,
                 InProcessChannels::open,
                 new ScheduledControlLoop(threads.single("broker-control")),
                 new ScheduledControlLoop(threads.single("metadata")),

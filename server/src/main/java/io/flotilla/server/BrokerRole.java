@@ -14,6 +14,7 @@ import io.flotilla.server.http.api.Backend;
 import io.flotilla.server.metrics.GroupLagMetrics;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.ReplicaMetrics;
+import io.flotilla.server.security.NodeSecurity;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import java.util.ArrayList;
@@ -52,10 +53,15 @@ final class BrokerRole implements AutoCloseable {
      * Opens the log directories and begins to recover their logs, see {@link #awaitLogs}; throws StartupException when
      * one cannot be used.
      */
-    static BrokerRole open(NodeConfig config, Clock clock, NodeThreads threads, FatalFaultHandler faultHandler)
+    static BrokerRole open(
+            NodeConfig config, Clock clock, NodeThreads threads, FatalFaultHandler faultHandler, NodeSecurity security)
             throws StartupException {
         ClientNetwork.checkFits(config.network());
-        return open(new BrokerContext(config, BrokerPorts.real(clock, threads)), threads, faultHandler, STOP_MS_MAX);
+        return open(
+                new BrokerContext(config, BrokerPorts.real(clock, threads, security::openChannel), security),
+                threads,
+                faultHandler,
+                STOP_MS_MAX);
     }
 
     /** @param stopMsMax how long partitions may take to stop; then their logs are left as after a crash */
@@ -99,7 +105,8 @@ final class BrokerRole implements AutoCloseable {
                 directories.mover(),
                 GroupEngine.settings(config.groups()),
                 faultHandler::stop);
-        this.network = new ClientNetwork(config.network(), base.budget, base.ports.readers(), base.clock);
+        this.network =
+                new ClientNetwork(config.network(), base.budget, base.ports.readers(), base.clock, base.security);
         for (PartitionLoop loop : broker.partitionLoops()) {
             loopThreads.add(threads.thread("partition-loop-" + loopThreads.size(), loop::run));
         }
@@ -144,6 +151,7 @@ final class BrokerRole implements AutoCloseable {
                 new KafkaContext.Apis(services.ids, services.groups, services.admin, services.metadata),
                 services.revisions,
                 base.budget,
+                base.security.clients(),
                 threads.onDemand("kafka-converter", KAFKA_CONVERTERS),
                 new ThrottledWarning(KafkaContext.class, base.clock));
     }

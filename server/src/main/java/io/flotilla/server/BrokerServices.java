@@ -69,8 +69,15 @@ final class BrokerServices {
         this.ids = new ProducerIds(base.ports.control(), base.controller, base.run::epoch)::next;
         this.revisions = new RevisionWaiter(applied, base.ports.metadataLoop(), base.clock);
         var lookups = new PartitionLookup.Ports(base.ports.lookups(), new ControllerRevision(controller, base.clock));
-        this.admin = new AdminApi(controller, revisions, base.peers, base.image, configs(base.config), base.clock);
-        this.metadata = new MetadataApi(applied, revisions, watch, controller);
+        this.admin = new AdminApi(
+                controller,
+                revisions,
+                base.peers,
+                base.image,
+                configs(base.config),
+                base.clock,
+                base.security.authorizer());
+        this.metadata = new MetadataApi(applied, revisions, watch, controller, base.security.authorizer());
         this.groups = coordinator.api(controller, revisions);
 
         var forwardedLogs = new LogService(
@@ -82,7 +89,8 @@ final class BrokerServices {
         this.gatewayChannels = new GrpcChannels(endpoint -> endpoint.equals(self)
                 ? base.ports.loopback().apply(List.of(forwardedLogs, forwardedGroups))
                 : base.ports.channels().apply(endpoint));
-        this.topics = new TopicResolver(applied::image, lookups.controllerRevision(), revisions::await);
+        this.topics = new TopicResolver(
+                applied::image, lookups.controllerRevision(), revisions::await, base.security.authorizer());
         long sessionNanos =
                 TimeUnit.MILLISECONDS.toNanos(base.config.replication().sessionTimeoutMs());
         GatewayContext gateway = new GatewayContext(
@@ -100,19 +108,24 @@ final class BrokerServices {
         this.consume = new ConsumeApi(gateway);
 
         this.clientPath = path(base, lookups, rpc, CLIENT, base.traffic.ofClients());
-        this.client = List.of(
-                StreamService.definition(publish, consume, CLIENT, base.clock),
-                new LogService(clientPath, ids, base.ports.messages()).definition(),
-                AdminService.definition(admin, CLIENT, base.clock),
-                AdminService.quorumDefinition(admin, CLIENT, base.clock),
-                MetadataService.definition(metadata, CLIENT, base.clock),
-                GroupsService.definition(groups, CLIENT, base.clock));
+        this.client = clientServices(base);
         this.internal = List.of(
                 replication(base, engine, path(base, lookups, rpc, INTERNAL, base.traffic.ofFollowers())),
                 coordinator.internal(engine.admission()),
                 new ProbeService(base.config.nodeId(), base.ports.incarnation()).bindService(),
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
                 forwardedGroups);
+    }
+
+    private List<ServerServiceDefinition> clientServices(BrokerContext base) {
+        return List.of(
+                StreamService.definition(publish, consume, CLIENT, base.clock),
+                new LogService(clientPath, ids, base.ports.messages()).definition(),
+                AdminService.definition(admin, CLIENT, base.clock),
+                AdminService.quorumDefinition(admin, CLIENT, base.clock),
+                AdminService.securityDefinition(admin.security(), CLIENT, base.clock),
+                MetadataService.definition(metadata, CLIENT, base.clock),
+                GroupsService.definition(groups, CLIENT, base.clock));
     }
 
     private static ServerServiceDefinition replication(BrokerContext base, ReplicaEngine engine, DataPath path) {
@@ -147,6 +160,7 @@ final class BrokerServices {
                 base.ports.readers(),
                 rpc,
                 listener,
-                events);
+                events,
+                base.security.authorizer());
     }
 }

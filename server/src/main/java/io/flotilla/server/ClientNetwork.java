@@ -5,6 +5,7 @@ import io.flotilla.broker.network.ClientTransport;
 import io.flotilla.broker.network.ConnectionQuotas;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.rpc.ListenerOptions;
+import io.flotilla.broker.rpc.SecurityInterceptor;
 import io.flotilla.client.internal.rpc.FrameAligner;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.kafka.rpc.KafkaAcceptor;
@@ -12,6 +13,7 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.NetworkConfig;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.NetworkMetrics;
+import io.flotilla.server.security.NodeSecurity;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.Channel;
@@ -46,13 +48,15 @@ final class ClientNetwork implements AutoCloseable {
     private static final long SOCKET_UNSENT_BYTES_MAX = 256 << 10;
 
     private final NetworkConfig config;
+    private final NodeSecurity security;
     private final ClientTransport transport;
     private final ConnectionQuotas connections;
     private final EventLoopGroup acceptor = eventLoops("client-acceptor", 1);
     private final EventLoopGroup workers =
             eventLoops("client-network", Runtime.getRuntime().availableProcessors());
 
-    ClientNetwork(NetworkConfig config, MemoryBudget budget, Executor readers, Clock clock) {
+    ClientNetwork(NetworkConfig config, MemoryBudget budget, Executor readers, Clock clock, NodeSecurity security) {
+        this.security = security;
         this.config = config;
         this.transport = new ClientTransport(budget, ListenerOptions.MESSAGE_BYTES_MAX, readers, clock);
         this.connections = new ConnectionQuotas(config.effectiveConnectionsMax(), config.connectionsPerIpMax(), clock);
@@ -86,10 +90,14 @@ final class ClientNetwork implements AutoCloseable {
             builder.maxConnectionIdle(config.idleMs(), TimeUnit.MILLISECONDS);
         }
         return transport
-                .configure(ListenerOptions.configure(builder, List.of()), services, channel -> {
-                    kafkaClients.accept(channel);
-                    channel.pipeline().remove(FrameAligner.class);
-                })
+                .configure(
+                        ListenerOptions.configure(builder, List.of()),
+                        services,
+                        List.of(new SecurityInterceptor(security.clients())),
+                        channel -> {
+                            kafkaClients.accept(channel);
+                            channel.pipeline().remove(FrameAligner.class);
+                        })
                 .bossEventLoopGroup(acceptor)
                 .workerEventLoopGroup(workers)
                 .channelFactory(this::serverSocket)
@@ -102,6 +110,7 @@ final class ClientNetwork implements AutoCloseable {
         socket.pipeline().addLast(connections, new ChannelInboundHandlerAdapter() {
             @Override
             public void channelRead(ChannelHandlerContext context, Object accepted) {
+                security.secureClient((Channel) accepted);
                 ((Channel) accepted).pipeline().addLast(FrameAligner.forServer());
                 context.fireChannelRead(accepted);
             }

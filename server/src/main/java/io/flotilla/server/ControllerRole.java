@@ -2,10 +2,12 @@ package io.flotilla.server;
 
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.TopicDefaults;
 import io.flotilla.quorum.command.ControllerState;
 import io.flotilla.quorum.feed.CommittedMetadata;
+import io.flotilla.quorum.feed.ControllerLocator.Location;
 import io.flotilla.quorum.feed.DecisionLog;
 import io.flotilla.quorum.feed.FeedConfig;
 import io.flotilla.quorum.feed.MetadataFeed;
@@ -42,6 +44,7 @@ import io.flotilla.server.http.Health;
 import io.flotilla.server.metrics.ClusterMetrics;
 import io.flotilla.server.metrics.ElectionCounts;
 import io.flotilla.server.metrics.MetricGroup;
+import io.flotilla.server.security.NodeSecurity;
 import io.grpc.BindableService;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -81,6 +84,7 @@ final class ControllerRole implements AutoCloseable {
     private final LeaderWatch watch;
     private final List<BindableService> services;
     private final List<MetricGroup> metrics;
+    private final CommittedMetadata metadata;
 
     /** What operators see of this role. */
     private record MetricSources(CommittedMetadata metadata, ElectionCounts elections) {
@@ -106,6 +110,7 @@ final class ControllerRole implements AutoCloseable {
         this.active = active;
         this.watch = watch;
         this.services = services;
+        this.metadata = watched.metadata();
         this.metrics = watched.metrics(raft, active);
     }
 
@@ -116,7 +121,12 @@ final class ControllerRole implements AutoCloseable {
      * @throws IOException when the storage or the Raft port cannot be used
      */
     static ControllerRole start(
-            NodeConfig config, Clock clock, NodeThreads threads, FatalFaultHandler faultHandler, Clearance clearance)
+            NodeConfig config,
+            Clock clock,
+            NodeThreads threads,
+            FatalFaultHandler faultHandler,
+            NodeSecurity security,
+            Clearance clearance)
             throws IOException {
         CommittedMetadata metadata = new CommittedMetadata();
         AtomicReference<MetadataRaft> raft = new AtomicReference<>();
@@ -125,29 +135,23 @@ final class ControllerRole implements AutoCloseable {
         RaftCommands commands = new RaftCommands(hints, COMMAND_TIMEOUT);
         ScheduledExecutorService controllerLoop = threads.single("controller");
         ScheduledExecutorService feedLoop = threads.single("metadata-feed");
-        TopicDefaults topicDefaults = topicDefaults(config.topicDefaults());
-        GrpcProber prober = new GrpcProber(Channels::open);
+        GrpcProber prober = new GrpcProber(security::openChannel);
         ActiveController active = new ActiveController(
                 new ActiveController.Ports(
                         controllerLoop, clock, commands, prober, metadata, hints, UUID::randomUUID, commands::resign),
                 settings(config));
-        // Brokers repeat what the feed says to whoever asks whether the cluster is ready: a node that is still applying
-        // what others have committed, or has lost its leader, names no controller.
-        MetadataFeed feed =
-                new MetadataFeed(FeedConfig.DEFAULT, feedLoop, () -> ready(raft) ? hints.active() : Optional.empty());
+        MetadataFeed feed = new MetadataFeed(FeedConfig.DEFAULT, feedLoop, () -> activeIfReady(raft, hints));
         DecisionLog decisions = new DecisionLog();
-        metadata.follow(decisions);
-        metadata.follow(feed);
-        metadata.follow(active);
         ElectionCounts elections = new ElectionCounts(() -> leads(raft));
-        metadata.follow(elections);
-        QuorumDiscovery discovery = new QuorumDiscovery(config, clock);
+        List.of(decisions, feed, active, elections).forEach(metadata::follow);
+        QuorumDiscovery discovery = new QuorumDiscovery(config, clock, security::openChannel);
         ExecutorService pool = threads.pool("quorum");
         ScheduledExecutorService timer = threads.single("quorum-timer");
         MetadataRaft member = MetadataRaft.start(
                 raftConfig(config, discovery.quorum()),
                 new ControllerState(metadata),
-                new RaftRuntime(pool, timer, faultHandler, new LeadershipNotifier(active, feed)),
+                new RaftRuntime(pool, timer, faultHandler, new LeadershipNotifier(active, feed))
+                        .withTls(security.raft()),
                 clearance);
         raft.set(member);
         logIfWaiting(config, member);
@@ -156,24 +160,31 @@ final class ControllerRole implements AutoCloseable {
                 () -> pool.execute(look), ENTRANCE_CHECK_MS, ENTRANCE_CHECK_MS, TimeUnit.MILLISECONDS);
         commands.attach(member);
         controllerLoop.scheduleWithFixedDelay(active::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
-        LeaderWatch watch = new LeaderWatch(clock, hints, new LocalCandidate(member), prober, Channels::open);
+        LeaderWatch watch = new LeaderWatch(clock, hints, new LocalCandidate(member), prober, security::openChannel);
         // On a thread of its own: to stand for election waits for a disk.
         threads.single("leader-watch")
                 .scheduleWithFixedDelay(() -> checkLeader(watch), TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
         feedLoop.scheduleWithFixedDelay(feed::tick, FEED_TICK_MS, FEED_TICK_MS, TimeUnit.MILLISECONDS);
         QuorumDescription description = new QuorumDescription(config.nodeId(), metadata, member::status, hints);
-        ControllerService service = new ControllerService(
-                commands, active, description, topicDefaults, new ControllerService.Origin(clock, UUID::randomUUID));
+        var origin = new ControllerService.Origin(clock, UUID::randomUUID);
         return new ControllerRole(
                 member,
                 active,
                 watch,
                 List.of(
-                        service,
-                        quorumService(config, member, metadata, hints),
+                        new ControllerService(commands, active, description, topicDefaults(config), origin),
+                        quorumService(config, member, metadata, hints, security),
                         new MetadataFeedService(feed, member::isVoter),
                         new ExplanationService(decisions, member::isLeader, hints)),
                 new MetricSources(metadata, elections));
+    }
+
+    /**
+     * Brokers report readiness from the feed, so a node that is still applying committed entries, or has lost its
+     * leader, names no controller.
+     */
+    private static Optional<Location> activeIfReady(AtomicReference<MetadataRaft> raft, ControllerHints hints) {
+        return ready(raft) ? hints.active() : Optional.empty();
     }
 
     /** The watch gives a head start and nothing else: where it fails, the election timeout decides, as ever. */
@@ -211,7 +222,11 @@ final class ControllerRole implements AutoCloseable {
     }
 
     private static QuorumService quorumService(
-            NodeConfig config, MetadataRaft member, CommittedMetadata metadata, ControllerHints hints) {
+            NodeConfig config,
+            MetadataRaft member,
+            CommittedMetadata metadata,
+            ControllerHints hints,
+            NodeSecurity security) {
         return new QuorumService(
                 new Introduction(
                         new Introduction.Self(
@@ -220,7 +235,7 @@ final class ControllerRole implements AutoCloseable {
                         member::status,
                         member::hasLog),
                 new QuorumChanges(
-                        member, hints, new GrpcNewcomers(Channels::open, config.clusterId(), config.nodeId())));
+                        member, hints, new GrpcNewcomers(security::openChannel, config.clusterId(), config.nodeId())));
     }
 
     private static void stopIfSuperseded(
@@ -316,7 +331,8 @@ final class ControllerRole implements AutoCloseable {
         return member != null && member.isReady();
     }
 
-    private static TopicDefaults topicDefaults(NodeConfig.TopicDefaults defaults) {
+    private static TopicDefaults topicDefaults(NodeConfig config) {
+        NodeConfig.TopicDefaults defaults = config.topicDefaults();
         return TopicDefaults.newBuilder()
                 .setPartitions(defaults.partitions())
                 .setReplicationFactor(defaults.replicationFactor())
@@ -342,6 +358,11 @@ final class ControllerRole implements AutoCloseable {
                         new ElectionTiming(quorum.electionTimeoutMs(), 2 * quorum.electionTimeoutMs()),
                         SnapshotPolicy.defaults(),
                         quorum.freeBytesMin()));
+    }
+
+    /** Empty until this voter has applied what is committed. */
+    Optional<MetadataImage> currentImage() {
+        return raft.isReady() ? Optional.of(metadata.image()) : Optional.empty();
     }
 
     /** What the INTERNAL listener serves for this role. */

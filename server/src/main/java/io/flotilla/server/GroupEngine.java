@@ -95,7 +95,7 @@ final class GroupEngine {
                 new OffsetsTopicCreator.Environment(base.clock, base.ports.uuids()),
                 new OffsetsTopicCreator.Settings(offsets.partitions(), offsets.replicationFactor()));
         GroupRequestRouter queries = new GroupRequestRouter(base.peers, base.image, places, base.image);
-        return new GroupApi(shards, queries, topic, places, base.image);
+        return new GroupApi(shards, queries, topic, places, base.image, base.security.authorizer());
     }
 
     /** What other brokers call. */

@@ -7,17 +7,22 @@ import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.http.HttpLimits;
 import io.flotilla.server.http.HttpListener;
+import io.flotilla.server.http.HttpSecurity;
 import io.flotilla.server.http.Router;
 import io.flotilla.server.http.api.HttpApi;
+import io.flotilla.server.input.ErrorMessages;
+import io.flotilla.server.security.NodeSecurity;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,6 +37,8 @@ final class Node implements AutoCloseable {
 
     /** Each holds one body or response that is being converted, outside the memory budget. */
     private static final int HTTP_API_THREADS_MAX = 2;
+
+    private static final int AUTHENTICATOR_THREADS_MAX = 2;
 
     private final NodeConfig config;
     private final StatusPages pages;
@@ -72,24 +79,29 @@ final class Node implements AutoCloseable {
         config.remarks().forEach(LOG::warn);
         Clock clock = new SystemClock();
         NodeThreads threads = opened(new NodeThreads(faultHandler));
-        HttpApi httpApi = openHttp(threads, clock);
+        NodeSecurity security = openSecurity(threads, clock);
+        HttpApi httpApi = openHttp(threads, clock, security);
         List<ServerServiceDefinition> internal = new ArrayList<>();
-        QuorumStartup quorum = config.controller() ? QuorumStartup.begin(config, clock, threads, faultHandler) : null;
+        QuorumStartup quorum =
+                config.controller() ? QuorumStartup.begin(config, clock, threads, faultHandler, security) : null;
         BrokerRole holder = null;
         if (config.broker()) {
-            holder = broker(clock, threads, faultHandler, quorum);
+            holder = broker(clock, threads, faultHandler, security, quorum);
             broker = holder;
             internal.addAll(holder.internalServices());
         }
         if (quorum != null) {
             controller = opened(quorum.join());
             controller.services().stream().map(BindableService::bindService).forEach(internal::add);
+            if (holder == null) {
+                security.follow(controller::currentImage);
+            }
             pages.began("controller", controller::health, controller.metrics());
         }
         // The quorum does not wait for logs: after a power loss of all nodes their recovery may take minutes.
         listen(
                 BrokerRegistration.INTERNAL_LISTENER,
-                builder -> ListenerOptions.configureInternal(builder, internal),
+                builder -> ListenerOptions.configureInternal(security.secureInternal(builder), internal),
                 () -> {});
         counts = true;
         if (holder != null) {
@@ -108,8 +120,27 @@ final class Node implements AutoCloseable {
         }
     }
 
+    private NodeSecurity openSecurity(NodeThreads threads, Clock clock) throws StartupException {
+        config.security().warnings(config.listeners()).forEach(LOG::warn);
+        NodeSecurity security;
+        try {
+            security = new NodeSecurity(
+                    config.security(), threads.onDemand("authenticator", AUTHENTICATOR_THREADS_MAX), clock);
+        } catch (IOException | IllegalArgumentException e) {
+            throw new StartupException(ErrorMessages.describe(e), e);
+        }
+        if (config.security().protocols().usesTls()) {
+            long intervalMs = NodeSecurity.RELOAD_INTERVAL_MS;
+            var unused = threads.single("tls-reload")
+                    .scheduleWithFixedDelay(
+                            security::reloadCertificates, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
+        }
+        pages.measure(security);
+        return security;
+    }
+
     /** Opens first, so that monitoring can tell a long recovery from a dead process. */
-    private HttpApi openHttp(NodeThreads threads, Clock clock) {
+    private HttpApi openHttp(NodeThreads threads, Clock clock, NodeSecurity security) {
         HttpApi api = new HttpApi(
                 config.httpApi(), config.broker(), threads.onDemand("http-api", HTTP_API_THREADS_MAX), clock);
         Executor pageThreads = threads.onDemand("http", HTTP_THREADS_MAX);
@@ -119,6 +150,7 @@ final class Node implements AutoCloseable {
                 .ifPresent(endpoint -> opened(HttpListener.open(
                         endpoint,
                         () -> new Router(pages.all(), pageThreads, api.routes()),
+                        new HttpSecurity(security::secureHttp, security.http()),
                         HttpLimits.of(servesApi ? config.httpApi().connectionsMax() : 0),
                         clock,
                         threads.single("http-listener"))));
@@ -126,10 +158,14 @@ final class Node implements AutoCloseable {
     }
 
     private BrokerRole broker(
-            Clock clock, NodeThreads threads, FatalFaultHandler faultHandler, @Nullable QuorumStartup quorum)
+            Clock clock,
+            NodeThreads threads,
+            FatalFaultHandler faultHandler,
+            NodeSecurity security,
+            @Nullable QuorumStartup quorum)
             throws StartupException {
         try {
-            return opened(BrokerRole.open(config, clock, threads, faultHandler));
+            return opened(BrokerRole.open(config, clock, threads, faultHandler, security));
         } catch (StartupException | RuntimeException e) {
             if (quorum != null) {
                 quorum.abort();

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,8 +46,10 @@ final class QuorumDiscovery {
 
     private final NodeConfig config;
     private final Clock clock;
+    private final Function<Endpoint, ManagedChannel> channels;
 
-    QuorumDiscovery(NodeConfig config, Clock clock) {
+    QuorumDiscovery(NodeConfig config, Clock clock, Function<Endpoint, ManagedChannel> channels) {
+        this.channels = channels;
         this.config = config;
         this.clock = clock;
     }
@@ -219,7 +222,7 @@ final class QuorumDiscovery {
                 .build();
         Map<ManagedChannel, ListenableFuture<IntroduceResponse>> asked = new LinkedHashMap<>();
         for (Endpoint other : others()) {
-            ManagedChannel channel = Channels.open(other);
+            ManagedChannel channel = channels.apply(other);
             asked.put(
                     channel,
                     QuorumServiceGrpc.newFutureStub(channel)

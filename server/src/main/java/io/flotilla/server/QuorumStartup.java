@@ -4,6 +4,7 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.input.ErrorMessages;
+import io.flotilla.server.security.NodeSecurity;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
@@ -20,13 +21,23 @@ final class QuorumStartup {
     private final CountDownLatch decided = new CountDownLatch(1);
     private volatile boolean abandoned;
 
-    private QuorumStartup(NodeConfig config, Clock clock, NodeThreads threads, FatalFaultHandler faultHandler) {
-        this.task =
-                new FutureTask<>(() -> ControllerRole.start(config, clock, threads, faultHandler, this::awaitDecision));
+    private QuorumStartup(
+            NodeConfig config,
+            Clock clock,
+            NodeThreads threads,
+            FatalFaultHandler faultHandler,
+            NodeSecurity security) {
+        this.task = new FutureTask<>(
+                () -> ControllerRole.start(config, clock, threads, faultHandler, security, this::awaitDecision));
     }
 
-    static QuorumStartup begin(NodeConfig config, Clock clock, NodeThreads threads, FatalFaultHandler faultHandler) {
-        QuorumStartup start = new QuorumStartup(config, clock, threads, faultHandler);
+    static QuorumStartup begin(
+            NodeConfig config,
+            Clock clock,
+            NodeThreads threads,
+            FatalFaultHandler faultHandler,
+            NodeSecurity security) {
+        QuorumStartup start = new QuorumStartup(config, clock, threads, faultHandler, security);
         if (hasStoredState(config)) {
             threads.thread("quorum-start", start.task);
         }

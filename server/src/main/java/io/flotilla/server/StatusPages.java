@@ -45,6 +45,10 @@ final class StatusPages {
         metrics.add(measured);
     }
 
+    void measure(MetricGroup group) {
+        metrics.add(List.of(group));
+    }
+
     /** From now on nobody should count on this node. */
     void stopping() {
         stopping = true;

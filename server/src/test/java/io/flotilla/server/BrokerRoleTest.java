@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.ServerProperties;
+import io.flotilla.server.security.NodeSecurity;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -61,7 +62,8 @@ class BrokerRoleTest {
                 "controller.quorum.bootstrap.servers", "127.0.0.1:9093",
                 "log.dirs", directory.toString()));
         NodeConfig config = NodeConfig.of("test", ServerProperties.of("test", properties, Map.of()));
-        return new BrokerContext(config, BrokerPorts.real(new SystemClock(), threads));
+        var security = NodeSecurity.withoutTls(config.security(), new SystemClock());
+        return new BrokerContext(config, BrokerPorts.real(new SystemClock(), threads, security::openChannel), security);
     }
 
     private static void awaitEnd(CountDownLatch stuck) {

@@ -15,8 +15,7 @@ final class ForeignKeys {
             "host.name", "use listeners" + MIGRATE,
             "advertised.host.name", "use advertised.listeners" + MIGRATE,
             "advertised.port", "use advertised.listeners" + MIGRATE,
-            "inter.broker.listener.name", "it needs controller.listener.names, as in Kafka" + MIGRATE,
-            "listener.security.protocol.map", "it needs controller.listener.names, as in Kafka" + MIGRATE);
+            "inter.broker.listener.name", "it needs controller.listener.names, as in Kafka" + MIGRATE);
 
     private static final Pattern SECURITY = Pattern.compile("(ssl|sasl|security|authorizer|principal|delegation\\.token"
             + "|listener\\.name|password\\.encoder)\\..*|super\\.users|allow\\.everyone\\.if\\.no\\.acl\\.found"
@@ -75,8 +74,8 @@ final class ForeignKeys {
     /** What to do about a refused key; empty if Kafka does not have it either. */
     static Optional<String> advice(String key) {
         if (SECURITY.matcher(key).matches()) {
-            return Optional.of("Flotilla has no TLS, authentication or authorization, and never ignores a security"
-                    + " setting; remove it only if the network is trusted");
+            return Optional.of("Flotilla does not have it, and never ignores a security setting;"
+                    + " docs/security.md lists the supported ones");
         }
         return Optional.ofNullable(REPLACED.get(key))
                 .or(() -> Optional.of("Flotilla needs no ZooKeeper" + MIGRATE)

@@ -59,6 +59,9 @@ final class KraftFile {
     private final Map<String, Endpoint> advertised = new LinkedHashMap<>();
     private final Map<Integer, Endpoint> voters;
 
+    /** Kafka's name of it; empty on a controller. */
+    private String clientListener = "";
+
     private KraftFile(Map<String, String> entries) {
         this.entries = entries;
         this.kafkaBound = listeners(ServerKey.LISTENERS.key(), entries.getOrDefault("listeners", "PLAINTEXT://:9092"));
@@ -77,10 +80,14 @@ final class KraftFile {
             return List.of();
         }
         var file = new KraftFile(entries);
-        file.requirePlaintext();
+        Map<String, String> protocols = file.protocols();
         file.mapListeners();
         file.mapQuorum();
+        String protocolMap = file.protocolMap(protocols);
         KEYS.forEach(entries::remove);
+        if (!protocolMap.isEmpty()) {
+            file.derive(PROTOCOL_MAP, protocolMap);
+        }
         entries.put(ServerKey.LISTENERS.key(), format(file.bound, "://"));
         entries.put(ServerKey.ADVERTISED_LISTENERS.key(), format(file.advertised, "://"));
         return file.notes;
@@ -102,7 +109,8 @@ final class KraftFile {
         return listeners;
     }
 
-    private void requirePlaintext() {
+    /** The protocol of each listener that the file uses. */
+    private Map<String, String> protocols() {
         Map<String, String> protocols = new TreeMap<>();
         for (String mapping : list(text(PROTOCOL_MAP))) {
             String[] parts = upper(mapping).split("\\s*:\\s*", 2);
@@ -111,13 +119,15 @@ final class KraftFile {
         Set<String> used = new LinkedHashSet<>(kafkaBound.keySet());
         used.addAll(controllerNames());
         used.addAll(list(upper(text("security.inter.broker.protocol"))));
+        Map<String, String> resolved = new LinkedHashMap<>();
         for (String name : used) {
             boolean plainByDefault = controllerNames().contains(name) && !name.matches("SSL|SASL_.*");
             String protocol = protocols.getOrDefault(name, plainByDefault ? PLAINTEXT : name);
-            if (!protocol.equals(PLAINTEXT)) {
+            resolved.put(name, protocol);
+            if (!protocol.matches("PLAINTEXT|SSL|SASL_SSL")) {
                 throw new IllegalArgumentException(
-                        "listeners: " + name + " is not mapped to PLAINTEXT in " + PROTOCOL_MAP
-                                + ". Flotilla has no TLS or authentication, and never ignores a security setting");
+                        "listeners: " + name + " is not mapped to PLAINTEXT, SSL or SASL_SSL in " + PROTOCOL_MAP
+                                + ", and Flotilla never ignores a security setting");
             }
         }
         for (String name : kafkaAdvertised.keySet()) {
@@ -126,6 +136,34 @@ final class KraftFile {
                         "advertised.listeners contains " + name + ", which is not in listeners");
             }
         }
+        return resolved;
+    }
+
+    /** INTERNAL and Raft carry what Kafka's controller and inter-broker listeners do, so those must agree on TLS. */
+    private String protocolMap(Map<String, String> protocols) {
+        Set<Boolean> tls = Stream.concat(controllerNames().stream(), Stream.of(interBroker()))
+                .filter(protocols::containsKey)
+                .map(name -> !PLAINTEXT.equals(protocols.get(name)))
+                .collect(Collectors.toSet());
+        if (tls.size() > 1
+                || (!tls.contains(true)
+                        && !text("security.inter.broker.protocol").matches("(?i)|PLAINTEXT"))) {
+            throw new IllegalArgumentException(
+                    "listeners: only one of the controller and inter-broker listeners uses TLS."
+                            + " Flotilla has one listener for both, and never ignores a security setting;"
+                            + " give both TLS");
+        }
+        String client = protocols.getOrDefault(clientListener, PLAINTEXT);
+        boolean internal = tls.contains(true);
+        return client.equals(PLAINTEXT) && !internal
+                ? ""
+                : (clientListener.isEmpty() ? "HTTP:SSL" : "CLIENT:" + client) + ",INTERNAL:"
+                        + (internal ? "SSL" : PLAINTEXT);
+    }
+
+    private String interBroker() {
+        return upper(entries.getOrDefault(
+                "inter.broker.listener.name", entries.getOrDefault("security.inter.broker.protocol", PLAINTEXT)));
     }
 
     private void mapListeners() {
@@ -133,12 +171,13 @@ final class KraftFile {
         Optional<String> controller =
                 controllerNames().stream().filter(names::contains).findFirst();
         names.removeAll(controllerNames());
-        String interBroker = upper(entries.getOrDefault("inter.broker.listener.name", PLAINTEXT));
+        String interBroker = interBroker();
         boolean separate = names.size() == 2 && names.remove(interBroker);
         if (names.size() > 1) {
             throw new IllegalArgumentException(
                     "listeners has " + names + " for clients; Flotilla has one client listener");
         }
+        clientListener = String.join("", names);
         names.forEach(name -> map(name, BrokerRegistration.CLIENT_LISTENER, 0));
         if (controller.isPresent()) {
             map(controller.get(), BrokerRegistration.INTERNAL_LISTENER, 0);

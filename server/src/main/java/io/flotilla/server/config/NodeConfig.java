@@ -34,6 +34,7 @@ public record NodeConfig(
         NetworkConfig network,
         KafkaConfig kafka,
         HttpApiConfig httpApi,
+        SecurityConfig security,
         Quorum quorum,
         Storage storage,
         Replication replication,
@@ -176,6 +177,8 @@ public record NodeConfig(
         List<Path> logDirs = logDirs(properties, problems);
         timing(properties, problems);
         Groups.check(properties, problems);
+        SecurityConfig security = SecurityConfig.of(properties);
+        security.check(properties, problems);
         List<String> all = properties.problemsWith(problems);
         if (!all.isEmpty()) {
             throw new ConfigException(source, all, properties.warnings());
@@ -191,6 +194,7 @@ public record NodeConfig(
                 NetworkConfig.of(properties),
                 KafkaConfig.of(properties),
                 HttpApiConfig.of(properties, listeners),
+                security,
                 new Quorum(
                         voters,
                         EndpointList.parse(properties.text(ServerKey.CONTROLLER_QUORUM_BOOTSTRAP_SERVERS)),
@@ -209,10 +213,17 @@ public record NodeConfig(
                         properties.number(ServerKey.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS),
                         properties.number(ServerKey.LEADER_IMBALANCE_PER_BROKER_PERCENTAGE)),
                 Groups.of(properties),
-                Arrays.stream(ServerKey.values())
-                        .map(key -> new Setting(key.key(), properties.text(key), properties.isGiven(key)))
-                        .toList(),
+                settings(properties),
                 remarks(properties, roles));
+    }
+
+    private static List<Setting> settings(ServerProperties properties) {
+        return Arrays.stream(ServerKey.values())
+                .map(key -> new Setting(
+                        key.key(),
+                        key.isSecret() && properties.hasValue(key) ? "[hidden]" : properties.text(key),
+                        properties.isGiven(key)))
+                .toList();
     }
 
     private static Storage storage(ServerProperties properties, List<Path> logDirs) {

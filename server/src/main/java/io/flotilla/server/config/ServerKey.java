@@ -39,7 +39,7 @@ public enum ServerKey {
             "http.api.enable",
             "false",
             ValueCheck.oneOf("true", "false"),
-            "serve the JSON API on a broker's http.listener, without authentication"),
+            "serve the JSON API on a broker's http.listener"),
     HTTP_API_ALLOWED_HOSTS(
             "http.api.allowed.hosts",
             "",
@@ -50,6 +50,85 @@ public enum ServerKey {
             "256",
             ValueCheck.between(2, 100_000),
             "maximum HTTP API connections; three quarters may be event streams"),
+    LISTENER_SECURITY_PROTOCOL_MAP(
+            "listener.security.protocol.map",
+            "",
+            SecurityConfig::protocolsDefect,
+            "NAME:PROTOCOL,... for CLIENT and HTTP (PLAINTEXT, SSL or SASL_SSL) and INTERNAL (PLAINTEXT or "
+                    + "SSL); HTTP defaults to the protocol of CLIENT, and Raft uses that of INTERNAL"),
+    SSL_KEYSTORE_LOCATION(
+            "ssl.keystore.location",
+            "",
+            ValueCheck.path(),
+            "file with this node's private key and certificate chain; reloaded when it changes"),
+    SSL_KEYSTORE_TYPE("ssl.keystore.type", "JKS", ValueCheck.pattern("(?i)PEM|PKCS12|JKS"), "PEM, PKCS12 or JKS"),
+    SSL_KEYSTORE_PASSWORD("ssl.keystore.password", "", ValueCheck.any(), "password of a PKCS12 or JKS key store"),
+    SSL_KEY_PASSWORD("ssl.key.password", "", ValueCheck.any(), "password of the private key, if it has its own"),
+    SSL_TRUSTSTORE_LOCATION(
+            "ssl.truststore.location",
+            "",
+            ValueCheck.path(),
+            "file with the CAs of nodes and clients; reloaded when it changes"),
+    SSL_TRUSTSTORE_TYPE("ssl.truststore.type", "JKS", ValueCheck.pattern("(?i)PEM|PKCS12|JKS"), "PEM, PKCS12 or JKS"),
+    SSL_TRUSTSTORE_PASSWORD("ssl.truststore.password", "", ValueCheck.any(), "password of a PKCS12 or JKS trust store"),
+    SSL_CLIENT_AUTH(
+            "ssl.client.auth",
+            "none",
+            ValueCheck.oneOf("none", "requested", "required"),
+            "whether clients authenticate with certificates: none, requested or required"),
+    SSL_NODE_SUBJECT(
+            "ssl.node.subject",
+            "OU=flotilla-node",
+            SecurityConfig::subjectDefect,
+            "attributes that the subject of every node's certificate has, and no client's"),
+    SECURITY_MIGRATION_PHASE(
+            "security.migration.phase",
+            "none",
+            ValueCheck.oneOf("none", "prepare", "switch"),
+            "while a cluster moves to TLS, listeners also accept plaintext; nodes connect in plaintext with "
+                    + "prepare, and with TLS with switch"),
+    SASL_ENABLED_MECHANISMS(
+            "sasl.enabled.mechanisms",
+            "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN,OAUTHBEARER",
+            ValueCheck.listOf("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", "OAUTHBEARER"),
+            "mechanisms of a SASL_SSL listener; OAUTHBEARER also needs a JWKS"),
+    SASL_OAUTHBEARER_JWKS_ENDPOINT_URL(
+            "sasl.oauthbearer.jwks.endpoint.url",
+            "",
+            ValueCheck.pattern("|(https|file):/\\S+"),
+            "https: or file: URL of the keys that sign tokens"),
+    SASL_OAUTHBEARER_EXPECTED_ISSUER(
+            "sasl.oauthbearer.expected.issuer",
+            "",
+            ValueCheck.any(),
+            "the iss claim of valid tokens; required with a JWKS"),
+    SASL_OAUTHBEARER_EXPECTED_AUDIENCE(
+            "sasl.oauthbearer.expected.audience",
+            "",
+            ValueCheck.any(),
+            "comma-separated values, of which the aud claim must have one; required with a JWKS"),
+    SASL_OAUTHBEARER_SUB_CLAIM_NAME(
+            "sasl.oauthbearer.sub.claim.name", "sub", ValueCheck.notBlank(), "the claim that names the user"),
+    SASL_OAUTHBEARER_CLOCK_SKEW_SECONDS(
+            "sasl.oauthbearer.clock.skew.seconds",
+            "30",
+            ValueCheck.between(0, 3_600),
+            "how long a token is accepted before its start and after its expiry"),
+    AUTHORIZER_CLASS_NAME(
+            "authorizer.class.name",
+            "",
+            ValueCheck.oneOf("", SecurityConfig.AUTHORIZER, "kafka.security.authorizer.AclAuthorizer"),
+            SecurityConfig.AUTHORIZER + " enforces ACLs; empty allows everything"),
+    SUPER_USERS(
+            "super.users",
+            "",
+            ValueCheck.pattern("(\\s*User:[^;]+;?)*+"),
+            "principals that need no ACLs, separated by semicolons"),
+    ALLOW_EVERYONE_IF_NO_ACL_FOUND(
+            "allow.everyone.if.no.acl.found",
+            "false",
+            ValueCheck.oneOf("true", "false"),
+            "whether every client may use a resource that has no ACL"),
     NETWORK_MEMORY_MAX_BYTES(
             "network.memory.max.bytes",
             "",
@@ -426,6 +505,11 @@ public enum ServerKey {
     /** The default; empty for a key that must be set. */
     public Optional<String> defaultValue() {
         return Optional.ofNullable(defaultValue);
+    }
+
+    /** Whether its value must stay out of logs, descriptions and process arguments. */
+    public boolean isSecret() {
+        return key.endsWith(".password");
     }
 
     public String documentation() {

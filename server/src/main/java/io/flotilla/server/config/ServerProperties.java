@@ -58,6 +58,11 @@ public final class ServerProperties {
             Map<String, String> renamed = new LinkedHashMap<>(overrides);
             renameAliases(renamed);
             entries.putAll(renamed);
+            renamed.keySet().stream()
+                    .flatMap(name -> ServerKey.named(name).stream())
+                    .filter(ServerKey::isSecret)
+                    .forEach(key -> properties.problems.add("command line: every user can read " + key.key()
+                            + " there; put it in the file, or in " + key.environmentVariable()));
             renamed.keySet().forEach(name -> prefixes.put(name, "command line: "));
             addEnvironment(environment, entries, prefixes);
             StorageBootstrap.addTo(entries);

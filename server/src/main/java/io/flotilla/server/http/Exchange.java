@@ -2,7 +2,10 @@ package io.flotilla.server.http;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.security.Identity;
+import io.flotilla.model.call.CallContext;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpResponse;
@@ -28,11 +31,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** One request and its response. Only the first response is sent. Any thread, unless a method says otherwise. */
 public final class Exchange {
     private static final int WRITE_BYTES_MAX = 32 << 10;
+    private static final String LISTENER = "HTTP";
 
     private final HttpConnection connection;
     private final HttpRequest request;
@@ -40,6 +45,7 @@ public final class Exchange {
     private final AtomicLong unsentBytes = new AtomicLong();
     private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
     private volatile MemoryBudget.@Nullable Account account;
+    private volatile LongUnaryOperator meter = bytes -> 0;
     private volatile Runnable onDrained = () -> {};
 
     // Event loop only.
@@ -91,9 +97,52 @@ public final class Exchange {
         return opened;
     }
 
+    /**
+     * Continues on the event loop once the caller is known, or responds with an error. Only from the route's handler.
+     */
+    public void authenticate(Consumer<CallContext> next) {
+        CompletableFuture<Identity> pending =
+                connection.security.authenticate(connection.channel, headers().get("Authorization"));
+        Runnable resume = () -> run(() -> {
+            Identity identity = pending.join();
+            var caller = new CallContext(
+                    identity.principal(), "", remoteAddress().getHostAddress(), LISTENER, Long.MAX_VALUE, "");
+            if (!identity.equals(Identity.ANONYMOUS)) {
+                every(Identity.CHECK_INTERVAL_MS, () -> {
+                    if (!identity.isValid()) {
+                        connection.close();
+                    }
+                });
+            }
+            next.accept(caller);
+        });
+        if (pending.isDone()) {
+            resume.run();
+        } else {
+            var unused = pending.whenComplete((identity, failure) -> connection.execute(resume));
+        }
+    }
+
+    public ClientSecurity security() {
+        return connection.security;
+    }
+
+    /** Counts the connection against the caller's quota; throws at the limit. Event loop only. */
+    public void admit(CallContext caller) {
+        connection.security.admit(connection.channel, caller);
+    }
+
+    /** Counts the response's bytes; the result is how many nanoseconds must pass before it counts as drained. */
+    public void meter(LongUnaryOperator bytesToDelayNanos) {
+        meter = bytesToDelayNanos;
+    }
+
     /** Passes the complete body to {@code onRead}, or responds with an error. Only from the route's handler. */
     public void readBody(MemoryBudget budget, Consumer<RequestBody> onRead) {
         body = new RequestBody(connection, this, request, connection.admit(budget), onRead);
+        if (requestRead) { // an empty body arrives with the headers, before a password is checked
+            body.add(LastHttpContent.EMPTY_LAST_CONTENT);
+        }
     }
 
     void onContent(HttpContent content) {
@@ -240,6 +289,18 @@ public final class Exchange {
 
     private void onWritten(int bytes) {
         memory().release(bytes);
+        long delayNanos = meter.applyAsLong(bytes);
+        if (delayNanos == 0 || ended) {
+            onSent(bytes);
+        } else {
+            var unused = connection
+                    .channel
+                    .eventLoop()
+                    .schedule(() -> connection.execute(() -> onSent(bytes)), delayNanos, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void onSent(int bytes) {
         if (unsentBytes.addAndGet(-bytes) == 0) {
             onDrained.run();
         }

@@ -1,5 +1,6 @@
 package io.flotilla.server.http;
 
+import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.model.time.Clock;
 import io.netty.channel.ChannelHandlerContext;
@@ -19,6 +20,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +34,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     final RequestDecoder decoder;
     final HttpLimits limits;
     final Clock clock;
+    final ClientSecurity security;
     private final Router router;
     private final Semaphore apiConnections;
 
@@ -52,7 +55,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             Router router,
             HttpLimits limits,
             Semaphore apiConnections,
-            Clock clock) {
+            Clock clock,
+            ClientSecurity security) {
+        this.security = security;
         this.channel = channel;
         this.decoder = decoder;
         this.router = router;
@@ -188,7 +193,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        LOG.atLevel(cause instanceof IOException ? Level.DEBUG : Level.WARN)
+        LOG.atLevel(cause instanceof IOException || cause.getCause() instanceof SSLException ? Level.DEBUG : Level.WARN)
                 .setCause(cause)
                 .log("the HTTP connection from {} failed", channel.remoteAddress());
         close();

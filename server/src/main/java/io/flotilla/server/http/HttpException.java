@@ -64,6 +64,7 @@ public final class HttpException extends RuntimeException {
     private static int statusOf(ErrorCode code) {
         return switch (code.kind()) {
             case INVALID_ARGUMENT, OUT_OF_RANGE -> code == ErrorCode.MESSAGE_TOO_LARGE ? 413 : 400;
+            case UNAUTHENTICATED -> 401;
             case PERMISSION_DENIED -> 403;
             case NOT_FOUND -> 404;
             case ALREADY_EXISTS, FAILED_PRECONDITION -> code.retriable() ? 503 : 409;
@@ -81,8 +82,11 @@ public final class HttpException extends RuntimeException {
         return error;
     }
 
-    /** Retry-After, if waiting can help. */
+    /** Retry-After if waiting can help, or the challenge of a 401. */
     public Map<String, String> headers() {
+        if (status == 401) {
+            return Map.of("WWW-Authenticate", "Basic realm=\"flotilla\", charset=\"UTF-8\"");
+        }
         long seconds = Math.max(1, (error.retryAfterMs() + 999) / 1000);
         return status == 429 || status == 503 ? Map.of("Retry-After", Long.toString(seconds)) : Map.of();
     }

@@ -37,6 +37,7 @@ public final class HttpListener implements AutoCloseable {
 
     private final Endpoint endpoint;
     private final Supplier<Router> routes;
+    private final HttpSecurity security;
     private final HttpLimits limits;
     private final Clock clock;
     private final ScheduledExecutorService opening;
@@ -50,10 +51,11 @@ public final class HttpListener implements AutoCloseable {
     public static HttpListener open(
             Endpoint endpoint,
             Supplier<Router> routes,
+            HttpSecurity security,
             HttpLimits limits,
             Clock clock,
             ScheduledExecutorService opening) {
-        HttpListener listener = new HttpListener(endpoint, routes, limits, clock, opening);
+        HttpListener listener = new HttpListener(endpoint, routes, security, limits, clock, opening);
         opening.execute(listener::bind);
         return listener;
     }
@@ -61,11 +63,13 @@ public final class HttpListener implements AutoCloseable {
     private HttpListener(
             Endpoint endpoint,
             Supplier<Router> routes,
+            HttpSecurity security,
             HttpLimits limits,
             Clock clock,
             ScheduledExecutorService opening) {
         this.endpoint = endpoint;
         this.routes = routes;
+        this.security = security;
         this.limits = limits;
         this.clock = clock;
         this.opening = opening;
@@ -117,10 +121,12 @@ public final class HttpListener implements AutoCloseable {
             return;
         }
         channel.closeFuture().addListener(future -> connections.release());
+        security.tls().accept(channel);
         RequestDecoder decoder = new RequestDecoder();
         channel.pipeline()
                 .addLast(decoder, new HttpResponseEncoder())
-                .addLast(new HttpConnection(channel, decoder, router, limits, apiConnections, clock));
+                .addLast(new HttpConnection(
+                        channel, decoder, router, limits, apiConnections, clock, security.clients()));
     }
 
     private void retry(@Nullable String reason) {

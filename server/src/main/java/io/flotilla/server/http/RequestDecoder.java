@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import java.util.List;
 
@@ -39,7 +40,8 @@ final class RequestDecoder extends HttpRequestDecoder {
     void resume(Channel channel) {
         paused = false;
         channel.config().setAutoRead(true);
-        channel.pipeline().fireChannelRead(Unpooled.EMPTY_BUFFER);
+        ChannelHandlerContext tls = channel.pipeline().context(SslHandler.class); // it would swallow an empty read
+        (tls == null ? channel.pipeline() : tls).fireChannelRead(Unpooled.EMPTY_BUFFER);
     }
 
     void nextRequest(Channel channel) {

@@ -3,6 +3,8 @@ package io.flotilla.server.http;
 import com.google.protobuf.ByteString;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,6 +20,8 @@ import org.slf4j.LoggerFactory;
 public final class Router {
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
 
+    private static final String PUBLIC_PATHS = "/health/";
+
     private final List<Route> routes;
 
     /** @param pageThreads one is held until its page is sent, which bounds the memory for pages without the budget */
@@ -32,11 +36,23 @@ public final class Router {
 
     private static Route route(Page page, Executor threads) {
         return new Route("GET", page.path(), List.of(), (exchange, target, resource) -> {
-            exchange.setPageDeadline();
-            exchange.runOn(threads, () -> {
-                render(page, exchange);
-                exchange.awaitFinished();
-            });
+            if (page.path().startsWith(PUBLIC_PATHS)) {
+                serve(page, exchange, threads);
+                return;
+            }
+            exchange.authenticate(
+                    caller -> { // metrics name topics and groups
+                        exchange.security().authorizer().require(caller, AclOperation.DESCRIBE, Resource.CLUSTER);
+                        serve(page, exchange, threads);
+                    });
+        });
+    }
+
+    private static void serve(Page page, Exchange exchange, Executor threads) {
+        exchange.setPageDeadline();
+        exchange.runOn(threads, () -> {
+            render(page, exchange);
+            exchange.awaitFinished();
         });
     }
 

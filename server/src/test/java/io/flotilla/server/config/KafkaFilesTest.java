@@ -83,9 +83,9 @@ class KafkaFilesTest {
     @ValueSource(
             strings = {
                 "listener.security.protocol.map=CONTROLLER:SSL,PLAINTEXT:PLAINTEXT",
-                "listeners=SASL_SSL://:9092,CONTROLLER://:9093",
-                "security.inter.broker.protocol=SSL",
-                "authorizer.class.name=x",
+                "listeners=SASL_PLAINTEXT://:9092,CONTROLLER://:9093",
+                "super.users=User:admin",
+                "sasl.enabled.mechanisms=PLAIN",
                 "ssl.keystore.password=secret",
                 "listener.name.plaintext.sasl.enabled.mechanisms=PLAIN",
                 "create.topic.policy.class.name=x"
@@ -109,6 +109,19 @@ class KafkaFilesTest {
             })
     void aMistakeIsReportedOnceWithItsLine(String line) {
         assertThatThrownBy(() -> load(STOCK + line)).hasMessageContainingAll("1 problem", "line 24: ");
+    }
+
+    @Test
+    void tlsListenersBecomeFlotillasAndPasswordsAreHidden() throws Exception {
+        NodeConfig config = load(STOCK + """
+                listener.security.protocol.map=CONTROLLER:SSL,PLAINTEXT:SASL_SSL
+                ssl.keystore.location=node.p12
+                ssl.keystore.password=secret
+                ssl.truststore.location=ca.p12""");
+
+        assertThat(config.security().protocols().client()).isEqualTo(SecurityConfig.Protocol.SASL_SSL);
+        assertThat(config.security().protocols().internal()).isEqualTo(SecurityConfig.Protocol.SSL);
+        assertThat(config.toString()).doesNotContain("secret");
     }
 
     @Test

@@ -67,7 +67,13 @@ class HttpConnectionTest {
                 new Page("/page", () -> new Page.Answer(200, "text/plain", "fine")),
                 new Page("/large", () -> new Page.Answer(200, "text/plain", "x".repeat(LARGE))));
         Router router = new Router(pages, thread, Lists.asList(echo, stream, extraRoutes));
-        listener = HttpListener.open(new Endpoint("127.0.0.1", port), () -> router, limits, new SystemClock(), thread);
+        listener = HttpListener.open(
+                new Endpoint("127.0.0.1", port),
+                () -> router,
+                HttpSecurity.none(new SystemClock()),
+                limits,
+                new SystemClock(),
+                thread);
         thread.submit(() -> {}).get();
     }
 

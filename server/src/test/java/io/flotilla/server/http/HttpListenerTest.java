@@ -72,6 +72,7 @@ class HttpListenerTest {
         listener = HttpListener.open(
                 new Endpoint(host, port),
                 () -> new Router(PAGES, serving, List.of()),
+                HttpSecurity.none(new SystemClock()),
                 LIMITS,
                 new SystemClock(),
                 opening);

@@ -2,6 +2,7 @@ package io.flotilla.server.http.api;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.DescribeGroupsRequest;
 import io.flotilla.proto.v1.DescribeQuorumRequest;
@@ -47,7 +48,7 @@ final class DescribeRoutes {
     static void topic(ApiCall call) {
         String name = call.resource();
         call.then(
-                call.backend().topics().resolve(name, 0, call.lookup()),
+                call.backend().topics().resolve(name, 0, AclOperation.DESCRIBE, call.lookup()),
                 known -> describe(call, List.of(name), cluster -> {
                     if (cluster.getTopicsCount() == 0) {
                         throw new HttpException(

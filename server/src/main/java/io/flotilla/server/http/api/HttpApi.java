@@ -2,8 +2,11 @@ package io.flotilla.server.http.api;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.HttpApiConfig;
 import io.flotilla.server.http.Exchange;
@@ -16,12 +19,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The routes under {@code /v1}, and the checks that every request to them passes. Thread-safe. */
 public final class HttpApi {
-    private static final String LISTENER = "HTTP";
     private static final String RECORDS = "/v1/topics/{topic}/records";
 
     private final HttpApiConfig config;
@@ -59,18 +62,51 @@ public final class HttpApi {
     }
 
     private Route route(String method, String path, List<String> parameters, Consumer<ApiCall> handler) {
-        return new Route(method, path, parameters, (exchange, target, resource) -> {
-            Backend running = check(exchange);
-            CallMemory memory = exchange.admit(running.budget());
-            if (method.equals("GET") && exchange.hasBody()) {
-                throw HttpException.invalid(
-                        400, "a GET request takes no body; use query parameters, or POST to publish");
-            }
-            CallContext caller = new CallContext(
-                    CallContext.ANONYMOUS, "", exchange.remoteAddress().getHostAddress(), LISTENER, Long.MAX_VALUE, "");
-            handler.accept(new ApiCall(
-                    exchange, resource, target.parameters(parameters), caller, memory, running, workers, clock));
-        });
+        return new Route(
+                method,
+                path,
+                parameters,
+                (exchange, target, resource) -> exchange.authenticate(caller -> {
+                    Backend running = check(exchange);
+                    CallMemory memory = exchange.admit(running.budget());
+                    if (method.equals("GET") && exchange.hasBody()) {
+                        throw HttpException.invalid(
+                                400, "a GET request takes no body; use query parameters, or POST to publish");
+                    }
+                    exchange.admit(caller);
+                    if (path.equals(RECORDS)) {
+                        applyQuota(
+                                exchange,
+                                caller,
+                                method.equals("GET")
+                                        ? QuotaKey.Type.CONSUMER_BYTE_RATE
+                                        : QuotaKey.Type.PRODUCER_BYTE_RATE);
+                    }
+                    handler.accept(new ApiCall(
+                            exchange,
+                            resource,
+                            target.parameters(parameters),
+                            caller,
+                            memory,
+                            running,
+                            workers,
+                            clock));
+                }));
+    }
+
+    /** A client that is over its quota gets 429; an event stream is slowed. */
+    private static void applyQuota(Exchange exchange, CallContext caller, QuotaKey.Type type) {
+        ClientQuotas quotas = exchange.security().quotas();
+        long delayMs = TimeUnit.NANOSECONDS.toMillis(quotas.delayNanos(caller, type));
+        if (delayMs > 0) {
+            throw new HttpException(FlotillaError.notApplied(
+                            ErrorCode.THROTTLING_QUOTA_EXCEEDED,
+                            "this client is over its " + type.key() + "; retry in " + delayMs + " ms")
+                    .withRetryAfterMs(delayMs));
+        }
+        if (type == QuotaKey.Type.CONSUMER_BYTE_RATE) {
+            exchange.meter(bytes -> quotas.record(caller, type, bytes));
+        }
     }
 
     private Backend check(Exchange exchange) {

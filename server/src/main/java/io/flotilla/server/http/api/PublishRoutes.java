@@ -1,6 +1,7 @@
 package io.flotilla.server.http.api;
 
 import io.flotilla.gateway.publish.PublishSession;
+import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.CreateProducerTokenRequest;
 import io.flotilla.proto.v1.PublishRequest;
@@ -42,6 +43,10 @@ final class PublishRoutes {
         long objects = request.getRecordsList().stream()
                 .mapToLong(record -> 1L + record.getHeadersCount())
                 .sum();
+        call.exchange()
+                .security()
+                .quotas()
+                .record(call.caller(), QuotaKey.Type.PRODUCER_BYTE_RATE, request.getSerializedSize());
         PublishSession session = call.backend().publish().open(call.caller());
         call.memory().charge(objects * OBJECT_BYTES + session.overheadBytes(request));
         CompletableFuture<PublishResponse> response = session.publish(request);

@@ -5,6 +5,7 @@ import io.flotilla.gateway.consume.StreamSession;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.security.AclOperation;
 import io.flotilla.proto.v1.Position;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
@@ -53,21 +54,28 @@ final class ReadRoute {
             }
             exchange.onFinished(tails::release);
         }
-        call.then(call.backend().topics().resolve(call.resource(), request.getPartition(), call.lookup()), topic -> {
-            Cursor cursor = applyCursor(call, request, topic.id());
-            call.memory()
-                    .charge((long) CURSOR_BYTES_PER_PARTITION
-                            * (request.hasPartition() ? 1 : topic.partitions().size()));
-            if (tail) {
-                RecordTail sink = new RecordTail(exchange, call.memory(), cursor, base64);
-                sink.attach(open(call, request, sink));
-                exchange.every(KEEP_ALIVE_MS, sink::keepAlive);
-            } else {
-                RecordPage sink = new RecordPage(exchange, call.memory(), cursor, base64, request.getMaxRecords());
-                open(call, request, sink);
-                exchange.every(PAGE_TIMEOUT_MS, () -> sink.fail(timedOut()));
-            }
-        });
+        call.then(
+                call.backend()
+                        .topics()
+                        .resolve(call.resource(), request.getPartition(), AclOperation.READ, call.lookup()),
+                topic -> {
+                    Cursor cursor = applyCursor(call, request, topic.id());
+                    call.memory()
+                            .charge((long) CURSOR_BYTES_PER_PARTITION
+                                    * (request.hasPartition()
+                                            ? 1
+                                            : topic.partitions().size()));
+                    if (tail) {
+                        RecordTail sink = new RecordTail(exchange, call.memory(), cursor, base64);
+                        sink.attach(open(call, request, sink));
+                        exchange.every(KEEP_ALIVE_MS, sink::keepAlive);
+                    } else {
+                        RecordPage sink =
+                                new RecordPage(exchange, call.memory(), cursor, base64, request.getMaxRecords());
+                        open(call, request, sink);
+                        exchange.every(PAGE_TIMEOUT_MS, () -> sink.fail(timedOut()));
+                    }
+                });
     }
 
     private static StreamSession open(ApiCall call, ReadRequest.Builder request, ResponseSink<ReadResponse> sink) {

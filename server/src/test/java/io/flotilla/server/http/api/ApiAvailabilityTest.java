@@ -9,6 +9,7 @@ import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.HttpApiConfig;
 import io.flotilla.server.http.HttpLimits;
 import io.flotilla.server.http.HttpListener;
+import io.flotilla.server.http.HttpSecurity;
 import io.flotilla.server.http.Route;
 import io.flotilla.server.http.Router;
 import java.net.InetAddress;
@@ -35,7 +36,8 @@ class ApiAvailabilityTest {
         ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
         List<Route> routes = new HttpApi(new HttpApiConfig(enabled, Set.of(), 2), true, thread, clock).routes();
         Router router = new Router(List.of(), thread, routes);
-        HttpListener listener = HttpListener.open(endpoint, () -> router, HttpLimits.of(2), clock, thread);
+        HttpListener listener = HttpListener.open(
+                endpoint, () -> router, HttpSecurity.none(new SystemClock()), HttpLimits.of(2), clock, thread);
         try (listener) {
             thread.submit(() -> {}).get();
             for (Route route : router.routes()) {

@@ -1,0 +1,169 @@
+package io.flotilla.server.security;
+
+import com.google.common.base.Throwables;
+import io.flotilla.broker.network.ThrottledWarning;
+import io.flotilla.client.internal.security.KeyMaterial;
+import io.flotilla.model.time.Clock;
+import io.flotilla.quorum.raft.RaftTls;
+import io.flotilla.server.config.SecurityConfig;
+import io.flotilla.server.input.ErrorMessages;
+import io.flotilla.server.metrics.MetricGroup;
+import io.flotilla.server.metrics.Readings;
+import io.grpc.netty.GrpcSslContexts;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.OpenSslCertificateException;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Map;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
+import javax.naming.ldap.Rdn;
+import javax.net.ssl.X509ExtendedTrustManager;
+import javax.security.auth.x500.X500Principal;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The TLS contexts of a node's listeners and channels, on one key store and one trust store. Thread-safe. */
+final class NodeTls implements MetricGroup {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeTls.class);
+
+    /** A resumed session skips the certificate checks. */
+    private static final long SESSION_SECONDS = 60;
+
+    private static final int X509_V_ERR_CERT_HAS_EXPIRED = 10;
+    private static final int X509_V_ERR_CERT_UNTRUSTED = 27;
+
+    final SslContext client;
+    final SslContext http;
+    final SslContext internal;
+    final SslContext outbound;
+    final RaftTls raft;
+
+    private final KeyMaterial material;
+    private final List<Rdn> nodeAttributes;
+    private final boolean hasTrustStore;
+    private volatile String reloadFailure = "";
+
+    NodeTls(SecurityConfig config, Clock clock) throws IOException {
+        this.nodeAttributes = attributes(new X500Principal(config.nodeSubject()));
+        this.hasTrustStore = config.trustStore().isSet();
+        boolean mutual = config.protocols().internal().isTls();
+        this.material = new KeyMaterial(config.keyStore(), config.trustStore(), own -> {
+            if (own.getNotAfter().toInstant().toEpochMilli() < clock.wallMs()) {
+                throw new CertificateException(
+                        "its certificate expired at " + own.getNotAfter().toInstant());
+            }
+            if (mutual) {
+                requireNode(own);
+            }
+        });
+        var warning = new ThrottledWarning(NodeTls.class, clock);
+        var nodes = material.trustManager(
+                true,
+                peer -> {
+                    try {
+                        requireNode(peer);
+                    } catch (CertificateException e) {
+                        warning.warn("Rejected a connection between nodes: "
+                                + ErrorMessages.excerpt(String.valueOf(e.getMessage())));
+                        throw e;
+                    }
+                },
+                NodeTls::rejection);
+        var clients = material.trustManager(true, peer -> {}, NodeTls::rejection);
+        ClientAuth clientAuth = switch (config.clientAuth()) {
+            case "required" -> ClientAuth.REQUIRE;
+            case "requested" -> ClientAuth.OPTIONAL;
+            default -> ClientAuth.NONE;
+        };
+        this.client = GrpcSslContexts.configure(server(clients, clientAuth)).build();
+        this.http = server(clients, clientAuth).build();
+        this.internal =
+                GrpcSslContexts.configure(server(nodes, ClientAuth.REQUIRE)).build();
+        this.outbound = GrpcSslContexts.forClient()
+                .keyManager(material.keyManager())
+                .trustManager(nodes)
+                .sessionTimeout(SESSION_SECONDS)
+                .build();
+        this.raft = new RaftTls(
+                material.keyManager(),
+                nodes,
+                config.protocols().dialsTls(),
+                config.protocols().acceptsPlaintext());
+    }
+
+    /** Without a code, BoringSSL would send the peer an internal_error alert. */
+    private static CertificateException rejection(String message, Throwable cause) {
+        boolean expired = Throwables.getRootCause(cause) instanceof CertificateExpiredException;
+        return new OpenSslCertificateException(
+                message, cause, expired ? X509_V_ERR_CERT_HAS_EXPIRED : X509_V_ERR_CERT_UNTRUSTED);
+    }
+
+    private SslContextBuilder server(X509ExtendedTrustManager trust, ClientAuth clientAuth) {
+        return SslContextBuilder.forServer(material.keyManager())
+                .trustManager(trust)
+                .clientAuth(clientAuth)
+                .sessionTimeout(SESSION_SECONDS);
+    }
+
+    private void requireNode(X509Certificate certificate) throws CertificateException {
+        if (!attributes(certificate.getSubjectX500Principal()).containsAll(nodeAttributes)) {
+            throw new CertificateException(certificate.getSubjectX500Principal().getName()
+                    + " is not a node certificate: its subject lacks ssl.node.subject " + nodeAttributes);
+        }
+    }
+
+    private static List<Rdn> attributes(X500Principal subject) {
+        try {
+            return new LdapName(subject.getName()).getRdns();
+        } catch (InvalidNameException e) {
+            throw new IllegalStateException("X500Principal wrote an invalid name", e);
+        }
+    }
+
+    /** Blocks on the files. */
+    void reload() {
+        try {
+            if (material.reload()) {
+                LOG.info(
+                        "Reloaded the TLS certificates; this node's expires at {}",
+                        material.chain().get(0).getNotAfter().toInstant());
+            }
+            reloadFailure = "";
+        } catch (IOException e) {
+            if (!reloadFailure.equals(e.getMessage())) {
+                LOG.warn("Keeping the earlier TLS certificates: {}", e.getMessage());
+            }
+            reloadFailure = String.valueOf(e.getMessage());
+        }
+    }
+
+    @Override
+    public void read(Readings readings) {
+        expiry(readings, "node", material.chain());
+        if (hasTrustStore) {
+            expiry(readings, "ca", material.authorities());
+        }
+        readings.gauge(
+                "tls_reload_failing",
+                "1 while a changed key store or trust store cannot be loaded.",
+                reloadFailure.isEmpty() ? 0 : 1);
+    }
+
+    private static void expiry(Readings readings, String kind, List<X509Certificate> certificates) {
+        certificates.stream()
+                .mapToDouble(
+                        certificate -> certificate.getNotAfter().toInstant().getEpochSecond())
+                .min()
+                .ifPresent(seconds -> readings.gauge(
+                        "tls_certificate_expiry_timestamp_seconds",
+                        "When the first certificate of this node's chain, or of its trust store, expires.",
+                        Map.of("certificate", kind),
+                        seconds));
+    }
+}
