@@ -16,6 +16,8 @@ import io.flotilla.cli.node.ServerCommand;
 import io.flotilla.cli.node.StorageCommand;
 import io.flotilla.cli.reassign.BrokersCommand;
 import io.flotilla.cli.reassign.ReassignPartitionsCommand;
+import io.flotilla.cli.security.AclsCommand;
+import io.flotilla.cli.security.UsersCommand;
 import io.flotilla.cli.topic.DeleteRecordsCommand;
 import io.flotilla.cli.topic.ExplainCommand;
 import io.flotilla.cli.topic.GetOffsetsCommand;
@@ -51,6 +53,8 @@ import picocli.CommandLine.HelpCommand;
             VerifiableConsumerCommand.class,
             MetadataQuorumCommand.class,
             ConfigsCommand.class,
+            AclsCommand.class,
+            UsersCommand.class,
             LeaderElectionCommand.class,
             ReassignPartitionsCommand.class,
             DeleteRecordsCommand.class,

@@ -77,12 +77,7 @@ final class ErrorReference {
                     INVALID_REGULAR_EXPRESSION -> "Correct the value that the message names";
             case STALE_BROKER_EPOCH, INVALID_UPDATE_VERSION, DUPLICATE_BROKER_REGISTRATION, INELIGIBLE_REPLICA ->
                 "Between nodes only";
-            case NOT_ENOUGH_REPLICAS_AFTER_APPEND,
-                    TOPIC_AUTHORIZATION_FAILED,
-                    GROUP_AUTHORIZATION_FAILED,
-                    CLUSTER_AUTHORIZATION_FAILED,
-                    THROTTLING_QUOTA_EXCEEDED,
-                    PRODUCER_FENCED -> "Reserved; never sent";
+            case NOT_ENOUGH_REPLICAS_AFTER_APPEND, PRODUCER_FENCED -> "Reserved; never sent";
             default -> groupOrAdminRemedy(code);
         };
     }
@@ -118,6 +113,20 @@ final class ErrorReference {
             case TOPIC_DELETION_DISABLED -> "The broker has `delete.topic.enable=false`";
             case ILLEGAL_GENERATION, REBALANCE_IN_PROGRESS, FENCED_INSTANCE_ID, GROUP_SUBSCRIBED_TO_TOPIC ->
                 "Concerns only Kafka clients, and means what it does in Kafka";
+            default -> securityRemedy(code);
+        };
+    }
+
+    private static String securityRemedy(ErrorCode code) {
+        return switch (code) {
+            case TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED ->
+                "Add the [ACL](security.md) that the message names";
+            case SASL_AUTHENTICATION_FAILED -> "The password or token is missing, wrong or expired";
+            case NETWORK_EXCEPTION -> "The login has ended, or the node cannot load the JWKS. Authenticate again";
+            case THROTTLING_QUOTA_EXCEEDED -> "A [quota](security.md) is used up, or too many logins failed";
+            case SSL_AUTHENTICATION_FAILED -> "A certificate was rejected, or the connection lacks TLS";
+            case SECURITY_DISABLED -> "The broker has no `authorizer.class.name`";
+            case RESOURCE_NOT_FOUND -> "The user has no such credential";
             default -> throw new AssertionError("add the cause and remedy of " + code + " to ErrorReference");
         };
     }

@@ -10,25 +10,36 @@ import io.flotilla.client.ConfigEntry;
 import io.flotilla.client.ConfigEntry.Source;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.OperationResult;
+import io.flotilla.model.security.QuotaKey;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Describes and changes configs while the cluster runs. */
 @Command(
         name = "configs",
-        description = "Describe or alter dynamic topic and broker configs.",
+        description = "Describe or alter dynamic topic and broker configs, and client quotas.",
         mixinStandardHelpOptions = true)
 public final class ConfigsCommand implements Callable<Integer> {
+    private static final Pattern SCRAM_KEY = Pattern.compile("(?i)(^|,)\\s*SCRAM-SHA-");
+
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
@@ -51,21 +62,31 @@ public final class ConfigsCommand implements Callable<Integer> {
         private boolean alter;
     }
 
-    @Option(names = "--entity-type", required = true, paramLabel = "topics|brokers", description = "entity type")
-    private EntityType entityType = EntityType.TOPICS;
+    @Option(
+            names = "--entity-type",
+            required = true,
+            paramLabel = "TYPE",
+            description = "topics, brokers, users or clients; both users and clients for the quotas of a pair")
+    private List<EntityType> entityTypes = new ArrayList<>();
 
     enum EntityType {
         TOPICS,
-        BROKERS
+        BROKERS,
+        USERS,
+        CLIENTS
     }
 
-    @Option(names = "--entity-name", paramLabel = "NAME", description = "topic name or broker id")
-    private @Nullable String entityName;
+    @Option(names = "--entity-name", paramLabel = "NAME", description = "topic name, broker id, user or client id")
+    private List<String> entityNames = new ArrayList<>();
 
-    @Option(names = "--entity-default", description = "with brokers: the cluster-wide default")
-    private boolean entityDefault;
+    @Option(names = "--entity-default", description = "the default of all brokers, users or clients")
+    private List<Boolean> entityDefaults = new ArrayList<>();
 
-    @Option(names = "--add-config", paramLabel = "KEY=VALUE,...", description = "with --alter: configs to set")
+    @Option(
+            names = "--add-config",
+            paramLabel = "KEY=VALUE,...",
+            description = "with --alter: configs to set; the quotas are producer_byte_rate, consumer_byte_rate and"
+                    + " max_connections")
     private @Nullable String add;
 
     @Option(names = "--delete-config", paramLabel = "KEY,...", description = "with --alter: configs to delete")
@@ -79,6 +100,9 @@ public final class ConfigsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        if (entityTypes.stream().allMatch(type -> type == EntityType.USERS || type == EntityType.CLIENTS)) {
+            return action.alter ? alterQuotas(quotaEntity()) : describeQuotas(quotaEntity());
+        }
         ConfigResource resource = resource();
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
             return action.alter ? alter(admin, resource) : describe(admin, resource);
@@ -86,14 +110,20 @@ public final class ConfigsCommand implements Callable<Integer> {
     }
 
     private ConfigResource resource() throws CommandFailure {
-        if (entityDefault) {
+        if (entityTypes.size() > 1 || entityNames.size() > 1 || entityDefaults.size() > 1) {
+            throw new ParameterException(
+                    spec.commandLine(), "with topics or brokers, each --entity option should be specified only once");
+        }
+        EntityType entityType = entityTypes.get(0);
+        String entityName = entityNames.isEmpty() ? "" : entityNames.get(0);
+        if (entityDefaults.contains(true)) {
             if (entityType == EntityType.TOPICS) {
                 throw new CommandFailure("topics have no default entity; new topics inherit the broker defaults: use"
                         + " --entity-type brokers --entity-default");
             }
             return ConfigResource.allBrokers();
         }
-        if (entityName == null || entityName.isEmpty()) {
+        if (entityName.isEmpty()) {
             throw new CommandFailure(
                     "--entity-name is missing" + (entityType == EntityType.BROKERS ? ", or --entity-default" : ""));
         }
@@ -115,18 +145,91 @@ public final class ConfigsCommand implements Callable<Integer> {
 
     private List<ConfigChange> changes() throws CommandFailure {
         List<ConfigChange> changes = new ArrayList<>();
+        added().forEach(pair -> changes.add(ConfigChange.set(pair.getKey(), pair.getValue())));
+        list(delete).forEach(key -> changes.add(ConfigChange.delete(key)));
+        return changes;
+    }
+
+    private List<Map.Entry<String, String>> added() throws CommandFailure {
+        List<Map.Entry<String, String>> pairs = new ArrayList<>();
         for (String pair : list(add)) {
             int equals = pair.indexOf('=');
             if (equals < 1) {
                 throw new CommandFailure("--add-config " + pair + ": must be KEY=VALUE");
             }
-            changes.add(ConfigChange.set(pair.substring(0, equals).trim(), unbracketed(pair.substring(equals + 1))));
+            pairs.add(Map.entry(pair.substring(0, equals).trim(), unbracketed(pair.substring(equals + 1))));
         }
-        list(delete).forEach(key -> changes.add(ConfigChange.delete(key)));
-        if (changes.isEmpty()) {
+        if (pairs.isEmpty() && list(delete).isEmpty()) {
             throw new CommandFailure("--alter needs --add-config or --delete-config");
         }
-        return changes;
+        return pairs;
+    }
+
+    /** As in Kafka, the names and defaults belong to the types in the order given. */
+    QuotaEntity quotaEntity() {
+        Iterator<String> named = entityNames.iterator();
+        Iterator<Boolean> defaults = entityDefaults.iterator();
+        List<String> names = new ArrayList<>();
+        for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
+            if (option.longestName().equals("--entity-name")) {
+                names.add(named.next());
+            } else if (option.longestName().equals("--entity-default") && defaults.next()) {
+                names.add(QuotaKey.DEFAULT);
+            }
+        }
+        if (names.size() > entityTypes.size()
+                || names.contains("")
+                || entityTypes.stream().distinct().count() < entityTypes.size()) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "give each --entity-type once, with at most one non-empty --entity-name or --entity-default");
+        }
+        Map<EntityType, String> byType = new EnumMap<>(EntityType.class);
+        for (int i = 0; i < names.size(); i++) {
+            byType.put(entityTypes.get(i), names.get(i));
+        }
+        return new QuotaEntity(
+                entityTypes.contains(EntityType.USERS) ? byType.get(EntityType.USERS) : "",
+                entityTypes.contains(EntityType.CLIENTS) ? byType.get(EntityType.CLIENTS) : "");
+    }
+
+    private int alterQuotas(QuotaEntity entity) throws IOException, CommandFailure {
+        if (Stream.of(add, delete)
+                .anyMatch(keys -> keys != null && SCRAM_KEY.matcher(keys).find())) {
+            throw new CommandFailure("SCRAM credentials are not configs; manage them with 'flotilla users'");
+        }
+        if (validateOnly) {
+            throw new ParameterException(spec.commandLine(), "--validate-only applies only to topics and brokers");
+        }
+        Map<String, String> values = new LinkedHashMap<>();
+        added().forEach(pair -> values.put(pair.getKey(), pair.getValue()));
+        Map<QuotaKey, OptionalLong> changes = entity.changes(values, list(delete));
+        try (Admin admin = new Admin(cluster.config(Map.of()))) {
+            admin.security().alterQuotas(changes);
+        }
+        spec.commandLine().getOut().println("changed quotas of " + entity);
+        spec.commandLine().getOut().flush();
+        return 0;
+    }
+
+    private int describeQuotas(QuotaEntity entity) throws IOException, CommandFailure {
+        Table table = new Table("User", "ClientId", "Config", "Value");
+        List<Map<String, Object>> json = new ArrayList<>();
+        try (Admin admin = new Admin(cluster.config(Map.of()))) {
+            admin.security().describeQuotas().forEach((key, value) -> {
+                if (entity.matches(key)) {
+                    String config = key.type().key();
+                    table.row(orDash(key.user()), orDash(key.clientId()), config, value);
+                    json.add(Map.of("user", key.user(), "clientId", key.clientId(), "config", config, "value", value));
+                }
+            });
+        }
+        output.print(spec.commandLine().getOut(), () -> table, () -> json);
+        return 0;
+    }
+
+    private static String orDash(String text) {
+        return text.isEmpty() ? "-" : text;
     }
 
     /** Splits at commas, but not within [ and ], in which Kafka's tool puts values with commas. */
@@ -164,8 +267,7 @@ public final class ConfigsCommand implements Callable<Integer> {
 
     private static Table table(List<ConfigEntry> entries) {
         Table table = new Table("Config", "Value", "Source", "ReadOnly");
-        entries.forEach(entry -> table.row(
-                entry.key(), entry.value().isEmpty() ? "-" : entry.value(), entry.source(), entry.readOnly()));
+        entries.forEach(entry -> table.row(entry.key(), orDash(entry.value()), entry.source(), entry.readOnly()));
         return table;
     }
 

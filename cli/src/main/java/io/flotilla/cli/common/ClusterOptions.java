@@ -86,10 +86,21 @@ public final class ClusterOptions {
         try {
             validator.accept(config);
         } catch (IllegalArgumentException e) {
-            String problem = ErrorMessages.describe(e);
+            String problem = withoutPasswords(ErrorMessages.describe(e), config);
             throw new CommandFailure(locate(problem, config) + ErrorMessages.excerpt(problem));
         }
         return config;
+    }
+
+    /** A stray backslash or a missing line break makes a password part of another key's value, which errors quote. */
+    private static String withoutPasswords(String problem, Map<String, String> config) {
+        String safe = problem;
+        for (String value : config.values()) {
+            if (value.matches("(?s).*password\\s*=.*")) {
+                safe = safe.replace(value.trim(), "[hidden: contains a password]");
+            }
+        }
+        return safe;
     }
 
     private static boolean isClientKey(String key) {
