@@ -143,6 +143,7 @@ final class ImportRules {
             .resideOutsideOfPackages(
                     "io.flotilla.broker.log.disk", // the real Disk
                     "io.flotilla.quorum.raft", // Ratis keeps its own files
+                    "io.flotilla.client.internal.security", // reads key stores and tokens
                     "io.flotilla.server..", // reads server.properties, checks directories before start
                     "io.flotilla.cli..", // reads what the user names
                     "io.flotilla.testkit..", // creates and deletes node directories

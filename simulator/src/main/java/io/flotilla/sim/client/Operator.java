@@ -1,15 +1,26 @@
 package io.flotilla.sim.client;
 
+import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.QuotaKey;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.model.security.ScramCredential;
+import io.flotilla.model.security.ScramMechanism;
+import io.flotilla.model.security.ScramUser;
 import io.flotilla.model.wire.Ids;
+import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.AlterTopicConfigsCommand;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.CreateTopicsCommand;
 import io.flotilla.proto.internal.v1.DeleteTopicsCommand;
+import io.flotilla.proto.internal.v1.SecurityOperation;
 import io.flotilla.proto.internal.v1.SetStaticConfigsCommand;
 import io.flotilla.proto.internal.v1.TopicConfigChange;
 import io.flotilla.proto.internal.v1.TopicDefaults;
@@ -25,9 +36,12 @@ import io.flotilla.proto.v1.PartitionReassignment;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeRunWiring;
 import io.flotilla.sim.world.World;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -162,6 +176,28 @@ public final class Operator {
                 .setElectLeaders(ElectLeadersRequest.newBuilder()
                         .setType(ElectionType.ELECTION_TYPE_PREFERRED)
                         .setEveryPartition(true)));
+    }
+
+    /** Adds or removes an ACL, a credential and a quota of one user. */
+    public void setUser(String name, boolean present) {
+        var acl = SecurityMessages.toMessage(new Acl(
+                new ResourcePattern(Resource.Type.TOPIC, true, name),
+                Acl.USER + name,
+                Acl.ANY_HOST,
+                AclOperation.READ,
+                true));
+        byte[] key = name.getBytes(StandardCharsets.UTF_8);
+        var credential = new ScramCredentialSet(
+                new ScramUser(name, ScramMechanism.SCRAM_SHA_256),
+                Optional.of(new ScramCredential(ScramCredential.ITERATIONS_MIN, key, key, key))
+                        .filter(any -> present));
+        SecurityOperation.Builder change = SecurityOperation.newBuilder()
+                .addCredentials(SecurityMessages.toMessage(credential))
+                .addQuotas(SecurityMessages.toMessage(
+                        new QuotaKey(name, "", QuotaKey.Type.MAX_CONNECTIONS),
+                        present ? OptionalLong.of(1) : OptionalLong.empty()));
+        administer(AdministrativeOperation.newBuilder()
+                .setAlterSecurity(present ? change.addCreateAcls(acl) : change.addDeleteFilters(acl)));
     }
 
     private void administer(AdministrativeOperation.Builder operation) {

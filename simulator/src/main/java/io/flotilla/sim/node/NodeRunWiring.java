@@ -33,6 +33,7 @@ import io.flotilla.server.Broker;
 import io.flotilla.server.BrokerContext;
 import io.flotilla.server.BrokerPorts;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.security.NodeSecurity;
 import io.flotilla.sim.rpc.StreamMemory;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.TaskThread;
@@ -141,7 +142,9 @@ public final class NodeRunWiring {
         LogManager logs = new LogManager(directories);
         logs.recover(directory -> Runnable::run).toCompletableFuture().join();
         NodeConfig config = around.settings().config(node.id());
-        BrokerContext context = new BrokerContext(config, ports());
+        BrokerPorts ports = ports();
+        BrokerContext context =
+                new BrokerContext(config, ports, NodeSecurity.withoutTls(config.security(), ports.clock()));
         budget = context.budget();
         Broker made = new Broker(
                 context,

@@ -1,0 +1,18 @@
+package io.flotilla.sim.fault;
+
+/** Adds or removes a user with an ACL and a quota, so that snapshots, replays and the feed carry them. */
+final class ChangedUser implements Fault {
+    private static final int USERS = 3;
+
+    @Override
+    public String kind() {
+        return "user-changed";
+    }
+
+    @Override
+    public boolean strike(Site site) {
+        site.operator()
+                .setUser("user-" + site.random().nextInt(USERS), site.random().nextInt(3) > 0);
+        return true;
+    }
+}
