@@ -1,8 +1,10 @@
 package io.flotilla.kafka.protocol;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Objects;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -66,6 +68,9 @@ public record KafkaRequest(
 
     /** The response that Kafka gives when the whole request fails; may throw {@link InvalidFrameException}. */
     public ApiMessage errorResponse(Errors error, String message) {
+        if (body instanceof DescribeUserScramCredentialsRequestData describe && describe.users() == null) {
+            describe.setUsers(List.of()); // both mean all users, but Kafka's getErrorResponse throws on null
+        }
         AbstractRequest parsed;
         try {
             Readable encoded = MessageUtil.toByteBufferAccessor(Objects.requireNonNull(body), version);
