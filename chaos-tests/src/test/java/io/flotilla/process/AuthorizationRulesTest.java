@@ -76,6 +76,7 @@ class AuthorizationRulesTest {
             topic.DESCRIBE_CONFIGS: AdminService/DescribeConfigs
             topic.ALTER_CONFIGS: AdminService/AlterConfigs
             group.READ topic.READ: StreamService/Consume, GroupsService/CommitOffsets, GroupsService/ResetOffsets
+            group.READ group.DELETE topic.READ: GroupsService/ResetOffsets delete
             group.READ topic.DESCRIBE: GroupsService/Join
             group.DESCRIBE: GroupsService/FindCoordinators, GroupsService/DescribeGroups
             group.DESCRIBE topic.DESCRIBE: GroupsService/FetchOffsets

@@ -47,6 +47,7 @@ final class GrpcSamples {
             entry("Join", "hello { group: '$group' member_id: 'member' subscription { topics: '$topic' } }"),
             entry("CommitOffsets", "group: '$group' member_epoch: -1 offsets { topic { name: '$topic' } }"),
             entry("ResetOffsets", "group: '$group' offsets { topic { name: '$topic' } offset: 0 }"),
+            entry("ResetOffsets delete", "group: '$group' offsets { topic { name: '$topic' } }"),
             entry("Produce", "topic { name: '$topic' } acks: ACKS_ALL"),
             entry("Publish", "topic: '$topic' records { value: 'v' }"),
             entry("PublishStream", "topic: '$topic' records { value: 'v' }"),

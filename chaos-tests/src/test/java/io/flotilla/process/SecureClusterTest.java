@@ -264,6 +264,17 @@ class SecureClusterTest {
     }
 
     @Test
+    void aKafkaProducerWithACertificateMayBeginWithALargeRequest() throws Exception {
+        Map<String, Object> config = new HashMap<>(CLUSTER.as("admin").config(CLUSTER.client()));
+        config.put("enable.idempotence", false); // no InitProducerId ahead of the produce request
+        config.put("retries", 0);
+        try (var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
+            var record = new org.apache.kafka.clients.producer.ProducerRecord<byte[], byte[]>(BULK, new byte[200_000]);
+            assertThat(producer.send(record).get().hasOffset()).isTrue();
+        }
+    }
+
+    @Test
     void aPythonStubReadsWithAPassword() throws IOException {
         require("/usr/bin/python3 -c 'import flotilla.v1.stream_pb2_grpc'");
         assertThat(run("/usr/bin/python3 chaos-tests/src/test/clients/secure_reader.py %s %s %s %s <<< %s"

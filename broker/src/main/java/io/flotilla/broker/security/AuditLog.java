@@ -10,6 +10,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.time.Clock;
+import io.flotilla.proto.v1.AclBinding;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -76,9 +77,14 @@ public final class AuditLog {
                     .emittingSingleLine(true)
                     .printToString(request)
                     .strip();
+            // Every grant must be on record, and only administrators get this far with such a request.
+            boolean security = request.getDescriptorForType()
+                    .getFile()
+                    .equals(AclBinding.getDescriptor().getFile());
+            int charsMax = security ? Integer.MAX_VALUE : VALUE_CHARS_MAX;
             sink.accept("event=change " + describe(caller) + " action="
                     + request.getDescriptorForType().getName().replace("Request", "") + " result="
-                    + (errors.isEmpty() ? "OK" : String.join(",", errors)) + " request=" + quote(text));
+                    + (errors.isEmpty() ? "OK" : String.join(",", errors)) + " request=" + quote(text, charsMax));
         });
     }
 
@@ -111,10 +117,14 @@ public final class AuditLog {
                 + " client_id=" + quote(caller.clientId());
     }
 
-    /** A JSON string in ASCII, so that client input cannot forge a line or a field. */
     private static String quote(String text) {
+        return quote(text, VALUE_CHARS_MAX);
+    }
+
+    /** A JSON string in ASCII, so that client input cannot forge a line or a field. */
+    private static String quote(String text, int charsMax) {
         var quoted = new StringBuilder("\"");
-        Ascii.truncate(text, VALUE_CHARS_MAX, "...").chars().forEach(c -> {
+        Ascii.truncate(text, charsMax, "...").chars().forEach(c -> {
             if (c < ' ' || c > '~') {
                 quoted.append(String.format("\\u%04x", c));
             } else {

@@ -1,6 +1,8 @@
 package io.flotilla.broker.security;
 
 import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.common.io.BaseEncoding;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -13,6 +15,7 @@ import io.flotilla.model.security.ScramUser;
 import io.flotilla.model.time.Clock;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,6 +38,9 @@ public final class Authenticator {
     /** An address may fail this often at once, and then once per second. */
     static final int FAILURES_BURST = 20;
 
+    /** Successful logins cost as much as failed ones, so one address must not fill the workers' queue. */
+    static final int PENDING_PER_ADDRESS_MAX = 100;
+
     private static final long FAILURE_NANOS = 1_000_000_000L;
     private static final int ADDRESSES_MAX = 100_000;
 
@@ -44,6 +50,7 @@ public final class Authenticator {
     private final Optional<TokenVerifier> tokens;
     private final Executor workers;
     private final Clock clock;
+    private final Multiset<String> pending = ConcurrentHashMultiset.create();
     private final Map<String, TokenBucket> failures = CacheBuilder.newBuilder()
             .maximumSize(ADDRESSES_MAX)
             .<String, TokenBucket>build()
@@ -70,6 +77,13 @@ public final class Authenticator {
 
     public List<String> mechanisms() {
         return settings.mechanisms();
+    }
+
+    /** Whether a connection may make requests without a password or token. */
+    public boolean needsNoLogin(@Nullable SSLSession tls) {
+        return tls == null
+                ? !settings.requiresTls()
+                : mechanisms().isEmpty() || ofCertificate(tls).isPresent();
     }
 
     /** The identity of a client that sends no password or token. */
@@ -132,38 +146,48 @@ public final class Authenticator {
 
     /** Runs a check on a worker, unless the address has failed too often. A failure counts against it. */
     public <T> CompletableFuture<T> attempt(String host, Supplier<T> check) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    TokenBucket failed = failures.get(host);
-                    if (failed != null && failed.delayNanos(clock.nanos()) > 0) {
-                        throw audited(
-                                host,
-                                FlotillaError.notApplied(
-                                                ErrorCode.THROTTLING_QUOTA_EXCEEDED,
-                                                "too many failed logins from " + host + "; retry in a second")
-                                        .withRetryAfterMs(1_000));
-                    }
-                    if (metadata.get().isEmpty()) {
-                        throw Authorizer.NOT_READY.exception();
-                    }
-                    try {
-                        return check.get();
-                    } catch (FlotillaException e) {
-                        failures.computeIfAbsent(
-                                        host,
-                                        any -> new TokenBucket((FAILURES_BURST - 1) * FAILURE_NANOS, clock.nanos()))
-                                .spend(FAILURE_NANOS, clock.nanos());
-                        throw audited(host, e.error());
-                    }
-                },
-                workers);
+        if (pending.add(host, 1) >= PENDING_PER_ADDRESS_MAX) {
+            pending.remove(host);
+            return CompletableFuture.failedFuture(FlotillaError.notApplied(
+                            ErrorCode.OVERLOADED,
+                            PENDING_PER_ADDRESS_MAX + " logins from " + host + " are already waiting; retry")
+                    .exception());
+        }
+        var result = new CompletableFuture<T>();
+        workers.execute(() -> {
+            pending.remove(host);
+            result.completeAsync(() -> evaluate(host, check), Runnable::run);
+        });
+        return result;
+    }
+
+    private <T> T evaluate(String host, Supplier<T> check) {
+        TokenBucket failed = failures.get(host);
+        if (failed != null && failed.delayNanos(clock.nanos()) > 0) {
+            throw audited(
+                    host,
+                    FlotillaError.notApplied(
+                                    ErrorCode.THROTTLING_QUOTA_EXCEEDED,
+                                    "too many failed logins from " + host + "; retry in a second")
+                            .withRetryAfterMs(1_000));
+        }
+        if (metadata.get().isEmpty()) {
+            throw Authorizer.NOT_READY.exception();
+        }
+        try {
+            return check.get();
+        } catch (FlotillaException e) {
+            failures.computeIfAbsent(host, any -> new TokenBucket((FAILURES_BURST - 1) * FAILURE_NANOS, clock.nanos()))
+                    .spend(FAILURE_NANOS, clock.nanos());
+            throw audited(host, e.error());
+        }
     }
 
     /** Blocks; only within {@link #attempt}. An unknown user takes as long as a wrong password. */
     public Identity ofPassword(String user, String password) {
         ScramMechanism mechanism = Stream.of(ScramMechanism.values())
                 .filter(each -> credential(user, each).isPresent())
-                .findFirst()
+                .min(Comparator.comparing(each -> !mechanisms().contains(each.saslName())))
                 .orElse(ScramMechanism.SCRAM_SHA_256);
         Optional<ScramCredential> stored = credential(user, mechanism);
         byte[] salt = stored.map(ScramCredential::salt).orElseGet(() -> new byte[1]);

@@ -5,9 +5,12 @@ import static io.flotilla.broker.security.TestNode.HOST;
 import static io.flotilla.broker.security.TestNode.SECOND_NANOS;
 import static io.flotilla.broker.security.TestNode.caller;
 import static io.flotilla.model.security.AclOperation.READ;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.security.Resource;
+import io.flotilla.proto.v1.CreateAclsRequest;
+import io.flotilla.proto.v1.CreateAclsResponse;
 import org.junit.jupiter.api.Test;
 
 /** Clients can neither forge audit lines nor fill the disk with them. */
@@ -21,6 +24,20 @@ class AuditLogTest {
         assertThat(node.audited)
                 .containsExactly("event=denied principal=\"User:alice\" host=\"192.0.2.1\""
                         + " client_id=\"a\\\"\\\\\\u000ab\" operation=READ resource=\"TOPIC:orders\"");
+    }
+
+    @Test
+    void aBulkGrantIsLoggedWhole() {
+        var request = CreateAclsRequest.newBuilder();
+        for (int user = 0; user < 1_000; user++) {
+            request.addAclsBuilder().setPrincipal("User:" + user);
+        }
+
+        node.audit
+                .change(ALICE, request.build(), completedFuture(CreateAclsResponse.getDefaultInstance()))
+                .join();
+
+        assertThat(node.audited).singleElement().asString().contains("User:999");
     }
 
     @Test

@@ -9,9 +9,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.security.ScramMechanism;
 import io.flotilla.model.security.ScramUser;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,13 +24,7 @@ class AuthenticatorTest {
     private static final ScramUser USER = new ScramUser("alice", MECHANISM);
 
     private final TestNode node = new TestNode();
-    private final Authenticator authenticator = new Authenticator(
-            new Authenticator.Settings(true, List.of(MECHANISM.saslName())),
-            node::metadata,
-            node.authorizer(false),
-            Optional.empty(),
-            Runnable::run,
-            node);
+    private Authenticator authenticator = create(MECHANISM, Runnable::run);
 
     AuthenticatorTest() {
         setPassword("open:sesame");
@@ -73,10 +69,48 @@ class AuthenticatorTest {
         assertThat(logIn("alice:open:sesame", HOST).isValid()).isTrue();
     }
 
+    @Test
+    void thePasswordOfTheEnabledMechanismApplies() {
+        setPassword(ScramMechanism.SCRAM_SHA_512, "new");
+        authenticator = create(ScramMechanism.SCRAM_SHA_512, Runnable::run);
+
+        assertThat(logIn("alice:new", HOST).isValid()).isTrue();
+        assertThatThrownBy(() -> logIn("alice:open:sesame", HOST)).hasMessageContaining("the password is wrong");
+    }
+
+    @Test
+    void anAddressCannotFillTheQueue() {
+        List<Runnable> queue = new ArrayList<>();
+        authenticator = create(MECHANISM, queue::add);
+        for (int attempt = 0; attempt < Authenticator.PENDING_PER_ADDRESS_MAX; attempt++) {
+            assertThat(authenticator.attempt(HOST, () -> true)).isNotDone();
+        }
+
+        assertThat(authenticator.attempt(HOST, () -> true)).isCompletedExceptionally();
+        assertThat(authenticator.attempt("192.0.2.2", () -> true)).isNotDone();
+        queue.get(0).run();
+        assertThat(authenticator.attempt(HOST, () -> true)).isNotDone();
+    }
+
+    @Test
+    void plaintextDoesNotPassForAuthenticated() {
+        assertThat(authenticator.needsNoLogin(null)).isFalse();
+    }
+
+    private Authenticator create(ScramMechanism enabled, Executor workers) {
+        var settings = new Authenticator.Settings(true, List.of(enabled.saslName()));
+        return new Authenticator(settings, node::metadata, node.authorizer(false), Optional.empty(), workers, node);
+    }
+
     private void setPassword(String password) {
+        setPassword(MECHANISM, password);
+    }
+
+    private void setPassword(ScramMechanism mechanism, String password) {
         byte[] salt = {1, 2, 3};
-        byte[] salted = MECHANISM.saltedPassword(password, salt, 4_096);
-        node.apply(new ScramCredentialSet(USER, Optional.of(MECHANISM.credential(salt, salted, 4_096))));
+        byte[] salted = mechanism.saltedPassword(password, salt, 4_096);
+        node.apply(new ScramCredentialSet(
+                new ScramUser("alice", mechanism), Optional.of(mechanism.credential(salt, salted, 4_096))));
     }
 
     private Identity logIn(String pair, String host) {

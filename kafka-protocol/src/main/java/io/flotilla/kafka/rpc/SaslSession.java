@@ -39,7 +39,8 @@ final class SaslSession {
 
     /** Until then, only small requests are read. */
     boolean isAuthenticated() {
-        return identity != null || security.mechanisms(channel).isEmpty();
+        return identity != null
+                || (mechanism.isEmpty() && security.authenticator().needsNoLogin(ClientSecurity.session(channel)));
     }
 
     /** After a version 0 handshake, tokens come without a request header. */

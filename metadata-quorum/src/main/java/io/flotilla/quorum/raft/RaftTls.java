@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * @param acceptsPlaintext whether it also serves voters that do not
  */
 public record RaftTls(KeyManager keys, TrustManager trust, boolean dialsTls, boolean acceptsPlaintext) {
+    /** A resumed session skips the certificate checks. */
+    private static final int SESSION_SECONDS = 60;
+
     Parameters parameters() throws SSLException {
         var parameters = new Parameters();
         if (dialsTls) {
@@ -43,6 +46,7 @@ public record RaftTls(KeyManager keys, TrustManager trust, boolean dialsTls, boo
         SslContext context = GrpcSslContexts.configure(SslContextBuilder.forServer(keys))
                 .trustManager(trust)
                 .clientAuth(ClientAuth.REQUIRE)
+                .sessionTimeout(SESSION_SECONDS)
                 .build();
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,

@@ -178,10 +178,12 @@ public final class GroupApi {
                         .build());
     }
 
-    /** Creates the group if it does not exist. Needs READ on it and on every topic. */
+    /** Creates the group if it does not exist. Needs READ on it and on every topic, and DELETE to delete offsets. */
     public CompletionStage<ResetOffsetsResponse> resetOffsets(ResetOffsetsRequest request, CallContext caller) {
+        boolean deletes = request.getOffsetsList().stream().anyMatch(offset -> !offset.hasOffset());
         Optional<FlotillaError> denied = authorizer
                 .check(caller, READ, request.getGroup())
+                .or(() -> deletes ? authorizer.check(caller, DELETE, request.getGroup()) : Optional.empty())
                 .or(() -> request.getOffsetsList().stream()
                         .filter(offset -> !authorizer.acls().isUnrestricted(caller.principal()))
                         .flatMap(offset -> authorizer
