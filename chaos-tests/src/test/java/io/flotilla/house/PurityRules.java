@@ -122,6 +122,7 @@ final class PurityRules {
                 || mayPersist(speaker.getPackageName(), home)
                 || mayFaceTheWire(speaker.getPackageName(), type)
                 || mayCompress(speaker.getPackageName(), home)
+                || mayHash(speaker.getPackageName(), type)
                 || mayMatch(speaker.getPackageName(), home);
     }
 
@@ -151,6 +152,14 @@ final class PurityRules {
                 && (word.startsWith("com.github.luben.zstd")
                         || word.startsWith("net.jpountz")
                         || word.startsWith("org.xerial.snappy"));
+    }
+
+    /** Digests, MACs and PBKDF2 are functions of their input. Nothing that generates keys or salts is. */
+    private static boolean mayHash(String speaker, JavaClass word) {
+        return isUnder("io.flotilla.model.security", speaker)
+                && word.getName()
+                        .matches("java\\.security\\.(MessageDigest|GeneralSecurityException)"
+                                + "|javax\\.crypto\\.(Mac|SecretKey|SecretKeyFactory|spec\\.\\w+KeySpec)");
     }
 
     /** A subscription's pattern is a function of names, in RE2's syntax. */

@@ -36,15 +36,15 @@ class UpdateFeaturesTest {
         assertThat(Decisions.decide(low, raise.build(), 1))
                 .isInstanceOfSatisfying(
                         Decision.Accepted.class,
-                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(6)));
+                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(7)));
     }
 
     @Test
     void aBrokerThatDoesNotUnderstandALevelStandsInItsWay() {
-        UpdateFeaturesResponse refused = update(7);
+        UpdateFeaturesResponse refused = update(8);
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 6, not 7");
+        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 7, not 8");
     }
 
     private UpdateFeaturesResponse update(int level) {

@@ -85,7 +85,8 @@ public record SecurityConfig(
                 properties.text(ServerKey.SSL_NODE_SUBJECT),
                 split(properties.text(ServerKey.SASL_ENABLED_MECHANISMS), ',').stream()
                         .filter(name -> jwks.isPresent()
-                                || properties.isGiven(ServerKey.SASL_ENABLED_MECHANISMS)
+                                || (properties.isGiven(ServerKey.SASL_ENABLED_MECHANISMS)
+                                        && properties.isValid(ServerKey.SASL_ENABLED_MECHANISMS))
                                 || !name.equals(Authenticator.OAUTHBEARER))
                         .distinct()
                         .toList(),
