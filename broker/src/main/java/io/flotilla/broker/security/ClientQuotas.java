@@ -49,7 +49,8 @@ public final class ClientQuotas {
         if (all.isEmpty()) {
             return Optional.empty();
         }
-        String user = Authorizer.principal(caller.principal()).replaceFirst(Acl.USER, "");
+        String principal = Authorizer.principal(caller.principal());
+        String user = principal.startsWith(Acl.USER) ? principal.substring(Acl.USER.length()) : principal;
         String clientId = Ascii.truncate(caller.clientId(), QuotaKey.NAME_CHARS_MAX + 1, "");
         for (String byUser : List.of(user, QuotaKey.DEFAULT, "")) {
             for (String byClient : List.of(clientId.isEmpty() ? QuotaKey.DEFAULT : clientId, QuotaKey.DEFAULT, "")) {

@@ -71,6 +71,7 @@ import io.flotilla.proto.v1.VerifyReplicasResponse;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /** Authorizes and audits administrative requests, which {@link AdminOperations} runs. Thread-safe; never blocks. */
@@ -250,63 +251,35 @@ public final class AdminApi {
     }
 
     public CompletableFuture<ElectLeadersResponse> electLeaders(ElectLeadersRequest request, CallContext caller) {
-        return authorizer.ifAllowed(
-                caller,
-                ALTER,
-                Resource.CLUSTER,
-                () -> audited(request, caller, operations.electLeaders(request, caller)));
+        return alterCluster(request, caller, operations::electLeaders);
     }
 
     public CompletableFuture<AlterPartitionReassignmentsResponse> alterPartitionReassignments(
             AlterPartitionReassignmentsRequest request, CallContext caller) {
-        return authorizer.ifAllowed(
-                caller,
-                ALTER,
-                Resource.CLUSTER,
-                () -> audited(request, caller, operations.alterPartitionReassignments(request, caller)));
+        return alterCluster(request, caller, operations::alterPartitionReassignments);
     }
 
     public CompletableFuture<UpdateFeaturesResponse> updateFeatures(UpdateFeaturesRequest request, CallContext caller) {
-        return authorizer.ifAllowed(
-                caller,
-                ALTER,
-                Resource.CLUSTER,
-                () -> audited(request, caller, operations.updateFeatures(request, caller)));
+        return alterCluster(request, caller, operations::updateFeatures);
     }
 
     public CompletableFuture<AlterReplicaLogDirsResponse> alterReplicaLogDirs(
             AlterReplicaLogDirsRequest request, CallContext caller) {
-        return authorizer.ifAllowed(
-                caller,
-                ALTER,
-                Resource.CLUSTER,
-                () -> audited(request, caller, operations.alterReplicaLogDirs(request, caller)));
+        return alterCluster(request, caller, operations::alterReplicaLogDirs);
     }
 
     public CompletableFuture<AddControllerResponse> addController(AddControllerRequest request, CallContext caller) {
-        return authorizer.ifAllowed(
-                caller,
-                ALTER,
-                Resource.CLUSTER,
-                () -> audited(request, caller, operations.addController(request, caller)));
+        return alterCluster(request, caller, operations::addController);
     }
 
     public CompletableFuture<RemoveControllerResponse> removeController(
             RemoveControllerRequest request, CallContext caller) {
-        return authorizer.ifAllowed(
-                caller,
-                ALTER,
-                Resource.CLUSTER,
-                () -> audited(request, caller, operations.removeController(request, caller)));
+        return alterCluster(request, caller, operations::removeController);
     }
 
     public CompletableFuture<TransferLeadershipResponse> transferLeadership(
             TransferLeadershipRequest request, CallContext caller) {
-        return authorizer.ifAllowed(
-                caller,
-                ALTER,
-                Resource.CLUSTER,
-                () -> audited(request, caller, operations.transferLeadership(request, caller)));
+        return alterCluster(request, caller, operations::transferLeadership);
     }
 
     public CompletableFuture<ListPartitionReassignmentsResponse> listPartitionReassignments(
@@ -352,6 +325,12 @@ public final class AdminApi {
         return resource.getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC
                 ? Resource.topic(resource.getName())
                 : Resource.CLUSTER;
+    }
+
+    private <Q extends Message, R extends Message> CompletableFuture<R> alterCluster(
+            Q request, CallContext caller, BiFunction<Q, CallContext, CompletionStage<R>> operation) {
+        return authorizer.ifAllowed(
+                caller, ALTER, Resource.CLUSTER, () -> audited(request, caller, operation.apply(request, caller)));
     }
 
     private <R extends Message> CompletableFuture<R> audited(

@@ -36,7 +36,6 @@ import javax.crypto.spec.PBEKeySpec;
 public record StoreFile(String prefix, String location, String type, Secret password, Secret keyPassword) {
     public static final String KEYSTORE = "ssl.keystore";
     public static final String TRUSTSTORE = "ssl.truststore";
-    public static final List<String> TYPES = List.of("PEM", "PKCS12", "JKS");
 
     private static final int BYTES_MAX = 4 << 20;
     private static final Pattern PEM = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-");
