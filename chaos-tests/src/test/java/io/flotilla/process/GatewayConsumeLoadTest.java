@@ -141,7 +141,12 @@ class GatewayConsumeLoadTest {
 
     private void awaitReceived(long records) {
         Await.until(records + " records", WITHIN, () -> received.get() == records || !failures.isEmpty());
-        assertThat(failures.stream().findFirst()).isEmpty();
+        if (!failures.isEmpty()) {
+            throw new AssertionError(
+                    failures.size() + " streams failed. Node log:\n"
+                            + CLUSTER.node(1).output(),
+                    failures.get(0));
+        }
     }
 
     private <R> StreamObserver<R> observer(Consumer<R> onResponse) {

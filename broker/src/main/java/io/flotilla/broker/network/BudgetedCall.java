@@ -88,14 +88,15 @@ final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall
             writer.send((SplicedMessage) message);
             return;
         }
-        chargeUntilQueued(message);
-        synchronized (this) {
-            closed |= connection.memory().isClosed();
-            if (closed) {
-                discard(message);
-            } else {
-                super.sendMessage(message);
-            }
+        connection.chargeWhileQueued(sizeOf(message), () -> sendBuffered(message));
+    }
+
+    private synchronized void sendBuffered(InputStream message) {
+        closed |= connection.memory().isClosed();
+        if (closed) {
+            discard(message);
+        } else {
+            super.sendMessage(message);
         }
     }
 
@@ -115,14 +116,9 @@ final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall
         }
     }
 
-    /** The connection counts a response only when its event loop gets to it, possibly a thousand responses later. */
-    private void chargeUntilQueued(InputStream message) {
+    private static int sizeOf(InputStream message) {
         try {
-            int bytes = message.available();
-            if (bytes > MemoryBudget.GUARANTEED_BYTES) {
-                reader.charge(bytes);
-                connection.execute(() -> reader.release(bytes));
-            }
+            return message.available();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

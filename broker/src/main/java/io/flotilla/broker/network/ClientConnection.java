@@ -19,6 +19,7 @@ import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -186,6 +187,24 @@ final class ClientConnection extends Http2FrameListenerDecorator {
         });
     }
 
+    /**
+     * Charges a response from before {@code send} gives it to gRPC until the event loop frames it, which may be a
+     * thousand responses later. Any thread.
+     */
+    void chargeWhileQueued(int bytes, Runnable send) {
+        if (bytes <= MemoryBudget.GUARANTEED_BYTES) {
+            send.run();
+            return;
+        }
+        responses.queuedBytes.addAndGet(bytes);
+        responses.account.charge(bytes);
+        try {
+            send.run();
+        } finally {
+            execute(() -> responses.dequeue(bytes));
+        }
+    }
+
     void flush() {
         grpc.flush(context);
     }
@@ -249,7 +268,22 @@ final class ClientConnection extends Http2FrameListenerDecorator {
     /** Charges the responses that gRPC has framed until the socket takes them. */
     private final class FramedResponses extends ChannelOutboundHandlerAdapter {
         private final MemoryBudget.Account account = memory.openAccount();
+
+        /** Of the responses between {@link #chargeWhileQueued} and {@link #dequeue}. */
+        private final AtomicLong queuedBytes = new AtomicLong();
+
+        /** The part of {@link #queuedBytes} whose charge has passed to frames; at most {@code queuedBytes}. */
+        private long framedBytes;
+
         private int unsentFrames;
+
+        /** Releases what no frame has taken over, as for a cancelled call. */
+        void dequeue(int bytes) {
+            long framed = Math.min(framedBytes, bytes);
+            framedBytes -= framed;
+            queuedBytes.addAndGet(-bytes);
+            account.release(bytes - framed);
+        }
 
         @Override
         public void write(ChannelHandlerContext ctx, Object command, ChannelPromise promise) throws Exception {
@@ -258,7 +292,9 @@ final class ClientConnection extends Http2FrameListenerDecorator {
                 if (unsentFrames++ == 0) {
                     account.resetStallTimer(true);
                 }
-                account.charge(bytes);
+                long alreadyCharged = Math.min(bytes, queuedBytes.get() - framedBytes);
+                framedBytes += alreadyCharged;
+                account.charge(bytes - alreadyCharged);
                 promise.addListener(done -> {
                     account.release(bytes);
                     account.resetStallTimer(--unsentFrames > 0);

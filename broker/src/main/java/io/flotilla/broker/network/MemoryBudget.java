@@ -118,7 +118,8 @@ public final class MemoryBudget {
      * Stopping short of the limit gives stalled connections time to show, so that they are evicted and not a busy one.
      */
     public synchronized boolean makeRoom(int responseBytes) {
-        while (usedBytes() + responseBytes > limitBytes / 8 * 7 && chargedBytes > poolBytes) {
+        long poolGrowthBytes = Math.max(0, limitBytes / 8 - pooledBytes); // pools fill without calling this
+        while (usedBytes() + poolGrowthBytes + responseBytes > limitBytes / 8 * 7 && chargedBytes > poolBytes) {
             if (!evictOneStalledFor(2 * EXHAUSTED_STALL_NANOS)) {
                 fullSinceNanos = Math.min(fullSinceNanos, clock.nanos());
                 if (clock.nanos() - fullSinceNanos < FULL_NANOS_MAX) {

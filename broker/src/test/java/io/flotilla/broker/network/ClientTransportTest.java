@@ -24,6 +24,8 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -52,6 +54,11 @@ class ClientTransportTest {
     private static final MethodDescriptor<ProduceRequest, ProduceRequest> ECHO =
             withResponses(LogServiceGrpc.getProduceMethod().getRequestMarshaller());
 
+    private static final MethodDescriptor<ProduceRequest, ProduceRequest> BURST = ECHO.toBuilder()
+            .setFullMethodName(LogServiceGrpc.SERVICE_NAME + "/Burst")
+            .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
+            .build();
+
     private final ExecutorService readers = Executors.newFixedThreadPool(2);
     private final MemoryBudget budget = new MemoryBudget(16 << 20, 10_000, new SystemClock());
     private final Semaphore closedRegions = new Semaphore(0);
@@ -76,6 +83,7 @@ class ClientTransportTest {
         });
         var service = ServerServiceDefinition.builder(LogServiceGrpc.SERVICE_NAME)
                 .addMethod(method, (call, headers) -> new Echo(call))
+                .addMethod(BURST, ServerCalls.asyncServerStreamingCall(ClientTransportTest::sendBurst))
                 .build();
         server = new ClientTransport(budget, MESSAGE_BYTES_MAX, readers, new SystemClock())
                 .configure(
@@ -168,6 +176,21 @@ class ClientTransportTest {
                 .build());
         assertThatThrownBy(call::read).hasMessageContainingAll("INVALID_ARGUMENT", "500000 elements", "split it");
         cancelledCalls.acquire();
+    }
+
+    @Test
+    void responsesThatWaitForTheEventLoopAreCountedOnce() {
+        var responses = ClientCalls.blockingServerStreamingCall(
+                channel, BURST, CallOptions.DEFAULT, request(new byte[1_000_000]));
+
+        assertThat(responses).toIterable().hasSize(12);
+        assertThat(budget.evictions()).isZero();
+    }
+
+    /** Runs on the event loop, so all responses are queued before it writes one. They fill 3/4 of the budget. */
+    private static void sendBurst(ProduceRequest request, StreamObserver<ProduceRequest> responses) {
+        Collections.nCopies(12, request).forEach(responses::onNext);
+        responses.onCompleted();
     }
 
     private BlockingClientCall<ProduceRequest, ProduceRequest> open() {

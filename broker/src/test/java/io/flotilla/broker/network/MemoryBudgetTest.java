@@ -140,6 +140,17 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void poolsThatFillAfterResponsesWereAdmittedEvictNoConnection() {
+        MemoryBudget.Account reading = unread("reading", 0);
+        while (budget.makeRoom(MIB)) {
+            reading.charge(MIB);
+        }
+        budget.addPooled(28 * MIB);
+        reading.charge(MIB);
+        assertThat(evicted).isEmpty();
+    }
+
+    @Test
     void aBusyConnectionCannotKeepResponsesWaitingForever() {
         MemoryBudget.Account busy = unread("busy", 112 * MIB);
         assertThat(budget.makeRoom(MIB)).isFalse();
