@@ -8,6 +8,7 @@ import io.flotilla.broker.rpc.ListenerOptions;
 import io.flotilla.broker.rpc.SecurityInterceptor;
 import io.flotilla.client.internal.rpc.FrameAligner;
 import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.kafka.rpc.CodecPreloader;
 import io.flotilla.kafka.rpc.KafkaAcceptor;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.NetworkConfig;
@@ -83,6 +84,7 @@ final class ClientNetwork implements AutoCloseable {
     NettyServerBuilder configure(
             NettyServerBuilder builder, List<ServerServiceDefinition> services, KafkaContext kafka) {
         KafkaAcceptor kafkaClients = new KafkaAcceptor(kafka, config.idleMs());
+        kafka.converters().execute(CodecPreloader::run);
         if (Epoll.isAvailable()) {
             builder.withChildOption(EpollChannelOption.TCP_NOTSENT_LOWAT, SOCKET_UNSENT_BYTES_MAX);
         }

@@ -19,7 +19,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The parts of a broker that serve Kafka requests. Names no Kafka class, so none is loaded before a client connects.
+ * The parts of a broker that serve Kafka requests. Names no Kafka class, so that startup does not wait for them.
  *
  * @param converters converts compressed produce requests, and may block; not owned
  * @param warning for failures that a response cannot explain
