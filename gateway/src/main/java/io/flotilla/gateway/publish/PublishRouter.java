@@ -19,6 +19,8 @@ final class PublishRouter {
     private record ShardKey(String principal, int loop) {}
 
     private final GatewayContext context;
+
+    /** An entry is added, used and removed only on its key's loop. */
     private final Map<ShardKey, PublishShard> shards = new ConcurrentHashMap<>();
 
     PublishRouter(GatewayContext context) {
@@ -73,9 +75,13 @@ final class PublishRouter {
                 layout.partitions() < partitions ? newToken(producerId, topic).encode() : "");
         int loop = Math.floorMod(
                 topic.id().hashCode() + producerId, context.loops().size());
-        shards.computeIfAbsent(
-                        new ShardKey(principal, loop), key -> new PublishShard(context, context.loop(loop), principal))
-                .submit(producerId, topic.id(), batches);
+        ShardKey key = new ShardKey(principal, loop);
+        context.loop(loop)
+                .execute(() -> shards.computeIfAbsent(key, this::newShard).submit(producerId, topic.id(), batches));
+    }
+
+    private PublishShard newShard(ShardKey key) {
+        return new PublishShard(context, context.loop(key.loop()), key.principal(), () -> shards.remove(key));
     }
 
     /** A pseudorandom partition, with a leader if any has one. */

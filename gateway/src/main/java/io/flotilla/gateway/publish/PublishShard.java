@@ -17,9 +17,14 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The partition writers of one principal on one loop. Only {@link #submit} may be called from other threads. */
+/** The partition writers of one principal on one loop. Confined to the loop. */
 final class PublishShard {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /**
+     * The default of producer.id.expiration.ms, so that partitions can drop the id of a shard before it is replaced.
+     */
+    private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private record WriterKey(long producerId, PartitionId partition) {}
 
@@ -27,15 +32,24 @@ final class PublishShard {
     private final ControlLoop loop;
     private final LeaderStreams streams;
     private final RandomGenerator random;
+    private final Runnable onIdle;
     /** A tick is scheduled unless this is empty. */
     private final Map<WriterKey, PartitionWriter> writers = new LinkedHashMap<>();
 
-    /** For requests without a token. Never replaced, because a partition holds a limited number of producers. */
+    /**
+     * For requests without a token. Lasts as long as the shard, because a partition holds a limited number of
+     * producers.
+     */
     private @Nullable CompletableFuture<Long> sharedProducerId;
     /** One counter serves all partitions, since gaps are allowed. It lasts 20 years at 100,000 batches a second. */
     private long nextSharedSequence;
 
-    PublishShard(GatewayContext context, ControlLoop loop, String principal) {
+    /** Whether a request arrived since the last idle check. */
+    private boolean submitted;
+
+    /** @param onIdle runs once, 10 to 20 minutes after the last request; the shard must not be used afterwards */
+    PublishShard(GatewayContext context, ControlLoop loop, String principal, Runnable onIdle) {
+        this.onIdle = onIdle;
         this.context = context;
         this.loop = loop;
         // Calls share produce requests, so their client ids, hosts and traces cannot be forwarded.
@@ -43,20 +57,29 @@ final class PublishShard {
                 new CallContext(principal, "gateway", "", BrokerRegistration.INTERNAL_LISTENER, Long.MAX_VALUE, "");
         this.streams = new LeaderStreams(context.transports().produce(caller, loop), loop, context.clock());
         this.random = context.newRandom();
+        loop.after(IDLE_NANOS, this::checkIdle);
     }
 
     /** @param producerId of the request's token; -1 without one */
     void submit(long producerId, TopicId topic, List<PendingBatch> batches) {
-        loop.execute(() -> {
-            if (writers.isEmpty()) {
-                loop.after(TICK_NANOS, this::tick);
-            }
-            for (PendingBatch batch : batches) {
-                batch.assignSequenceIfAbsent(() -> nextSharedSequence++);
-                WriterKey key = new WriterKey(producerId, new PartitionId(topic, batch.partition()));
-                writers.computeIfAbsent(key, this::newWriter).add(batch);
-            }
-        });
+        submitted = true;
+        if (writers.isEmpty()) {
+            loop.after(TICK_NANOS, this::tick);
+        }
+        for (PendingBatch batch : batches) {
+            batch.assignSequenceIfAbsent(() -> nextSharedSequence++);
+            WriterKey key = new WriterKey(producerId, new PartitionId(topic, batch.partition()));
+            writers.computeIfAbsent(key, this::newWriter).add(batch);
+        }
+    }
+
+    private void checkIdle() {
+        if (submitted || !writers.isEmpty()) {
+            submitted = false;
+            loop.after(IDLE_NANOS, this::checkIdle);
+        } else {
+            onIdle.run();
+        }
     }
 
     private PartitionWriter newWriter(WriterKey key) {

@@ -317,8 +317,9 @@ class PublishApiTest {
             sent.get(i).acknowledge(i);
             gateway.pass(60_000);
             assertThat(gateway.openStreams).isZero();
-            assertThat(gateway.hasTimers()).isFalse();
         }
+        gateway.pass(TimeUnit.MINUTES.toMillis(20));
+        assertThat(gateway.hasTimers()).isFalse();
         assertThat(gateway.producerIds).isOne();
         assertThat(sent).map(Sent::sequence).containsExactly(0L, 1L, 2L);
     }
@@ -388,6 +389,20 @@ class PublishApiTest {
         assertThat(sent).map(Sent::sequence).containsExactly(16_384L, 16_385L, 16_386L);
         assertThat(List.of(wide.encode(), wide.keylessPartition(1)))
                 .isEqualTo(List.of("AQAAAAAAAABNAAAAAAAAAAEAAAAAAAAAAgAAAGQAAAQAv-x2Vg", 14));
+    }
+
+    @Test
+    void anIdlePrincipalLosesItsProducerIdAndAnActiveOneKeepsIt() {
+        for (int i = 0; i < 5; i++) {
+            publish(request(1, 1));
+            sent.get(i).acknowledge(i);
+            gateway.pass(TimeUnit.MINUTES.toMillis(9));
+        }
+        assertThat(gateway.producerIds).isOne();
+
+        gateway.pass(TimeUnit.MINUTES.toMillis(11));
+        publish(request(1, 1));
+        assertThat(gateway.producerIds).isEqualTo(2);
     }
 
     private void publish(PublishRequest.Builder request) {
