@@ -27,6 +27,8 @@
 #   --partitions N    override the partition count (at most 10000)
 #   --connections N   producers, each with its own connections (default 1, at most 1000); not for consume-*
 #   --rate N          override the records per second of ack-* and e2e-* (at most 1000000)
+#   --secure          mutual TLS on every port, and ACLs; needs openssl
+#   --acls N          with --secure, add this many ACLs of other principals (at most 99000)
 #   --flame-graph DIR write a CPU flame graph per process and round; Maven downloads async-profiler
 #
 # Prints one line per round, the medians of each variant and, for replicated against kafka,
@@ -72,6 +74,6 @@ if [[ " $* " == *" --flame-graph"[\ =]* ]]; then
   fi
   set -- "$@" --profiler "$target/profiler/$library"
 fi
-case $1 in failover | gateway | machine) ;; *) set -- run "$@" ;; esac
+case $1 in failover | gateway | machine) ;; *) set -- run "$@" --certificate-script "$FLOTILLA_SCRIPTS/make-certificate.sh" ;; esac
 bench "$@" --flotilla-lib "$FLOTILLA_LIB" --bench-lib "$target/flotilla/lib" \
   --kafka "$target/kafka" --work "$target/work"

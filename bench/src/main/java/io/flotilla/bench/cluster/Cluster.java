@@ -1,5 +1,6 @@
 package io.flotilla.bench.cluster;
 
+import io.flotilla.bench.load.ClientConfig;
 import io.flotilla.bench.load.LoadClients;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -11,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -25,26 +27,39 @@ public final class Cluster implements AutoCloseable {
     private final Ports ports;
     private final int size;
     private final Home home;
+    private final Optional<Security> security;
     private final Map<Integer, Process> processes = new TreeMap<>();
     private LoadClients client;
     private double killedCpuSeconds;
     private boolean failed = true;
 
     /** Prepares the folders of so many nodes; none is started. */
-    public Cluster(Nodes nodes, Home home, Ports ports, int size) throws IOException {
+    public Cluster(Nodes nodes, Home home, Ports ports, int size, Optional<Security> security) throws IOException {
         this.nodes = nodes;
         this.folder = home.work().resolve(nodes.variant().system().name().toLowerCase(Locale.ROOT));
         this.ports = ports;
         this.size = size;
         this.home = home;
+        this.security = security;
         this.client = nodes.variant().system();
         delete(folder);
+        if (security.isPresent()) {
+            security.get().issueCertificates(secrets(), size);
+        }
         for (int node = 1; node <= size; node++) {
             Path of = folder(node);
             Files.createDirectories(of.resolve("data"));
-            Files.write(of.resolve("server.properties"), nodes.properties(node, size, of, ports));
+            List<String> properties = new ArrayList<>(nodes.properties(node, size, of, ports));
+            if (security.isPresent()) {
+                properties.addAll(Security.properties(client, secrets(), node, size));
+            }
+            Files.write(of.resolve("server.properties"), properties);
             nodes.format(of);
         }
+    }
+
+    private Path secrets() {
+        return folder.resolve("secrets");
     }
 
     private Path folder(int node) {
@@ -54,6 +69,15 @@ public final class Cluster implements AutoCloseable {
     public void start() throws IOException {
         for (int node = 1; node <= size; node++) {
             start(node);
+        }
+        if (security.isPresent()) {
+            String[] acls = {
+                "--principal=User:CN=" + Security.CLIENT,
+                "--others=" + security.get().acls()
+            };
+            try (Driver driver = drive(LoadClients.KAFKA, Security.ADMIN, "create-acls", Security.CLIENT, acls)) {
+                driver.await("created");
+            }
         }
     }
 
@@ -143,10 +167,15 @@ public final class Cluster implements AutoCloseable {
 
     /** Starts a load generator against this cluster. */
     public Driver drive(String command, String topic, String... more) throws IOException {
+        return drive(client, Security.CLIENT, command, topic, more);
+    }
+
+    private Driver drive(LoadClients library, String user, String command, String topic, String[] more)
+            throws IOException {
         List<String> arguments = new ArrayList<>(List.of(
                 command,
                 "--system",
-                client.name(),
+                library.name(),
                 "--bootstrap-server",
                 IntStream.rangeClosed(1, size)
                         .mapToObj(node -> nodes.client(node, ports))
@@ -155,7 +184,11 @@ public final class Cluster implements AutoCloseable {
                 "--topic",
                 topic));
         arguments.addAll(List.of(more));
-        return Driver.start(home, home.driverClassPath(client), arguments, folder.resolve("driver.log"));
+        List<String> jvmOptions = new ArrayList<>(List.of("-cp", home.driverClassPath(library)));
+        if (security.isPresent()) {
+            jvmOptions.add("-D" + ClientConfig.FILE_PROPERTY + "=" + secrets().resolve(user + ".properties"));
+        }
+        return Driver.start(home, jvmOptions, arguments, folder.resolve("driver.log"));
     }
 
     /** The round was measured: nobody needs what the nodes leave. */

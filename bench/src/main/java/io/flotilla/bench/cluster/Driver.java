@@ -21,8 +21,9 @@ public final class Driver implements AutoCloseable {
         this.lines = process.inputReader(StandardCharsets.UTF_8);
     }
 
-    static Driver start(Home home, String classPath, List<String> arguments, Path log) throws IOException {
-        List<String> command = new ArrayList<>(home.jvm("-cp", classPath, "io.flotilla.bench.Main", "drive"));
+    static Driver start(Home home, List<String> jvmOptions, List<String> arguments, Path log) throws IOException {
+        List<String> command = new ArrayList<>(home.jvm(jvmOptions.toArray(String[]::new)));
+        command.addAll(List.of("io.flotilla.bench.Main", "drive"));
         command.addAll(arguments);
         Process process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))

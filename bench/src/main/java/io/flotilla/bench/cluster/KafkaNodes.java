@@ -30,8 +30,10 @@ public final class KafkaNodes implements Nodes {
         return List.of(
                 "process.roles=broker,controller",
                 "node.id=" + node,
-                "listeners=PLAINTEXT://" + ports.endpoint(node, CLIENT) + ",CONTROLLER://"
+                "listeners=CLIENT://" + ports.endpoint(node, CLIENT) + ",CONTROLLER://"
                         + ports.endpoint(node, CONTROLLER),
+                "listener.security.protocol.map=CLIENT:PLAINTEXT,CONTROLLER:PLAINTEXT",
+                "inter.broker.listener.name=CLIENT",
                 "controller.listener.names=CONTROLLER",
                 "controller.quorum.voters="
                         + IntStream.rangeClosed(1, size)

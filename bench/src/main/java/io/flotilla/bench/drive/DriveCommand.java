@@ -19,6 +19,7 @@ import picocli.CommandLine.Command;
             AskCommand.class,
             ManyCommand.class,
             CreateManyCommand.class,
+            CreateAclsCommand.class,
             GroupMemberCommand.class,
             SteadyLoadCommand.class,
         })

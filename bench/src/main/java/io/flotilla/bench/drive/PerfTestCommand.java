@@ -1,5 +1,6 @@
 package io.flotilla.bench.drive;
 
+import io.flotilla.bench.load.ClientConfig;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.ByteArrayOutputStream;
@@ -80,6 +81,7 @@ final class PerfTestCommand implements Callable<Integer> {
                 "--num-records",
                 Long.toString(records)));
         arguments.addAll(List.of(more));
+        ClientConfig.file().ifPresent(file -> arguments.addAll(List.of("--command-config", file)));
         var output = new ByteArrayOutputStream();
         PrintStream parent = System.out;
         System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));

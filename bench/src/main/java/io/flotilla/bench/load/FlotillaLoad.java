@@ -27,8 +27,7 @@ public final class FlotillaLoad implements LoadClient {
 
     @Override
     public LoadProducer producer(String bootstrap, String topic, Map<String, String> settings) {
-        Map<String, String> config = new HashMap<>(settings);
-        config.put("bootstrap.servers", bootstrap);
+        Map<String, String> config = ClientConfig.of(bootstrap, settings);
         Producer producer = new Producer(config);
         return new LoadProducer() {
             @Override
@@ -51,7 +50,7 @@ public final class FlotillaLoad implements LoadClient {
 
     @Override
     public LoadConsumer consumer(String bootstrap, String topic, int partitions, LoadConsumer.Listener listener) {
-        Consumer consumer = new Consumer(Map.of("bootstrap.servers", bootstrap));
+        Consumer consumer = new Consumer(ClientConfig.of(bootstrap, Map.of()));
         List<TopicPartition> all = IntStream.range(0, partitions)
                 .mapToObj(partition -> new TopicPartition(topic, partition))
                 .toList();
@@ -85,8 +84,7 @@ public final class FlotillaLoad implements LoadClient {
     @Override
     public LoadMember member(
             String bootstrap, String group, String topic, Map<String, String> settings, LoadMember.Holdings holdings) {
-        Map<String, String> config = new HashMap<>(settings);
-        config.put("bootstrap.servers", bootstrap);
+        Map<String, String> config = ClientConfig.of(bootstrap, settings);
         config.put("group.id", group);
         Consumer consumer = new Consumer(config);
         Set<TopicPartition> held = new HashSet<>();
@@ -127,7 +125,7 @@ public final class FlotillaLoad implements LoadClient {
 
     @Override
     public LoadAdmin admin(String bootstrap) {
-        Admin admin = new Admin(Map.of("bootstrap.servers", bootstrap, "default.api.timeout.ms", "5000"));
+        Admin admin = new Admin(ClientConfig.of(bootstrap, Map.of("default.api.timeout.ms", "5000")));
         return new LoadAdmin() {
             @Override
             public void createTopics(List<Topic> topics) {

@@ -36,8 +36,7 @@ public final class KafkaLoad implements LoadClient {
 
     @Override
     public LoadProducer producer(String bootstrap, String topic, Map<String, String> settings) {
-        Map<String, Object> config = new HashMap<>(settings);
-        config.put("bootstrap.servers", bootstrap);
+        Map<String, Object> config = new HashMap<>(ClientConfig.of(bootstrap, settings));
         KafkaProducer<byte[], byte[]> producer =
                 new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
         return new LoadProducer() {
@@ -63,7 +62,9 @@ public final class KafkaLoad implements LoadClient {
     @Override
     public LoadConsumer consumer(String bootstrap, String topic, int partitions, LoadConsumer.Listener listener) {
         KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
-                Map.of("bootstrap.servers", bootstrap), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+                new HashMap<>(ClientConfig.of(bootstrap, Map.of())),
+                new ByteArrayDeserializer(),
+                new ByteArrayDeserializer());
         List<TopicPartition> all = IntStream.range(0, partitions)
                 .mapToObj(partition -> new TopicPartition(topic, partition))
                 .toList();
@@ -96,8 +97,7 @@ public final class KafkaLoad implements LoadClient {
     @Override
     public LoadMember member(
             String bootstrap, String group, String topic, Map<String, String> settings, LoadMember.Holdings holdings) {
-        Map<String, Object> config = new HashMap<>(settings);
-        config.put("bootstrap.servers", bootstrap);
+        Map<String, Object> config = new HashMap<>(ClientConfig.of(bootstrap, settings));
         config.put("group.id", group);
         KafkaConsumer<byte[], byte[]> consumer =
                 new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
@@ -135,8 +135,8 @@ public final class KafkaLoad implements LoadClient {
 
     @Override
     public LoadAdmin admin(String bootstrap) {
-        Admin admin = Admin.create(
-                Map.of("bootstrap.servers", bootstrap, "default.api.timeout.ms", "5000", "request.timeout.ms", "2000"));
+        Admin admin = Admin.create(new HashMap<>(
+                ClientConfig.of(bootstrap, Map.of("default.api.timeout.ms", "5000", "request.timeout.ms", "2000"))));
         return new LoadAdmin() {
             /** A request for each, all at once: Kafka limits how many partitions one may create. */
             @Override

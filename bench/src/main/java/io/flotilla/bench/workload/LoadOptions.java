@@ -1,8 +1,10 @@
 package io.flotilla.bench.workload;
 
+import io.flotilla.bench.cluster.Security;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -27,6 +29,15 @@ final class LoadOptions {
     @Nullable
     Integer rate;
 
+    @Option(names = "--secure", description = "use mutual TLS and ACLs")
+    boolean secure;
+
+    @Option(names = "--acls", description = "with --secure, ACLs of other principals (default 0)")
+    int acls;
+
+    @Option(names = "--certificate-script", hidden = true)
+    Path certificateScript = Path.of("");
+
     @Option(names = "--flame-graph", paramLabel = "DIR", description = "write a CPU flame graph per process and round")
     @Nullable
     Path flameGraphs;
@@ -40,6 +51,14 @@ final class LoadOptions {
         requireRange(command, "--partitions", partitions, 1, 10_000);
         requireRange(command, "--connections", connections, 1, 1_000);
         requireRange(command, "--rate", rate, 1, 1_000_000);
+        requireRange(command, "--acls", acls, 0, 99_000);
+        if (acls > 0 && !secure) {
+            throw new ParameterException(command, "--acls " + acls + " needs --secure");
+        }
+    }
+
+    Optional<Security> security() {
+        return secure ? Optional.of(new Security(certificateScript, acls)) : Optional.empty();
     }
 
     List<String> asArguments() {
@@ -52,6 +71,12 @@ final class LoadOptions {
         }
         if (rate != null) {
             arguments.add("--rate=" + rate);
+        }
+        if (secure) {
+            arguments.add("--secure");
+        }
+        if (acls > 0) {
+            arguments.add("--acls=" + acls);
         }
         return arguments;
     }

@@ -6,12 +6,14 @@ import io.flotilla.bench.cluster.Home;
 import io.flotilla.bench.cluster.KafkaNodes;
 import io.flotilla.bench.cluster.Nodes;
 import io.flotilla.bench.cluster.Ports;
+import io.flotilla.bench.cluster.Security;
 import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.load.LoadClients;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Option;
 
 /** Where clusters are set up; scripts/bench.sh knows the folders. */
@@ -49,16 +51,17 @@ final class Place {
 
     /** Prepares a cluster of a system; none of its nodes is started. */
     Cluster cluster(LoadClients system, int size) throws IOException {
-        return cluster(system == LoadClients.KAFKA ? Variant.KAFKA : Variant.REPLICATED, size);
+        return cluster(system == LoadClients.KAFKA ? Variant.KAFKA : Variant.REPLICATED, size, Optional.empty());
     }
 
-    Cluster cluster(Variant variant, int size) throws IOException {
+    Cluster cluster(Variant variant, int size, Optional<Security> security) throws IOException {
         LoadClients system = variant.system();
         Home home = new Home(flotillaLib, benchLib, kafka, work, jvmOptions);
         Nodes nodes = switch (system) {
             case FLOTILLA -> new FlotillaNodes(home, variant);
             case KAFKA -> new KafkaNodes(home, variant);
         };
-        return new Cluster(nodes, home, new Ports(basePort + (system == LoadClients.KAFKA ? PORTS_APART : 0)), size);
+        Ports ports = new Ports(basePort + (system == LoadClients.KAFKA ? PORTS_APART : 0));
+        return new Cluster(nodes, home, ports, size, security);
     }
 }

@@ -132,7 +132,7 @@ public final class RunCommand implements Callable<Integer> {
     }
 
     private Workload.Figure measure(Workload workload, int round, Variant variant) throws IOException {
-        try (Cluster cluster = place.cluster(variant, workload.nodes())) {
+        try (Cluster cluster = place.cluster(variant, workload.nodes(), load.security())) {
             Workload.Figure figure =
                     workload.measure(cluster, new Round(workload.name() + "-" + variant + "-" + round, load));
             cluster.measured();

@@ -1,0 +1,32 @@
+package io.flotilla.bench.drive;
+
+import io.flotilla.bench.load.KafkaAcls;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Creates the ACLs of a secure round, with Kafka's admin client against either system. */
+@Command(name = "create-acls", description = "Allow the load generator its topics and groups, and add unrelated ACLs.")
+final class CreateAclsCommand implements Callable<Integer> {
+    @Mixin
+    private DriveOptions options = new DriveOptions();
+
+    @Option(names = "--principal", required = true)
+    private String principal = "";
+
+    @Option(names = "--others", required = true, description = "ACLs of other principals")
+    private int others;
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() {
+        KafkaAcls.create(options.bootstrap, principal, options.topic, others);
+        spec.commandLine().getOut().println("created");
+        return 0;
+    }
+}
