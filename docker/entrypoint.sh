@@ -17,7 +17,7 @@
 #   FLOTILLA_CLUSTER_ID                           single-node
 # A broker without a vote, and a voter that joins later, have the last two and no voters; a voter that joins also has
 # RAFT://0.0.0.0:9094 among its listeners (docs/operations.md).
-# No keys: FLOTILLA_HEAP (default 1g), FLOTILLA_OPTS (JVM options), FLOTILLA_LIB, FLOTILLA_LOG_LEVEL.
+# No keys: FLOTILLA_HEAP (default 1g), FLOTILLA_OPTS (JVM options), FLOTILLA_LIB, FLOTILLA_LOG_LEVEL, FLOTILLA_LOG_FILE*.
 set -euo pipefail
 
 flotilla=/opt/flotilla/scripts/flotilla
@@ -63,7 +63,7 @@ mkdir -p "${folders[@]}"
   echo "# Written by entrypoint.sh from the environment, at each start."
   for variable in "${!FLOTILLA_@}"; do
     case $variable in
-      FLOTILLA_HEAP | FLOTILLA_OPTS | FLOTILLA_LIB | FLOTILLA_*LOG_LEVEL | FLOTILLA_PROPERTIES) continue ;;
+      FLOTILLA_HEAP | FLOTILLA_OPTS | FLOTILLA_LIB | FLOTILLA_*LOG_LEVEL | FLOTILLA_LOG_FILE* | FLOTILLA_PROPERTIES) continue ;;
       # Kubernetes sets these in every container when there is a service named flotilla, or flotilla-something.
       FLOTILLA_*SERVICE_HOST | FLOTILLA_*SERVICE_PORT* | FLOTILLA_*PORT | FLOTILLA_*PORT_[0-9]*) continue ;;
     esac

@@ -2,6 +2,8 @@
   <appender name="STDOUT" class="io.flotilla.server.StallTolerantAppender">
     <filter class="io.flotilla.server.ClosingRaft"/>
     <filter class="io.flotilla.server.ClosedStreamLogFilter"/>
+    <file>${FLOTILLA_LOG_FILE:-}</file>
+    <maxFileSize>${FLOTILLA_LOG_FILE_MAX_SIZE:-64MB}</maxFileSize>
     <encoder>
       <pattern>%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0} - %msg%n%ex{8}</pattern>
     </encoder>

@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.util.FileSize;
 import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -36,6 +37,30 @@ public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> 
             },
             (task, executor) -> dropped.incrementAndGet());
     private volatile boolean stalled;
+
+    private String file = "";
+    private FileSize maxFileSize = FileSize.valueOf("64MB");
+
+    /** Writes to this file and rotates it, instead of to standard output. Empty for none. */
+    public void setFile(String file) {
+        this.file = file;
+    }
+
+    public void setMaxFileSize(FileSize maxFileSize) {
+        this.maxFileSize = maxFileSize;
+    }
+
+    @Override
+    public void start() {
+        super.start();
+        if (!file.isEmpty()) {
+            try {
+                setOutputStream(new RollingLogFile(getContext(), file, maxFileSize));
+            } catch (IOException e) {
+                addError("Logging to standard output: " + e.getMessage());
+            }
+        }
+    }
 
     @Override
     protected void subAppend(ILoggingEvent event) {

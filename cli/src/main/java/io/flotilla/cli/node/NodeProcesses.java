@@ -5,12 +5,14 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.NodeConfig;
+import java.io.EOFException;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -37,11 +40,14 @@ final class NodeProcesses {
             throws IOException, InterruptedException, CommandFailure {
         Path log = Files.createDirectories(Path.of(System.getenv().getOrDefault("LOG_DIR", "logs")))
                 .resolve("server-" + config.nodeId() + ".log");
+        Path output = log.resolveSibling("server-" + config.nodeId() + ".out");
+        long outputStart = Files.exists(output) ? Files.size(output) : 0;
         long logStart = Files.exists(log) ? Files.size(log) : 0;
         var builder = new ProcessBuilder(command(file, overrides))
                 .redirectInput(new File("/dev/null"))
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()));
+        builder.environment().put("FLOTILLA_LOG_FILE", log.toAbsolutePath().toString());
         // The JDK cannot read the arguments of a process if they exceed 4 KiB.
         builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
         Process process = builder.start();
@@ -51,7 +57,7 @@ final class NodeProcesses {
         Clock clock = new SystemClock();
         long deadlineNanos = clock.nanos() + TimeUnit.SECONDS.toNanos(START_SECONDS);
         while (!process.waitFor(POLL_MS, TimeUnit.MILLISECONDS)) {
-            if (read(log, logStart).contains(ready)) {
+            if ((read(log, logStart) + read(output, outputStart)).contains(ready)) {
                 return "node " + config.nodeId() + " is running" + where;
             }
             if (clock.nanos() - deadlineNanos > 0) {
@@ -59,7 +65,7 @@ final class NodeProcesses {
             }
         }
         throw new CommandFailure("the node exited with " + process.exitValue() + "; from " + log + ":\n"
-                + read(log, logStart).strip());
+                + (read(log, logStart) + read(output, outputStart)).strip());
     }
 
     /** A session of its own keeps the terminal's signals from the node. macOS has only nohup. */
@@ -79,8 +85,10 @@ final class NodeProcesses {
 
     private static String read(Path log, long from) throws IOException {
         try (InputStream input = Files.newInputStream(log)) {
-            input.skipNBytes(from);
+            input.skipNBytes(Files.size(log) < from ? 0 : from); // a shorter file was rotated
             return new String(input.readNBytes(LOG_BYTES_MAX), StandardCharsets.UTF_8);
+        } catch (NoSuchFileException | EOFException notWrittenYet) {
+            return "";
         }
     }
 
@@ -102,12 +110,20 @@ final class NodeProcesses {
         List<String> arguments = all.subList(main + 2, all.size()).stream()
                 .map(argument -> argument.replaceFirst("^--override=", ""))
                 .toList();
+        List<String> given = all.subList(main + 2, all.size());
+        if (IntStream.range(0, given.size())
+                .allMatch(i -> given.get(i).startsWith("--override")
+                        || (i > 0 && given.get(i - 1).equals("--override")))) {
+            arguments = Stream.concat(arguments.stream(), LocalNode.fileOf(process).map(Path::toString).stream())
+                    .toList();
+        }
         boolean tool =
                 arguments.size() > 1 && arguments.stream().anyMatch(word -> word.matches("stop|status|--?daemon"));
 
         return !tool
-                && overrides.entrySet().stream()
-                        .allMatch(each -> arguments.contains(each.getKey() + "=" + each.getValue()))
+                && arguments.containsAll(overrides.entrySet().stream()
+                        .map(each -> each.getKey() + "=" + each.getValue())
+                        .toList())
                 && arguments.stream().anyMatch(argument -> isSameFile(asSeenBy(process, argument), file));
     }
 

@@ -23,8 +23,8 @@ import picocli.CommandLine.Spec;
         name = "server",
         description = "Run a node. On SIGTERM or SIGINT it transfers leadership and shuts down.",
         customSynopsis = {
-            "flotilla server [-daemon] FILE [--override KEY=VALUE]...",
-            "       flotilla server stop|status FILE [--override KEY=VALUE]..."
+            "flotilla server [-daemon] [FILE] [--override KEY=VALUE]...",
+            "       flotilla server stop|status [FILE] [--override KEY=VALUE]..."
         },
         mixinStandardHelpOptions = true)
 public final class ServerCommand implements Callable<Integer> {
@@ -38,9 +38,10 @@ public final class ServerCommand implements Callable<Integer> {
     /** Not subcommands, because a file may be named stop. */
     @Parameters(
             paramLabel = "FILE",
-            arity = "1..2",
+            arity = "0..2",
             hideParamSyntax = true,
             description = "the server.properties file; environment variables such as FLOTILLA_LOG_DIRS override it."
+                    + " The default is one node on 127.0.0.1:9092, kept in ~/.local/state/flotilla/local."
                     + " stop and status apply to this user's nodes that run from it; status exits with 3 if none does")
     private List<String> arguments = List.of();
 
@@ -57,15 +58,30 @@ public final class ServerCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException, CommandFailure {
-        Path file = Path.of(arguments.get(arguments.size() - 1));
-        String action = arguments.get(0);
-        if (arguments.size() == 1 && (Files.exists(file) || !action.matches("stop|status"))) {
-            return daemon ? startDaemon(file) : ServerProcess.run(file, overrides, System.getenv());
+        boolean manages = !arguments.isEmpty()
+                && arguments.get(0).matches("stop|status")
+                && (arguments.size() > 1 || !Files.exists(Path.of(arguments.get(0))));
+        List<String> files = arguments.subList(manages ? 1 : 0, arguments.size());
+        if (files.size() > 1 || (manages && daemon)) {
+            throw new ParameterException(spec.commandLine(), "expected [-daemon] [FILE], stop [FILE] or status [FILE]");
         }
-        if (arguments.size() == 1 || daemon || !action.matches("stop|status")) {
-            throw new ParameterException(spec.commandLine(), "expected [-daemon] FILE, stop FILE or status FILE");
+        Path file = files.isEmpty() ? LocalNode.file() : Path.of(files.get(0));
+        if (manages) {
+            return manage(
+                    arguments.get(0),
+                    file,
+                    files.isEmpty() && !Files.exists(file) ? List.of() : NodeProcesses.find(file, overrides));
         }
-        List<ProcessHandle> nodes = NodeProcesses.find(file, overrides);
+        if (files.isEmpty()) {
+            LocalNode.create();
+            say("running one local node from " + file);
+            spec.commandLine().getOut().flush();
+        }
+        return daemon ? startDaemon(file) : ServerProcess.run(file, overrides, System.getenv());
+    }
+
+    private int manage(String action, Path file, List<ProcessHandle> nodes)
+            throws InterruptedException, CommandFailure {
         if (nodes.isEmpty()) {
             say("no node runs from " + file);
             return action.equals("stop") ? 1 : NOT_RUNNING;
