@@ -46,7 +46,7 @@ class OnlyCopyTest {
                     "true"));
 
     @Test
-    void itIsReadBelowTheDamageAndNeitherWrittenNorTouched() throws IOException {
+    void itIsReadBelowTheDamageAndNeitherWrittenNorTouched() throws Exception {
         CLUSTER.createTopic("only", 1, 1);
         NodeProcess node = CLUSTER.node(1);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "only").valuesOf(1_000)) {
@@ -62,6 +62,7 @@ class OnlyCopyTest {
             assertReadBelow(damagedFrom);
             assertNotWritten(damagedFrom, segment);
             assertHttpReadFails(damagedFrom);
+            assertReportedAsOffline();
 
             node.kill();
             node.start();
@@ -79,6 +80,15 @@ class OnlyCopyTest {
                     .isZero();
             assertThat(Files.readAllBytes(segment)).isEqualTo(stored);
         }
+    }
+
+    private static void assertReportedAsOffline() throws Exception {
+        Shell.Run ready = Shell.run(
+                Map.of(),
+                "'" + Shell.SCRIPTS.resolve("flotilla")
+                        + "' cluster ready --full-isr --timeout-ms 300000 --bootstrap-server " + CLUSTER.client(1));
+        assertThat(ready.code()).as(ready.output()).isEqualTo(1);
+        assertThat(ready.output()).contains("offline partitions", "explain partition only-0");
     }
 
     /** Where operators are told that the damage begins. */

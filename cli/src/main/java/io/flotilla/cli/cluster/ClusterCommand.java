@@ -14,6 +14,7 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -64,7 +65,10 @@ public final class ClusterCommand {
                 description = "number of brokers to wait for; default: ${DEFAULT-VALUE}")
         private int brokers;
 
-        @Option(names = "--full-isr", description = "also wait until every replica of every partition is in sync")
+        @Option(
+                names = "--full-isr",
+                description =
+                        "also wait until every replica of every partition is in sync; fails if a partition stays offline for 5 s")
         private boolean fullIsr;
 
         @Option(names = "--first-write", description = "also wait until a record is acknowledged in a temporary topic")
@@ -127,9 +131,10 @@ public final class ClusterCommand {
         long beganNanos = CLOCK.nanos();
         String lacking = "no broker is reachable";
         boolean told = false;
+        OfflinePartitions offline = new OfflinePartitions();
         while (CLOCK.nanos() - deadlineNanos < 0) {
             try {
-                lacking = lacking(admin, wait.brokers, fullIsr);
+                lacking = lacking(admin, wait.brokers, fullIsr, offline);
             } catch (FlotillaException e) {
                 lacking = e.error().code() == ErrorCode.REQUEST_TIMED_OUT
                         ? "no broker is reachable yet"
@@ -148,11 +153,15 @@ public final class ClusterCommand {
     }
 
     /** What is still lacking; empty when nothing is. */
-    private static String lacking(Admin admin, int brokers, boolean fullIsr) {
+    private static String lacking(Admin admin, int brokers, boolean fullIsr, OfflinePartitions offline)
+            throws CommandFailure {
         ClusterDescription description = admin.describeCluster();
         long serving = description.brokers().stream()
                 .filter(broker -> !broker.fenced() && !broker.shuttingDown())
                 .count();
+        if (serving < brokers || description.controllerId() < 0) {
+            offline.reset();
+        }
         if (serving < brokers) {
             return serving + " of " + brokers + " brokers are serving";
         }
@@ -160,7 +169,9 @@ public final class ClusterCommand {
             return "there is no active controller";
         }
         if (fullIsr) {
-            long lagging = admin.describeTopics().values().stream()
+            Collection<TopicDescription> topics = admin.describeTopics().values();
+            offline.check(topics, CLOCK.nanos());
+            long lagging = topics.stream()
                     .map(TopicDescription::partitions)
                     .flatMap(partitions -> partitions.stream()
                             .filter(partition -> partition.isr().size()
