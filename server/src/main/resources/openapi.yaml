@@ -3,7 +3,7 @@ info:
   title: Flotilla HTTP API
   version: "1"
   description: >-
-    Publishes and reads records on any broker that has http.api.enable=true. Unknown query parameters and request fields
+    Publishes, reads and administers on any broker that has http.api.enable=true. Unknown query parameters and request fields
     are errors. Responses may gain fields.
 servers:
   - url: http://127.0.0.1:9095
@@ -98,6 +98,18 @@ paths:
           description: All topics, including internal ones.
           content: {application/json: {schema: {$ref: "#/components/schemas/TopicList"}}}
         default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: createTopic
+      summary: Create a topic
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/NewTopic"}}}
+      responses:
+        "200":
+          description: The new topic.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Topic"}}}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/topics/{topic}:
     parameters:
       - $ref: "#/components/parameters/topic"
@@ -108,6 +120,53 @@ paths:
         "200":
           description: Partitions, leaders and configuration.
           content: {application/json: {schema: {$ref: "#/components/schemas/Topic"}}}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: deleteTopic
+      summary: Delete a topic and its records
+      responses:
+        "200":
+          description: The topic was deleted.
+          content: {application/json: {schema: {$ref: "#/components/schemas/DeletedTopic"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/topics/{topic}/configs:
+    parameters:
+      - $ref: "#/components/parameters/topic"
+    get:
+      operationId: describeConfigs
+      summary: List a topic's effective configs
+      responses:
+        "200":
+          description: Each config and its source.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Configs"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/topics/{topic}/explanation:
+    parameters:
+      - $ref: "#/components/parameters/topic"
+    get:
+      operationId: explainPartition
+      summary: Explain a partition's leader and ISR
+      parameters:
+        - {name: partition, in: query, schema: {type: integer, minimum: 0, default: 0}}
+      responses:
+        "200":
+          description: The active controller's findings and recent decisions.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Explanation"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/topics/{topic}/offsets:
+    parameters:
+      - $ref: "#/components/parameters/topic"
+    get:
+      operationId: listOffsets
+      summary: List the offsets at which a read would start
+      parameters:
+        - {name: partition, in: query, description: The default is all partitions., schema: {type: integer, minimum: 0}}
+        - {name: position, in: query, schema: {type: string, enum: [earliest, latest], default: earliest}}
+        - {name: timestamp_ms, in: query, description: Instead of position., schema: {type: integer, format: int64, minimum: 0}}
+      responses:
+        "200":
+          description: A partition without a record at or after timestamp_ms has its end offset.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Offsets"}}}
         default: {$ref: "#/components/responses/Failure"}
   /v1/groups:
     get:
@@ -134,6 +193,39 @@ paths:
         "200":
           description: Members, committed offsets and lag.
           content: {application/json: {schema: {$ref: "#/components/schemas/Group"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/groups/{group}/offsets:
+    parameters:
+      - {name: group, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: resetOffsets
+      summary: Set the committed offsets of a group without members
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Offsets"}}}
+      responses:
+        "200":
+          description: All offsets were set.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Offsets"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/cluster/log-dirs:
+    get:
+      operationId: describeLogDirs
+      summary: Describe each broker's log directories
+      responses:
+        "200":
+          description: A broker that does not respond within 2 s has an error.
+          content: {application/json: {schema: {$ref: "#/components/schemas/LogDirs"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/cluster/traffic:
+    get:
+      operationId: describeTraffic
+      summary: Get each broker's client traffic since its start
+      responses:
+        "200":
+          description: Omits a broker that is fenced or does not respond within 2 s.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Traffic"}}}
         default: {$ref: "#/components/responses/Failure"}
   /v1/cluster:
     get:
@@ -261,6 +353,95 @@ components:
         name: {type: string}
         id: {type: string, format: uuid}
         partition_count: {type: integer}
+        replication_factor: {type: integer, description: Of partition 0.}
+        offline_partitions: {type: integer}
+        under_replicated_partitions: {type: integer}
+    NewTopic:
+      type: object
+      required: [name]
+      properties:
+        name: {type: string}
+        partitions: {type: integer, description: By default num.partitions.}
+        replication_factor: {type: integer, description: By default default.replication.factor.}
+        configs: {type: object, additionalProperties: {type: string}}
+    DeletedTopic:
+      type: object
+      required: [name]
+      properties:
+        name: {type: string}
+    Configs:
+      type: object
+      required: [configs]
+      properties:
+        configs:
+          type: array
+          items:
+            type: object
+            required: [key, value, source, read_only]
+            properties:
+              key: {type: string}
+              value: {type: string}
+              source: {type: string, enum: [DYNAMIC_TOPIC, DYNAMIC_BROKER, DYNAMIC_DEFAULT_BROKER, STATIC_BROKER, DEFAULT]}
+              read_only: {type: boolean}
+    Explanation:
+      type: object
+      required: [topic, partition, findings, decisions, complete]
+      properties:
+        topic: {type: string}
+        partition: {$ref: "#/components/schemas/Partition"}
+        findings: {type: array, items: {type: string}}
+        decisions:
+          type: array
+          description: Oldest first.
+          items:
+            type: object
+            properties:
+              revision: {type: integer, format: int64}
+              decided_at_ms: {type: integer, format: int64, description: 0 if unknown.}
+              cause: {type: string}
+              state: {$ref: "#/components/schemas/Partition"}
+        complete: {type: boolean, description: False if earlier decisions were discarded.}
+    Offsets:
+      type: object
+      required: [topic, offsets]
+      properties:
+        topic: {type: string}
+        offsets: {type: object, description: By partition., additionalProperties: {type: integer, format: int64}}
+    LogDirs:
+      type: object
+      required: [brokers]
+      properties:
+        brokers:
+          type: array
+          items:
+            type: object
+            required: [broker_id, dirs]
+            properties:
+              broker_id: {type: integer}
+              error: {$ref: "#/components/schemas/Error"}
+              dirs:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    path: {type: string}
+                    failure: {type: string, description: Why the directory is offline; empty if it is online.}
+                    log_bytes: {type: integer, format: int64}
+                    free_bytes: {type: integer, format: int64, description: -1 if unknown.}
+    Traffic:
+      type: object
+      required: [brokers]
+      properties:
+        brokers:
+          type: array
+          items:
+            type: object
+            required: [broker_id, messages_in, bytes_in, bytes_out]
+            properties:
+              broker_id: {type: integer}
+              messages_in: {type: integer, format: int64}
+              bytes_in: {type: integer, format: int64}
+              bytes_out: {type: integer, format: int64}
     Topic:
       type: object
       required: [name, id, partitions, configs, durability, min_insync_replicas]

@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -122,15 +123,19 @@ class AuthorizationRulesTest {
 
     private static final Map<String, Rule> HTTP = table("""
             public: GET /health/live, GET /health/ready
-            authenticated: GET /v1/openapi.yaml, GET /v1/cluster
+            authenticated: GET /v1/openapi.yaml, GET /v1/cluster, GET /, GET /console/{file}
+            topic.CREATE: POST /v1/topics
+            topic.DELETE: DELETE /v1/topics/{topic}
+            topic.DESCRIBE_CONFIGS: GET /v1/topics/{topic}/configs
+            group.READ topic.READ: POST /v1/groups/{group}/offsets
             cluster.DESCRIBE shows=voters: GET /v1/cluster quorum
             topic.DESCRIBE shows=subject: GET /v1/topics
             group.DESCRIBE shows=subject: GET /v1/groups
-            topic.DESCRIBE: GET /v1/topics/{topic}
+            topic.DESCRIBE: GET /v1/topics/{topic}, GET /v1/topics/{topic}/explanation
             topic.WRITE: POST /v1/topics/{topic}/records, POST /v1/topics/{topic}/producer-tokens
-            topic.READ: GET /v1/topics/{topic}/records
+            topic.READ: GET /v1/topics/{topic}/records, GET /v1/topics/{topic}/offsets
             group.DESCRIBE: GET /v1/groups/{group}
-            cluster.DESCRIBE: GET /metrics
+            cluster.DESCRIBE: GET /metrics, GET /v1/cluster/log-dirs, GET /v1/cluster/traffic
             """);
 
     private final SoftAssertions softly = new SoftAssertions();
@@ -281,20 +286,27 @@ class AuthorizationRulesTest {
     @Test
     void everyHttpRouteFollowsItsRule() throws Exception {
         List<String> routes = new ArrayList<>(List.of("GET /metrics", "GET /health/live", "GET /health/ready"));
-        new HttpApi(new HttpApiConfig(true, Set.of(), 2), true, Runnable::run, new SystemClock())
-                .routes()
+        var api = new HttpApi(new HttpApiConfig(true, Set.of(), 2), true, Runnable::run, new SystemClock());
+        Stream.concat(api.routes().stream(), api.consoleRoutes().stream())
                 .forEach(route -> routes.add(route.method() + " " + route.path()));
         Map<String, Call> calls = new TreeMap<>();
-        routes.forEach(route -> calls.put(route, (client, group, variant) -> http(client, route)));
+        routes.forEach(route -> calls.put(route, (client, group, variant) -> http(client, route, group)));
         check(HTTP, calls);
     }
 
-    private static Reply http(TlsClient client, String route) {
-        assertThat(route).as("a method that TlsClient can send").matches("(GET|POST) .*");
-        String path = route.substring(route.indexOf(' ') + 1).replaceAll("\\{\\w+}", NAME);
-        String json = route.endsWith("/records") ? "{\"records\":[{\"value\":\"v\"}]}" : "{}";
-        Scrape.Answer answer = client.https(CLUSTER.http(), path, route.startsWith("POST") ? json : "");
-        Verdict verdict = answer.status() == 200 ? Verdict.ADMITTED : Verdict.NO_RESPONSE;
+    private static Reply http(TlsClient client, String route, String group) {
+        String[] request = route.split(" ", 2);
+        String path =
+                request[1].replace("{topic}", NAME).replace("{group}", group).replace("{file}", "main.js");
+        String json = switch (route) {
+            case "POST /v1/topics" -> "{'name':'subject'}";
+            case "POST /v1/topics/{topic}/records" -> "{'records':[{'value':'v'}]}";
+            case "POST /v1/groups/{group}/offsets" -> "{'topic':'subject','offsets':{'0':0}}";
+            default -> request[0].equals("POST") ? "{}" : "";
+        };
+        Scrape.Answer answer = client.https(request[0], CLUSTER.http(), path, json.replace('\'', '"'));
+        boolean admitted = answer.status() == 200 || answer.body().contains("TOPIC_ALREADY_EXISTS");
+        Verdict verdict = admitted ? Verdict.ADMITTED : Verdict.NO_RESPONSE;
         if (answer.status() == 401) {
             verdict = Verdict.UNAUTHENTICATED;
         } else if (answer.status() == 403 && answer.body().contains("_AUTHORIZATION_FAILED")) {

@@ -111,6 +111,57 @@ class HttpApiTest {
     }
 
     @Test
+    void aTopicIsCreatedDescribedAndDeleted() throws Exception {
+        String body = "{'name':'managed','partitions':2,'configs':{'retention.ms':'60000'}}";
+        assertThat(post(200, 2, "/v1/topics", body).get("partitions")).hasSize(2);
+        post(409, 3, "/v1/topics", body);
+        for (String invalid : List.of("", "[]", "{'name':'a b'}", "{'name':'x','other':1}", "[".repeat(100_000))) {
+            post(400, 2, "/v1/topics", invalid);
+        }
+        post(413, 2, "/v1/topics", " ".repeat(600_000));
+
+        assertThat(get(2, "/v1/topics/managed/configs").get("configs"))
+                .contains(json("{'key':'retention.ms','value':'60000','source':'DYNAMIC_TOPIC','read_only':false}"));
+        assertThat(get(2, "/v1/topics/managed/explanation?partition=1").get("findings"))
+                .isNotEmpty();
+        call(404, to(2, "/v1/topics/managed/explanation?partition=2"));
+
+        call(200, to(2, "/v1/topics/managed").DELETE());
+        call(404, to(2, "/v1/topics/managed").DELETE());
+        call(404, to(2, "/v1/topics/managed/configs"));
+        call(404, to(2, "/v1/topics/managed/offsets"));
+    }
+
+    @Test
+    void listedOffsetsResetAGroupAndEveryBrokerReportsItsTrafficAndDisks() throws Exception {
+        publish(topic("reset", 1), 0, 5, "");
+        assertThat(get(3, "/v1/topics/reset/offsets").get("offsets")).isEqualTo(json("{'0':0}"));
+        JsonNode latest = get(3, "/v1/topics/reset/offsets?position=latest");
+        post(200, 2, "/v1/groups/reset/offsets", latest.toString());
+        assertThat(get(3, "/v1/groups/reset").at("/offsets/0/offset").asLong()).isEqualTo(5);
+        post(400, 2, "/v1/groups/reset/offsets", "{'topic':'reset'}");
+        post(404, 2, "/v1/groups/reset/offsets", "{'topic':'reset','offsets':{'7':0}}");
+
+        JsonNode traffic = get(2, "/v1/cluster/traffic");
+        assertThat(traffic.findValuesAsText("broker_id")).containsExactly("2", "3");
+        assertThat(traffic.findValues("messages_in")).anyMatch(count -> count.asLong() >= 5);
+        assertThat(get(2, "/v1/cluster/log-dirs").findValues("free_bytes")).hasSize(2);
+    }
+
+    @Test
+    void everyNodeServesTheConsoleAndNoOtherResource() throws Exception {
+        for (int node = 1; node <= 2; node++) {
+            var page = CLIENT.send(
+                    to(node, "/").header("Sec-Fetch-Site", "cross-site").build(), BodyHandlers.ofString());
+            assertThat(page.body()).contains("console/main.js");
+            assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
+                    .contains("frame-ancestors 'none'");
+        }
+        assertThat(status("GET /console/..%2Flogback-server.xml", "localhost")).isEqualTo(404);
+        assertThat(status("GET /console/missing.js", "localhost")).isEqualTo(404);
+    }
+
+    @Test
     void aRetryWithATokenStoresNothingTwice() throws Exception {
         String path = topic("retried", 2);
         JsonNode token = call(200, to(2, "/v1/topics/retried/producer-tokens").POST(BodyPublishers.noBody()));

@@ -81,10 +81,15 @@ record TlsClient(Path trusted, @Nullable Path identity) {
 
     /** Sends a GET, or a POST if there is a body, on a new connection. */
     Scrape.Answer https(String address, String path, String body) {
+        return https(body.isEmpty() ? "GET" : "POST", address, path, body);
+    }
+
+    Scrape.Answer https(String method, String address, String path, String body) {
         try {
             var http = (HttpsURLConnection)
                     URI.create("https://" + address + path).toURL().openConnection(Proxy.NO_PROXY);
             http.setSSLSocketFactory(sockets());
+            http.setRequestMethod(method);
             http.setReadTimeout((int) TIMEOUT.toMillis());
             try {
                 if (!body.isEmpty()) {

@@ -167,7 +167,13 @@ final class BrokerRole implements AutoCloseable {
     Backend httpBackend() {
         BrokerServices services = broker.services;
         return new Backend(
-                services.publish, services.consume, services.metadata, services.groups, services.topics, base.budget);
+                services.publish,
+                services.consume,
+                services.metadata,
+                services.groups,
+                services.admin,
+                services.topics,
+                base.budget);
     }
 
     /** What is measured of it. */

@@ -131,7 +131,9 @@ final class BrokerServices {
     private static ServerServiceDefinition replication(BrokerContext base, ReplicaEngine engine, DataPath path) {
         var logDirs = new ReplicationService.LogDirAccess(
                 engine::directories, engine.moves()::move, base.image, base.ports.readers());
-        return new ReplicationService(path, engine.admission(), engine.streams(), logDirs, base.copies).definition();
+        return new ReplicationService(
+                        path, engine.admission(), engine.streams(), logDirs, base.copies, base.traffic::totals)
+                .definition();
     }
 
     private static StaticBrokerConfig configs(NodeConfig config) {

@@ -24,6 +24,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -149,7 +150,11 @@ final class Node implements AutoCloseable {
                 .http()
                 .ifPresent(endpoint -> opened(HttpListener.open(
                         endpoint,
-                        () -> new Router(pages.all(), pageThreads, api.routes()),
+                        () -> new Router(
+                                pages.all(),
+                                pageThreads,
+                                Stream.concat(api.routes().stream(), api.consoleRoutes().stream())
+                                        .toList()),
                         new HttpSecurity(security::secureHttp, security.http()),
                         HttpLimits.of(servesApi ? config.httpApi().connectionsMax() : 0),
                         clock,

@@ -18,6 +18,8 @@ import io.flotilla.proto.internal.v1.CoordinateResponse;
 import io.flotilla.proto.internal.v1.CoordinationServiceGrpc;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
+import io.flotilla.proto.internal.v1.GetTrafficRequest;
+import io.flotilla.proto.internal.v1.GetTrafficResponse;
 import io.flotilla.proto.internal.v1.ListLogDirsRequest;
 import io.flotilla.proto.internal.v1.ListLogDirsResponse;
 import io.flotilla.proto.internal.v1.MeasureLagRequest;
@@ -68,6 +70,11 @@ public final class GrpcPeerClient implements PeerClient {
     @Override
     public CompletableFuture<ListLogDirsResponse> listLogDirs(Target target, ListLogDirsRequest request) {
         return send(target, ReplicationServiceGrpc::newFutureStub, stub -> stub.listLogDirs(request));
+    }
+
+    @Override
+    public CompletableFuture<GetTrafficResponse> getTraffic(Target target, GetTrafficRequest request) {
+        return send(target, ReplicationServiceGrpc::newFutureStub, stub -> stub.getTraffic(request));
     }
 
     @Override

@@ -8,6 +8,8 @@ import io.flotilla.proto.internal.v1.CoordinateRequest;
 import io.flotilla.proto.internal.v1.CoordinateResponse;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
+import io.flotilla.proto.internal.v1.GetTrafficRequest;
+import io.flotilla.proto.internal.v1.GetTrafficResponse;
 import io.flotilla.proto.internal.v1.ListLogDirsRequest;
 import io.flotilla.proto.internal.v1.ListLogDirsResponse;
 import io.flotilla.proto.internal.v1.MeasureLagRequest;
@@ -33,6 +35,8 @@ public interface PeerClient {
     CompletableFuture<TrimReplicaResponse> trimReplica(Target target, TrimReplicaRequest request);
 
     CompletableFuture<ListLogDirsResponse> listLogDirs(Target target, ListLogDirsRequest request);
+
+    CompletableFuture<GetTrafficResponse> getTraffic(Target target, GetTrafficRequest request);
 
     CompletableFuture<MoveLogsResponse> moveLogs(Target target, MoveLogsRequest request);
 

@@ -42,6 +42,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.proto.internal.v1.GetTrafficResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.NettyChannelBuilder;
@@ -159,7 +160,8 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                 admission,
                 streams,
                 new ReplicationService.LogDirAccess(List::of, this::hasOneDirectory, cluster::image, readers),
-                copies);
+                copies,
+                GetTrafficResponse::getDefaultInstance);
     }
 
     private CompletionStage<Optional<FlotillaError>> hasOneDirectory(PartitionId partition, String path) {

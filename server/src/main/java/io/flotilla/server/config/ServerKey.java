@@ -39,7 +39,7 @@ public enum ServerKey {
             "http.api.enable",
             "false",
             ValueCheck.oneOf("true", "false"),
-            "serve the JSON API on a broker's http.listener"),
+            "serve the JSON API and the web console on a broker's http.listener"),
     HTTP_API_ALLOWED_HOSTS(
             "http.api.allowed.hosts",
             "",

@@ -3,6 +3,7 @@ package io.flotilla.server.http;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
 import io.grpc.StatusRuntimeException;
 import java.util.Map;
@@ -40,6 +41,13 @@ public final class HttpException extends RuntimeException {
 
     public static HttpException overloaded(String message) {
         return new HttpException(FlotillaError.notApplied(ErrorCode.OVERLOADED, message));
+    }
+
+    /** Throws the error of a response's entry, if it has one. */
+    public static void throwIfSet(io.flotilla.proto.v1.Error error) {
+        if (!error.equals(io.flotilla.proto.v1.Error.getDefaultInstance())) {
+            throw new HttpException(Errors.ofMessage(error));
+        }
     }
 
     /** Logs a failure that is not an expected one. */

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The node's one route table: the status pages, and the API under {@code /v1}. Immutable. */
+/** The node's one route table: the status pages, the console, and the API under {@code /v1}. Immutable. */
 public final class Router {
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
 
@@ -107,7 +107,7 @@ public final class Router {
     String paths(boolean api) {
         return routes.stream()
                 .map(Route::path)
-                .filter(path -> isApi(path) == api)
+                .filter(path -> api ? isApi(path) : !isApi(path) && !path.contains("{"))
                 .distinct()
                 .sorted()
                 .collect(Collectors.joining(", "));

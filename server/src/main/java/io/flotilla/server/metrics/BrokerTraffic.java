@@ -7,6 +7,7 @@ import io.flotilla.broker.partition.context.PartitionListener;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.time.Clock;
+import io.flotilla.proto.internal.v1.GetTrafficResponse;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -78,6 +79,14 @@ public final class BrokerTraffic implements MetricGroup {
     /** Counts what partitions do, and passes the rest on. */
     public PartitionListener ofPartitions(PartitionListener rest) {
         return new CountedPartitions(rest);
+    }
+
+    public GetTrafficResponse totals() {
+        return GetTrafficResponse.newBuilder()
+                .setMessagesIn(recordsIn.sum())
+                .setBytesIn(bytesIn.sum())
+                .setBytesOut(bytesOut.sum())
+                .build();
     }
 
     @Override

@@ -23,6 +23,7 @@ import io.flotilla.model.security.Resource;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.GetTrafficResponse;
 import io.flotilla.proto.v1.AddControllerRequest;
 import io.flotilla.proto.v1.AddControllerResponse;
 import io.flotilla.proto.v1.AlterConfigsRequest;
@@ -69,6 +70,7 @@ import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
 import io.flotilla.proto.v1.VerifyReplicasResponse;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -292,6 +294,11 @@ public final class AdminApi {
             DescribeLogDirsRequest request, CallContext caller) {
         return authorizer.ifAllowed(
                 caller, DESCRIBE, Resource.CLUSTER, () -> operations.describeLogDirs(request, caller));
+    }
+
+    /** The counters of each broker that responds, by broker id. */
+    public CompletableFuture<SortedMap<Integer, GetTrafficResponse>> describeTraffic(CallContext caller) {
+        return authorizer.ifAllowed(caller, DESCRIBE, Resource.CLUSTER, () -> operations.describeTraffic(caller));
     }
 
     public CompletableFuture<ExplainPartitionResponse> explainPartition(

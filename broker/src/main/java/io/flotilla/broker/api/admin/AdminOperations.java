@@ -16,6 +16,7 @@ import io.flotilla.model.wire.ClusterViews;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
+import io.flotilla.proto.internal.v1.GetTrafficResponse;
 import io.flotilla.proto.v1.AddControllerRequest;
 import io.flotilla.proto.v1.AddControllerResponse;
 import io.flotilla.proto.v1.AlterConfigsRequest;
@@ -54,6 +55,7 @@ import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
 import io.flotilla.proto.v1.VerifyReplicasResponse;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -74,6 +76,7 @@ final class AdminOperations {
     private final DeleteRecordsHandler deletion;
     private final DescribeLogDirsHandler logDirs;
     private final AlterReplicaLogDirsHandler logDirMoves;
+    private final DescribeTrafficHandler traffic;
 
     AdminOperations(
             ControllerForwarder controller,
@@ -92,6 +95,7 @@ final class AdminOperations {
         this.deletion = new DeleteRecordsHandler(peers, image, clock);
         this.logDirs = new DescribeLogDirsHandler(peers, image);
         this.logDirMoves = new AlterReplicaLogDirsHandler(peers, image);
+        this.traffic = new DescribeTrafficHandler(peers, image);
     }
 
     CompletionStage<CreateTopicsResponse> createTopics(CreateTopicsRequest request, CallContext caller) {
@@ -182,6 +186,10 @@ final class AdminOperations {
 
     CompletionStage<DescribeLogDirsResponse> describeLogDirs(DescribeLogDirsRequest request, CallContext caller) {
         return logDirs.describe(request, caller);
+    }
+
+    CompletionStage<SortedMap<Integer, GetTrafficResponse>> describeTraffic(CallContext caller) {
+        return traffic.describe(caller);
     }
 
     CompletionStage<AlterReplicaLogDirsResponse> alterReplicaLogDirs(

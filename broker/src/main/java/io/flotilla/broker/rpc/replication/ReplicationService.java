@@ -27,6 +27,7 @@ import io.flotilla.proto.internal.v1.CompareReplicaResponse;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
 import io.flotilla.proto.internal.v1.FetchReplicaRequest;
+import io.flotilla.proto.internal.v1.GetTrafficResponse;
 import io.flotilla.proto.internal.v1.ListLogDirsRequest;
 import io.flotilla.proto.internal.v1.ListLogDirsResponse;
 import io.flotilla.proto.internal.v1.LogMoveResult;
@@ -62,6 +63,7 @@ public final class ReplicationService {
     private final LogDirAccess logDirs;
     private final LagMeter lags;
     private final ScrubVerifier copies;
+    private final Supplier<GetTrafficResponse> traffic;
 
     /**
      * Access to the log directories.
@@ -84,13 +86,15 @@ public final class ReplicationService {
             ReplicaAdmission admission,
             ReplicaStreams streams,
             LogDirAccess logDirs,
-            ScrubVerifier copies) {
+            ScrubVerifier copies,
+            Supplier<GetTrafficResponse> traffic) {
         this.path = path;
         this.admission = admission;
         this.streams = streams;
         this.logDirs = logDirs;
         this.lags = new LagMeter(path);
         this.copies = copies;
+        this.traffic = traffic;
     }
 
     /** The service for a server builder. */
@@ -116,6 +120,10 @@ public final class ReplicationService {
                         .unary(
                                 ReplicationServiceGrpc.getMoveLogsMethod(),
                                 (request, caller) -> checked(request.getClusterId(), () -> moveLogs(request)))
+                        .unary(
+                                ReplicationServiceGrpc.getGetTrafficMethod(),
+                                (request, caller) -> checked(
+                                        request.getClusterId(), () -> CompletableFuture.completedFuture(traffic.get())))
                         .build();
     }
 

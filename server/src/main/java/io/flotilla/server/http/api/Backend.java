@@ -1,5 +1,6 @@
 package io.flotilla.server.http.api;
 
+import io.flotilla.broker.api.admin.AdminApi;
 import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.metadata.MetadataApi;
 import io.flotilla.broker.network.MemoryBudget;
@@ -13,5 +14,6 @@ public record Backend(
         ConsumeApi consume,
         MetadataApi metadata,
         GroupApi groups,
+        AdminApi admin,
         TopicResolver topics,
         MemoryBudget budget) {}

@@ -1,27 +1,40 @@
 package io.flotilla.server.http.api;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.wire.Errors;
+import io.flotilla.proto.internal.v1.GetTrafficResponse;
+import io.flotilla.proto.v1.BrokerLogDirs;
+import io.flotilla.proto.v1.ConfigResourceType;
+import io.flotilla.proto.v1.DescribeConfigsRequest;
+import io.flotilla.proto.v1.DescribeConfigsResult;
 import io.flotilla.proto.v1.DescribeGroupsRequest;
+import io.flotilla.proto.v1.DescribeLogDirsRequest;
 import io.flotilla.proto.v1.DescribeQuorumRequest;
+import io.flotilla.proto.v1.ExplainPartitionRequest;
 import io.flotilla.proto.v1.GroupDescription;
 import io.flotilla.proto.v1.ListGroupsRequest;
 import io.flotilla.proto.v1.ListedGroup;
+import io.flotilla.proto.v1.LogDir;
 import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
 import io.flotilla.proto.v1.MetadataServiceDescribeResponse;
+import io.flotilla.proto.v1.Partition;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.server.http.HttpException;
 import io.flotilla.server.http.Json;
+import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Describes topics, groups and the cluster. */
 final class DescribeRoutes {
-    private static final long QUORUM_TIMEOUT_MS = 2_000;
+    private static final long PEER_TIMEOUT_MS = 2_000;
 
     /** A name that no topic can have; a request without names would describe all topics. */
     private static final List<String> NO_TOPICS = List.of(".");
@@ -39,6 +52,95 @@ final class DescribeRoutes {
                         json.writeStringField("name", topic.getName());
                         ProtoJson.writeField(json, "id", topic.getId());
                         json.writeNumberField("partition_count", topic.getPartitionsCount());
+                        writeHealth(json, topic);
+                        json.writeEndObject();
+                    }
+                    json.writeEndArray();
+                }));
+    }
+
+    private static void writeHealth(JsonGenerator json, Topic topic) throws IOException {
+        json.writeNumberField("replication_factor", topic.getPartitions(0).getReplicasCount());
+        json.writeNumberField("offline_partitions", count(topic, partition -> partition.getLeader() < 0));
+        json.writeNumberField(
+                "under_replicated_partitions",
+                count(
+                        topic,
+                        partition ->
+                                partition.getIsrCount() < partition.getReplicasCount() - partition.getAddingCount()));
+    }
+
+    private static long count(Topic topic, Predicate<Partition> condition) {
+        return topic.getPartitionsList().stream().filter(condition).count();
+    }
+
+    static void configs(ApiCall call) {
+        DescribeConfigsRequest.Builder request =
+                DescribeConfigsRequest.newBuilder().setMinRevision(1);
+        request.addResourcesBuilder()
+                .setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC)
+                .setName(call.resource());
+        call.execute(() ->
+                call.then(call.backend().admin().describeConfigs(request.build(), call.lookup()), response -> {
+                    DescribeConfigsResult result = response.getResults(0);
+                    HttpException.throwIfSet(result.getError());
+                    call.respond(json -> ProtoJson.writeArray(json, "configs", result.getEntriesList()));
+                }));
+    }
+
+    static void explanation(ApiCall call) {
+        var request = ExplainPartitionRequest.newBuilder()
+                .setTopic(call.resource())
+                .setPartition(
+                        (int) call.number("partition", 0, Integer.MAX_VALUE).orElse(0))
+                .build();
+        call.then(
+                call.backend().admin().explainPartition(request, call.lookup()),
+                response -> call.respond(json -> ProtoJson.writeFields(json, response)));
+    }
+
+    static void logDirs(ApiCall call) {
+        var request =
+                DescribeLogDirsRequest.newBuilder().addAllTopics(NO_TOPICS).build();
+        call.then(
+                call.backend().admin().describeLogDirs(request, call.callerWithin(PEER_TIMEOUT_MS)),
+                response -> call.respond(json -> {
+                    json.writeArrayFieldStart("brokers");
+                    for (BrokerLogDirs broker : response.getBrokersList()) {
+                        writeLogDirs(json, broker);
+                    }
+                    json.writeEndArray();
+                }));
+    }
+
+    private static void writeLogDirs(JsonGenerator json, BrokerLogDirs broker) throws IOException {
+        json.writeStartObject();
+        json.writeNumberField("broker_id", broker.getBrokerId());
+        if (broker.hasError()) {
+            ProtoJson.writeField(json, "error", broker.getError());
+        }
+        json.writeArrayFieldStart("dirs");
+        for (LogDir dir : broker.getDirsList()) {
+            json.writeStartObject();
+            json.writeStringField("path", dir.getPath());
+            json.writeStringField("failure", dir.getFailure());
+            json.writeNumberField("log_bytes", dir.getLogBytes());
+            json.writeNumberField("free_bytes", dir.getFreeBytes());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+        json.writeEndObject();
+    }
+
+    static void traffic(ApiCall call) {
+        call.then(
+                call.backend().admin().describeTraffic(call.callerWithin(PEER_TIMEOUT_MS)),
+                totals -> call.respond(json -> {
+                    json.writeArrayFieldStart("brokers");
+                    for (Map.Entry<Integer, GetTrafficResponse> broker : totals.entrySet()) {
+                        json.writeStartObject();
+                        json.writeNumberField("broker_id", broker.getKey());
+                        ProtoJson.writeFields(json, broker.getValue());
                         json.writeEndObject();
                     }
                     json.writeEndArray();
@@ -61,7 +163,7 @@ final class DescribeRoutes {
     static void cluster(ApiCall call) {
         CompletionStage<Json.Content> quorum = call.backend()
                 .metadata()
-                .describeQuorum(DescribeQuorumRequest.getDefaultInstance(), call.callerWithin(QUORUM_TIMEOUT_MS))
+                .describeQuorum(DescribeQuorumRequest.getDefaultInstance(), call.callerWithin(PEER_TIMEOUT_MS))
                 .handle((state, failure) -> failure == null
                         ? json -> ProtoJson.writeField(json, "quorum", state)
                         : json -> Json.writeError(
@@ -112,9 +214,7 @@ final class DescribeRoutes {
                 .build();
         call.then(call.backend().groups().describeGroups(request, call.lookup()), response -> {
             GroupDescription group = response.getGroups(0);
-            if (group.hasError()) {
-                throw new HttpException(Errors.ofMessage(group.getError()));
-            }
+            HttpException.throwIfSet(group.getError());
             call.respond(json -> ProtoJson.writeFields(json, group));
         });
     }

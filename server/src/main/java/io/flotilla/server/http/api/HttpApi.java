@@ -55,10 +55,32 @@ public final class HttpApi {
                 route("POST", "/v1/topics/{topic}/producer-tokens", List.of(), PublishRoutes::createToken),
                 route("GET", "/v1/topics", List.of(), DescribeRoutes::topics),
                 route("GET", "/v1/topics/{topic}", List.of(), DescribeRoutes::topic),
+                route("POST", "/v1/topics", List.of(), AdminRoutes::createTopic),
+                route("DELETE", "/v1/topics/{topic}", List.of(), AdminRoutes::deleteTopic),
+                route("GET", "/v1/topics/{topic}/configs", List.of(), DescribeRoutes::configs),
+                route("GET", "/v1/topics/{topic}/explanation", List.of("partition"), DescribeRoutes::explanation),
+                route("GET", "/v1/topics/{topic}/offsets", OffsetsRoute.PARAMETERS, OffsetsRoute::list),
+                route("POST", "/v1/groups/{group}/offsets", List.of(), AdminRoutes::resetOffsets),
+                route("GET", "/v1/cluster/log-dirs", List.of(), DescribeRoutes::logDirs),
+                route("GET", "/v1/cluster/traffic", List.of(), DescribeRoutes::traffic),
                 route("GET", "/v1/groups", List.of(), DescribeRoutes::groups),
                 route("GET", "/v1/groups/{group}", List.of(), DescribeRoutes::group),
                 route("GET", "/v1/cluster", List.of(), DescribeRoutes::cluster),
                 route("GET", "/v1/openapi.yaml", List.of(), call -> call.execute(() -> openApi(call))));
+    }
+
+    /**
+     * The web console's files. They hold no data, so unlike the API they may be opened by a link from another site. A
+     * controller-only node serves them too, and the console shows the API's error.
+     */
+    public List<Route> consoleRoutes() {
+        Route.Handler file = (exchange, target, name) -> exchange.authenticate(caller -> {
+            if (broker) {
+                requireEnabled();
+            }
+            exchange.runOn(workers, () -> ConsoleFiles.send(exchange, name));
+        });
+        return List.of(new Route("GET", "/", List.of(), file), new Route("GET", "/console/{file}", List.of(), file));
     }
 
     private Route route(String method, String path, List<String> parameters, Consumer<ApiCall> handler) {
@@ -69,9 +91,10 @@ public final class HttpApi {
                 (exchange, target, resource) -> exchange.authenticate(caller -> {
                     Backend running = check(exchange);
                     CallMemory memory = exchange.admit(running.budget());
-                    if (method.equals("GET") && exchange.hasBody()) {
+                    if (!method.equals("POST") && exchange.hasBody()) {
                         throw HttpException.invalid(
-                                400, "a GET request takes no body; use query parameters, or POST to publish");
+                                400,
+                                "a " + method + " request takes no body; use query parameters, or POST to publish");
                     }
                     exchange.admit(caller);
                     if (path.equals(RECORDS)) {
@@ -113,12 +136,7 @@ public final class HttpApi {
         if (!broker) {
             throw HttpException.invalid(421, "this node is only a controller; use the HTTP port of a broker");
         }
-        if (!config.enabled()) {
-            throw new HttpException(
-                    403,
-                    ErrorCode.POLICY_VIOLATION,
-                    "the HTTP API is disabled; set http.api.enable=true in server.properties and restart the node");
-        }
+        requireEnabled();
         OriginPolicy.check(exchange.headers(), exchange.localAddress(), config.hosts());
         Backend running = backend;
         if (running == null) {
@@ -128,6 +146,15 @@ public final class HttpApi {
                     "this broker is starting or stopping; retry, or use another broker");
         }
         return running;
+    }
+
+    private void requireEnabled() {
+        if (!config.enabled()) {
+            throw new HttpException(
+                    403,
+                    ErrorCode.POLICY_VIOLATION,
+                    "the HTTP API is disabled; set http.api.enable=true in server.properties and restart the node");
+        }
     }
 
     private static void openApi(ApiCall call) {

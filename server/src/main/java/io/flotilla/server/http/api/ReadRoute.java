@@ -78,7 +78,7 @@ final class ReadRoute {
                 });
     }
 
-    private static StreamSession open(ApiCall call, ReadRequest.Builder request, ResponseSink<ReadResponse> sink) {
+    static StreamSession open(ApiCall call, ReadRequest.Builder request, ResponseSink<ReadResponse> sink) {
         StreamSession session = call.backend().consume().read(request.build(), call.caller(), sink);
         call.exchange().onFinished(session::cancel);
         return session;
@@ -90,7 +90,7 @@ final class ReadRoute {
                 "a partition could not be read in time; retry, or check the leaders with GET /v1/topics/{topic}");
     }
 
-    private static ReadRequest.Builder request(ApiCall call, boolean tail) {
+    static ReadRequest.Builder request(ApiCall call, boolean tail) {
         List<String> starts = Stream.of("position", "offset", "timestamp_ms")
                 .filter(call.parameters()::containsKey)
                 .toList();

@@ -1,0 +1,96 @@
+package io.flotilla.server.http.api;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import io.flotilla.proto.v1.CreateTopicResult;
+import io.flotilla.proto.v1.CreateTopicsRequest;
+import io.flotilla.proto.v1.DeleteTopicsRequest;
+import io.flotilla.proto.v1.NewTopic;
+import io.flotilla.proto.v1.ReadRequest;
+import io.flotilla.proto.v1.ResetOffsetsRequest;
+import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.server.http.HttpException;
+import java.util.concurrent.CompletableFuture;
+
+/** Creates and deletes topics, and resets offsets. */
+final class AdminRoutes {
+    /** The parser builds a tree many times this size, outside the memory budget. Fits 10,000 offsets. */
+    private static final int BODY_BYTES_MAX = 512 << 10;
+
+    private AdminRoutes() {}
+
+    static void createTopic(ApiCall call) {
+        NewTopic.Builder topic = NewTopic.newBuilder();
+        readBody(call, topic, () -> {
+            var request = CreateTopicsRequest.newBuilder().addTopics(topic).build();
+            call.then(call.backend().admin().createTopics(request, call.lookup()), response -> {
+                CreateTopicResult result = response.getResults(0);
+                HttpException.throwIfSet(result.getError());
+                call.respond(json -> ProtoJson.writeFields(json, result.getTopic()));
+            });
+        });
+    }
+
+    static void deleteTopic(ApiCall call) {
+        DeleteTopicsRequest.Builder request = DeleteTopicsRequest.newBuilder();
+        request.addTopicsBuilder().setName(call.resource());
+        call.execute(() -> call.then(call.backend().admin().deleteTopics(request.build(), call.lookup()), response -> {
+            HttpException.throwIfSet(response.getResults(0).getError());
+            call.respond(json -> json.writeStringField("name", call.resource()));
+        }));
+    }
+
+    /** The body has the shape that {@link OffsetsRoute} returns, so that its response serves as a preview. */
+    static void resetOffsets(ApiCall call) {
+        ReadRequest.Builder body = ReadRequest.newBuilder();
+        readBody(call, body, () -> {
+            if (body.getTopic().isEmpty()
+                    || body.getOffsetsCount() == 0
+                    || body.getAllFields().size() != 2) {
+                throw HttpException.invalid(
+                        400,
+                        "the body must have only topic and offsets, as in {\"topic\":\"t\",\"offsets\":{\"0\":5}}");
+            }
+            ResetOffsetsRequest.Builder request =
+                    ResetOffsetsRequest.newBuilder().setGroup(call.resource());
+            body.getOffsetsMap()
+                    .forEach((partition, offset) -> request.addOffsetsBuilder()
+                            .setTopic(TopicRef.newBuilder().setName(body.getTopic()))
+                            .setPartition(partition)
+                            .setOffset(offset));
+            call.then(call.backend().groups().resetOffsets(request.build(), call.lookup()), response -> {
+                response.getResultsList().forEach(result -> HttpException.throwIfSet(result.getError()));
+                call.respond(json -> OffsetsRoute.write(json, body.getTopic(), body.getOffsetsMap()));
+            });
+        });
+    }
+
+    /** Parses the body into the message, then continues on a worker thread. */
+    private static void readBody(ApiCall call, Message.Builder message, Runnable next) {
+        call.exchange()
+                .readBody(
+                        call.backend().budget(),
+                        body -> call.then(
+                                CompletableFuture.completedFuture(body)
+                                        .thenApplyAsync(read -> parse(read.take(), message), call.workers())
+                                        .whenComplete((parsed, failure) -> body.release()),
+                                parsed -> next.run()));
+    }
+
+    private static Message.Builder parse(ByteString body, Message.Builder message) {
+        if (body.size() > BODY_BYTES_MAX) {
+            throw HttpException.invalid(
+                    413, "the body has " + body.size() + " bytes; this route takes at most " + BODY_BYTES_MAX);
+        }
+        try {
+            JsonFormat.parser().merge(body.toStringUtf8(), message);
+            return message;
+        } catch (InvalidProtocolBufferException e) {
+            throw HttpException.invalid(
+                    400,
+                    "invalid body: " + HttpException.quote(String.valueOf(e.getMessage())) + "; see /v1/openapi.yaml");
+        }
+    }
+}

@@ -1,0 +1,65 @@
+import { get } from "./api.js";
+import { Chart } from "./chart.js";
+import { button, card, div, fill, link, stat } from "./dom.js";
+import { compact, duration } from "./format.js";
+import { known, stateBadge, totalLag } from "./groups.js";
+import { resetOffsets } from "./reset.js";
+import { Table } from "./table.js";
+
+/** @import {Commit, Group, Member} from "./api.js" */
+
+const LISTED_PARTITIONS_MAX = 30;
+
+/** @param {import("./page.js").Page} page @param {string} name */
+export function showGroup(page, name) {
+  /** @type {Group | undefined} */
+  let latest;
+  const stats = div("stats");
+  const chart = new Chart(["Records"], compact);
+  /** @type {Table<Member>} */
+  const members = new Table(
+    [
+      ["Client", (member) => member.client_id || member.member_id],
+      ["Host", (member) => member.host, "nowrap"],
+      ["Partitions", (member) => div("", ...member.assigned.map(assignment))],
+    ],
+    "The group has no members.",
+    10,
+  );
+  /** @type {Table<Commit>} */
+  const offsets = new Table(
+    [
+      ["Topic", (commit) => link("topics", commit.topic)],
+      ["Partition", (commit) => commit.partition, "number"],
+      ["Committed offset", (commit) => commit.offset, "number"],
+      ["End offset", ({ lag }) => lag?.log_end_offset, "number"],
+      ["Lag, records", ({ lag }) => known(lag?.records), "number"],
+      ["Oldest unread", ({ lag }) => (lag?.records ? duration(lag.age_ms) : ""), "number"],
+    ],
+    "The group has committed no offsets.",
+  );
+  page.start(name, button("Reset offsets", () => latest && resetOffsets(latest)));
+  page.add(stats, div("columns", card("Lag", chart.element), card("Members", members.element)), card("Offsets", offsets.element));
+  page.poll(async () => {
+    /** @type {Group} */
+    const group = await get(["groups", name]);
+    latest = group;
+    const lag = totalLag(group);
+    fill(
+      stats,
+      stat("State", stateBadge(group.state)),
+      stat("Members", group.members.length),
+      stat("Lag, records", known(lag)),
+      stat("Coordinator", `broker ${group.coordinator_id}`),
+    );
+    if (lag !== undefined) chart.add([lag]);
+    members.show(group.members);
+    offsets.show(group.offsets);
+  });
+}
+
+/** @param {Member["assigned"][number]} assigned */
+function assignment({ topic, partitions }) {
+  const more = partitions.length - LISTED_PARTITIONS_MAX;
+  return div("", link("topics", topic), ` ${partitions.slice(0, LISTED_PARTITIONS_MAX).join(", ")}`, more > 0 && ` and ${more} more`);
+}

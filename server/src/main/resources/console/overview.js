@@ -1,0 +1,145 @@
+import { get } from "./api.js";
+import { Chart } from "./chart.js";
+import { Alert, badge, card, div, fill, h, muted, stat } from "./dom.js";
+import { bytes, compact, count, plural } from "./format.js";
+import { Table } from "./table.js";
+
+/** @import {Broker, Cluster, Failure, ListedTopic, Voter} from "./api.js" */
+/** @import {Page} from "./page.js" */
+/** @typedef {{path: string, failure: string, log_bytes: number, free_bytes: number}} LogDir */
+/** @typedef {{broker_id: number, messages_in: number, bytes_in: number, bytes_out: number}} Traffic */
+
+/** @param {Page} page */
+export function showOverview(page) {
+  const id = muted("");
+  const health = h("p", { role: "status", hidden: true });
+  const stats = div("stats");
+  /** @type {Table<Broker>} */
+  const brokers = new Table(
+    [
+      ["ID", (broker) => broker.id],
+      ["Address", (broker) => broker.endpoint],
+      ["Rack", (broker) => broker.rack || muted("none")],
+      ["State", brokerState],
+    ],
+    "No broker has registered.",
+  );
+  /** @type {Table<Voter & {active: boolean}>} */
+  const voters = new Table(
+    [
+      ["ID", (voter) => voter.node_id],
+      ["Address", (voter) => voter.endpoint],
+      ["Role", (voter) => (voter.active ? badge("good", "active controller") : badge(voter.lag ? "warn" : "muted", voter.lag ? "follower, behind" : "follower"))],
+      ["Lag, entries", (voter) => count(voter.lag), "number"],
+    ],
+    "",
+  );
+  page.start("Overview", id);
+  page.add(health, stats, throughput(page));
+  page.add(div("columns", card("Brokers", brokers.element), card("Metadata quorum", voters.element)), disks(page));
+  page.poll(async () => {
+    health.hidden = !page.alert.element.hidden;
+    /** @type {[Cluster, {topics: ListedTopic[]}]} */
+    const [cluster, { topics }] = await Promise.all([get(["cluster"]), get(["topics"])]);
+    id.textContent = `Cluster ${cluster.cluster_id}`;
+    summarize(cluster, topics, health, stats);
+    brokers.show(cluster.brokers);
+    voters.empty = cluster.quorum_error?.message ?? "";
+    voters.show(
+      (cluster.quorum?.voters ?? []).map((voter) => ({
+        ...voter,
+        active: voter.node_id === cluster.quorum?.leader_id,
+      })),
+    );
+  });
+}
+
+/** @param {Broker} broker */
+function brokerState(broker) {
+  if (broker.fenced) return badge("bad", "fenced");
+  if (broker.shutting_down) return badge("warn", "stopping");
+  return badge("good", broker.cordoned ? "serving, cordoned" : "serving");
+}
+
+/** @param {Cluster} cluster @param {ListedTopic[]} topics @param {HTMLElement} health @param {HTMLElement} stats */
+function summarize(cluster, topics, health, stats) {
+  /** @param {(topic: ListedTopic) => number} part */
+  const sum = (part) => topics.reduce((total, topic) => total + part(topic), 0);
+  const offline = sum((topic) => topic.offline_partitions);
+  const under = sum((topic) => topic.under_replicated_partitions);
+  const fenced = cluster.brokers.filter((broker) => broker.fenced).length;
+  const leaderless = cluster.quorum_error && cluster.quorum_error.reason !== "CLUSTER_AUTHORIZATION_FAILED";
+  const problems = [
+    leaderless && "no active controller",
+    offline > 0 && `${plural(offline, "partition")} offline`,
+    fenced > 0 && `${plural(fenced, "broker")} down`,
+    under > 0 && `${plural(under, "partition")} under-replicated`,
+  ].filter(Boolean);
+  const [tone, verdict] = leaderless || offline > 0 ? ["bad", "Partly unavailable"] : ["warn", "Degraded"];
+  health.hidden = false;
+  health.className = `notice ${problems.length ? tone : "good"}`;
+  if (problems.length) {
+    fill(health, h("b", {}, `${verdict}: `), `${problems.join(", ")}. `, under + offline > 0 && h("a", { href: "#/topics" }, "See the topics"));
+  } else {
+    fill(health, h("b", {}, "Healthy: "), `every broker is serving, and every replica${cluster.quorum ? "" : " of the topics that you may see"} is in sync.`);
+  }
+  fill(
+    stats,
+    stat("Brokers serving", `${cluster.brokers.length - fenced} of ${cluster.brokers.length}`, fenced ? "warn" : ""),
+    stat("Topics", count(topics.length)),
+    stat("Partitions", count(sum((topic) => topic.partition_count))),
+    stat("Under-replicated", count(under), under ? "warn" : ""),
+    stat("Offline", count(offline), offline ? "bad" : ""),
+  );
+}
+
+/** @param {Page} page */
+function throughput(page) {
+  const alert = new Alert();
+  const volume = new Chart(["Produced", "Consumed"], (rate) => `${bytes(rate)}/s`);
+  const records = new Chart(["Produced"], (rate) => `${compact(rate)}/s`);
+  /** @type {{atMs: number, brokers: Traffic[]} | undefined} */
+  let last;
+  page.poll(async () => {
+    /** @type {{brokers: Traffic[]}} */
+    const { brokers } = await get(["cluster", "traffic"]);
+    const [before, atMs] = [last, performance.now()];
+    last = { atMs, brokers };
+    if (!before) return;
+    /** A broker that was absent or has restarted adds nothing. @param {keyof Traffic} counter */
+    const rate = (counter) =>
+      brokers.reduce((total, broker) => {
+        const earlier = before.brokers.find((other) => other.broker_id === broker.broker_id) ?? broker;
+        return total + (Math.max(0, broker[counter] - earlier[counter]) * 1000) / (atMs - before.atMs);
+      }, 0);
+    volume.add([rate("bytes_in"), rate("bytes_out")]);
+    records.add([rate("messages_in")]);
+  }, alert);
+  return div("stack throughput", alert.element, div("columns", card("Throughput", volume.element), card("Records", records.element)));
+}
+
+/** @param {Page} page */
+function disks(page) {
+  const alert = new Alert();
+  /** @type {Table<{broker: number, dir?: LogDir, error?: Failure}>} */
+  const table = new Table(
+    [
+      ["Broker", (row) => row.broker],
+      ["Log directory", ({ dir, error }) => dir?.path ?? muted(error?.message)],
+      ["State", ({ dir }) => (!dir ? badge("warn", "unreachable") : dir.failure ? h("span", { className: "bad" }, dir.failure) : badge("good", "online"))],
+      ["Logs", ({ dir }) => dir && bytes(dir.log_bytes), "number"],
+      ["Free", ({ dir }) => dir && dir.free_bytes >= 0 && bytes(dir.free_bytes), "number"],
+    ],
+    "No broker has registered.",
+  );
+  page.poll(async () => {
+    /** @type {{brokers: {broker_id: number, dirs: LogDir[], error?: Failure}[]}} */
+    const { brokers } = await get(["cluster", "log-dirs"]);
+    table.show(
+      brokers.flatMap(({ broker_id: broker, dirs, error }) =>
+        (error ? [undefined] : dirs).map((dir) => ({ broker, dir, error })),
+      ),
+    );
+  }, alert);
+  return card("Disks", alert.element, table.element);
+}
