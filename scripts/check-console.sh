@@ -1,0 +1,27 @@
+#!/usr/bin/env bash
+# Lints and type-checks the web console and drives it in Chromium, then runs the files in monitoring/ in Prometheus.
+#
+# Usage: check-console.sh
+#
+# Run it after a build. It needs Node.js 20.11 or later, and installs Chromium and Prometheus as root on Debian.
+# Screenshots are in target/console.
+set -euo pipefail
+# shellcheck source=scripts/lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+
+case "${1:-}" in
+  '') ;;
+  -h | --help) usage_of "$0"; exit 0 ;;
+  *) die "unknown option '$1'; see --help" ;;
+esac
+require_build
+command -v npm >/dev/null || die "npm not found; install Node.js 20.11 or later"
+command -v chromium >/dev/null || ensure_debian_packages chromium
+command -v prometheus >/dev/null || ensure_debian_packages prometheus
+
+cd "$FLOTILLA_ROOT"
+tests=chaos-tests/src/test/console
+npm ci --silent --prefix "$tests"
+"$tests/node_modules/.bin/eslint" --config "$tests/eslint.config.js" --max-warnings 0 server/src/main/resources/console "$tests"/*.js
+"$tests/node_modules/.bin/tsc" --project "$tests"
+node --test --test-concurrency=1 --test-reporter=spec "$tests"/*.test.js
