@@ -32,7 +32,7 @@ compile() {
   say "compiling release ${release:0:7}"
   rm -rf "$old"
   mkdir -p "$old/lib.tmp"
-  git archive "$release" pom.xml proto scripts docker "${modules[@]/%//src/main}" | tar -x -C "$old"
+  git archive "$release" LICENSE pom.xml proto scripts docker "${modules[@]/%//src/main}" | tar -x -C "$old"
   cd "$old"
   mvn -q -B -f proto/pom.xml generate-sources >maven.log 2>&1 || { cat maven.log && die "cannot generate the release's stubs"; }
   find "$FLOTILLA_LIB/" -name '*.jar' ! -name 'flotilla-*' -exec cp -Lp -t lib.tmp {} +
@@ -48,6 +48,6 @@ compile() {
 }
 
 require_build
-[ -d "$old/lib" ] || compile >&2
+if ! [ -d "$old/lib" ] || ! [ -f "$old/LICENSE" ]; then compile >&2; fi
 if $image; then FLOTILLA_LIB=$old/lib "$old/scripts/build-image.sh" --tag flotilla:release >&2; fi
 say "$old"

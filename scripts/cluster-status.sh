@@ -18,7 +18,7 @@ set -euo pipefail
 while [ $# -gt 0 ]; do
   case "$1" in
     -h | --help) usage_of "$0"; exit 0 ;;
-    *) cluster_option "$1" "${2:?$1 needs a value}"; shift 2 ;;
+    *) cluster_option "$1" "${2:-}"; shift 2 ;;
   esac
 done
 open_hosts
@@ -39,7 +39,7 @@ for id in $(found_ids); do
   say "$(if $remote; then echo "$host  "; fi)node $id  $state  ${node_roles_at[$id]}  ${node_home[$id]}"
 done
 [ ${#node_at[@]} -gt 0 ] ||
-  die "there is no cluster in $cluster_dir$(if $remote; then echo " on ${hosts[*]}"; fi); scripts/start-cluster.sh starts one"
+  die "there is no cluster in $cluster_dir$(if $remote; then echo " on ${hosts[*]}"; fi); $bin_dir/start-cluster.sh starts one"
 [ "$running" -gt 0 ] || exit 1
 
 flotilla=$FLOTILLA_SCRIPTS/flotilla endpoints=$(found_endpoints)

@@ -1,14 +1,32 @@
-# The package that start-cluster.sh copies to hosts: jars and launcher in one tar file. Sourced after hosts.sh.
+# The package that start-cluster.sh and upgrade-cluster.sh copy to hosts: jars and launcher in one tar file. Sourced after hosts.sh.
 # shellcheck shell=bash disable=SC2034,SC2154  # hosts.sh sets what this file reads; others read what it sets
+
+package_lib=$FLOTILLA_LIB package_scripts=$FLOTILLA_SCRIPTS
+
+# use_package PATH: deploys a tar.gz of package.sh, or an unpacked one, instead of this build.
+use_package() {
+  local root=$1
+  if ! [ -d "$1" ]; then
+    root=$work/package
+    mkdir "$root"
+    tar -xf "$1" -C "$root" --strip-components=1 || die "--package $1: not a readable tar file"
+  fi
+  root=$(realpath -- "$root")
+  package_lib=$root/lib package_scripts=$root/bin
+  [ -d "$package_scripts" ] || package_scripts=$root/scripts
+  if ! [ -d "$package_lib" ] || ! [ -f "$package_scripts/flotilla" ]; then
+    die "--package $1: it has no lib and bin/flotilla; use a tar.gz built by package.sh"
+  fi
+}
 
 # name_package: sets package_name, flotilla-VERSION-CONTENT; the same content has the same name.
 name_package() {
   local version content
-  version=$(find -L "$FLOTILLA_LIB" -name 'flotilla-cli-*.jar' | head -n 1 | sed 's/.*flotilla-cli-//; s/\.jar$//')
-  content=$(cd "$FLOTILLA_LIB" && sha256sum -- *.jar "$FLOTILLA_SCRIPTS/flotilla" "$FLOTILLA_SCRIPTS/lib.sh" |
+  version=$(find -L "$package_lib" -name 'flotilla-cli-*.jar' | head -n 1 | sed 's/.*flotilla-cli-//; s/\.jar$//')
+  content=$(cd "$package_lib" && sha256sum -- *.jar "$package_scripts/flotilla" "$package_scripts/lib.sh" |
     sed 's# .*/# #' | sha256sum | cut -c 1-12)
   package_name=flotilla-${version:-development}-$content
-  package_file=$FLOTILLA_ROOT/run/packages/$package_name.tar
+  package_file=$run_dir/packages/$package_name.tar
 }
 
 # make_package: writes package_file unless it is there; sets package_sha256.
@@ -19,8 +37,8 @@ make_package() {
     rm -f "$(dirname "$package_file")"/flotilla-*
     stage=$(mktemp -d "$(dirname "$package_file")/stage.XXXXXX")
     mkdir "$stage/lib" "$stage/scripts"
-    cp -L "$FLOTILLA_LIB"/*.jar "$stage/lib"
-    cp "$FLOTILLA_SCRIPTS/flotilla" "$FLOTILLA_SCRIPTS/lib.sh" "$stage/scripts"
+    cp -L "$package_lib"/*.jar "$stage/lib"
+    cp "$package_scripts/flotilla" "$package_scripts/lib.sh" "$stage/scripts"
     cp "$FLOTILLA_ROOT/LICENSE" "$stage"
     # Jars are compressed already. The head of the file says nothing about when and by whom it was made.
     tar -cf "$stage.tar" --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner --mode=go=rX,u+rw -C "$stage" .
@@ -30,9 +48,10 @@ make_package() {
   package_sha256=$(sha256sum "$package_file" | cut -d ' ' -f 1)
 }
 
-# copy_package HOST: puts the package into the cluster's folder there.
+# copy_package HOST: puts the package into the cluster's folder there, unless it has it.
 copy_package() {
   local folder
+  [[ ${packages_at[$1]:-} != *" $package_name "* ]] || return 0
   folder=$(quoted "$cluster_dir")
   if $dry_run; then
     printf '%s$ mkdir -p %s && cat >%s/%s.tar    <%s\n' "$1" "$cluster_dir" "$cluster_dir" "$package_name" "$package_file"

@@ -3,12 +3,16 @@
 
 # shellcheck source=scripts/node.sh
 . "$FLOTILLA_SCRIPTS/node.sh"
+# shellcheck source=scripts/systemd.sh
+. "$FLOTILLA_SCRIPTS/systemd.sh"
 
 hosts=(here) remote=false dry_run=false cluster_dir='' cluster_options=() ssh_options=(-o BatchMode=yes -o ConnectTimeout=10)
 declare -A unreachable=()
 
 # cluster_option OPTION VALUE: the options that start, stop and status share.
 cluster_option() {
+  [[ $1 =~ ^--(hosts|dir|user|identity|ssh-option)$ ]] || die "unknown option '$1'; see --help"
+  [ -n "$2" ] || die "$1 needs a value"
   cluster_options+=("$1" "$2")
   case "$1" in
     --hosts)
@@ -22,7 +26,6 @@ cluster_option() {
       ssh_options+=(-i "$2" -o IdentitiesOnly=yes)
       ;;
     --ssh-option) ssh_options+=(-o "$2") ;;
-    *) die "unknown option '$1'; see --help" ;;
   esac
 }
 
@@ -97,7 +100,7 @@ on_host() {
 
 node_program() {
   printf 'set -euo pipefail\n'
-  cat "$FLOTILLA_SCRIPTS/lib.sh" "$FLOTILLA_SCRIPTS/node.sh"
+  cat "$FLOTILLA_SCRIPTS"/{lib,node,systemd}.sh
   if [ -n "${node_pem:-}" ]; then printf 'node_pem=%q ca_pem=%q\n' "$node_pem" "${ca_pem:-}"; fi
   # shellcheck disable=SC2016  # for the bash that reads it
   printf 'node_command "$@"\n'
@@ -141,12 +144,12 @@ inspect() { on_host "$1" inspect; }
 # inspect_hosts: asks every host what is there. The reachable ones are in reachable, the others keys of unreachable.
 # Sets by node id: node_at, node_state, node_pid_at, node_cluster, node_roles_at, node_client, node_internal, node_http_at,
 # node_used, node_voters, node_home; by host: java_at, dir_at, packages_at; and secure_first_host, which is empty
-# unless a node uses TLS.
+# unless a node uses TLS; and console, the HTTP address of a broker that serves the web console, if any.
 inspect_hosts() {
   local host kind rest
   declare -gA node_at=() node_state=() node_pid_at=() node_cluster=() node_roles_at=() node_client=() node_internal=() \
     node_http_at=() node_used=() node_voters=() node_home=() java_at=() dir_at=() packages_at=()
-  reachable=() secure_first_host=''
+  reachable=() secure_first_host='' console=''
   each_host inspect "${hosts[@]}" || true
   if $dry_run; then
     reachable=("${hosts[@]}")
@@ -169,6 +172,7 @@ inspect_hosts() {
 
 found_host() { read -r "java_at[$1]" "dir_at[$1]" <<<"$2"; }
 found_package() { packages_at[$1]+=" $2 "; }
+found_console() { console=${console:-$2}; }
 found_secure() { secure_first_host=$2; }
 found_node() {
   local id=${2%% *}

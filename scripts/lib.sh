@@ -8,8 +8,11 @@ if [ -z "${FLOTILLA_LIB:-}" ]; then
   FLOTILLA_LIB=$FLOTILLA_ROOT/lib
   [ -d "$FLOTILLA_LIB" ] || FLOTILLA_LIB=$FLOTILLA_ROOT/cli/target/flotilla/lib
 fi
-# shellcheck disable=SC2034  # read by the scripts that source this file
-FLOTILLA_CLUSTER=${FLOTILLA_CLUSTER:-$FLOTILLA_ROOT/run/cluster}
+# A package may be read-only, and is replaced by the next version, so it keeps clusters and secrets in the user's home.
+run_dir=$FLOTILLA_ROOT/run
+[ ! -d "$FLOTILLA_ROOT/lib" ] || run_dir=${XDG_STATE_HOME:-${HOME:-}/.local/state}/flotilla
+# shellcheck disable=SC2034  # read by the scripts that source this file; bin_dir is for the commands that they suggest
+FLOTILLA_CLUSTER=${FLOTILLA_CLUSTER:-$run_dir/cluster} bin_dir=${FLOTILLA_SCRIPTS##*/}
 
 say() { printf '%s\n' "$*"; }
 speaker="$(basename "$0"): "

@@ -19,6 +19,7 @@ node_command() {
 #   package NAME
 #   node ID STATE PID CLUSTER ROLES CLIENT INTERNAL HTTP USED VOTERS DIR    STATE is running or down, USED is yes or no
 #   secure HOST                                          after a node that uses TLS; HOST is its first controller's
+#   console HTTP                                         after a broker with the HTTP API
 host_inspect() {
   local id state pid used java package
   java=$(java_major)
@@ -37,6 +38,9 @@ host_inspect() {
       "$(or_dash "$(node_property "$id" controller.quorum.voters | tr -d ' ')")" "$(node_dir "$id")"
     if [[ $(node_property "$id" listener.security.protocol.map | tr -d ' ') =~ (^|,)(CLIENT|INTERNAL):(SASL_)?SSL ]]; then
       printf 'secure %s\n' "$(or_dash "$(node_property "$id" controller.quorum.bootstrap.servers | cut -d: -f1)")"
+    fi
+    if [ "$(node_property "$id" http.api.enable)" = true ] && [[ $(roles_of "$id") == broker* ]]; then
+      printf 'console %s\n' "$(node_http "$id")"
     fi
   done
 }
@@ -157,21 +161,49 @@ host_write() {
 # host_start ID LAUNCHER: LAUNCHER is the flotilla command; a relative one begins at the folder.
 host_start() {
   local home launcher=$2
-  if node_running "$1"; then return 0; fi
   home=$(node_dir "$1")
+  if node_running "$1"; then
+    node_pid "$1" >"$home/pid" # systemd may have restarted it
+    return 0
+  fi
   [[ $launcher == /* ]] || launcher=$FLOTILLA_CLUSTER/$launcher
-  setsid nohup "$launcher" server "$home/server.properties" >>"$home/server.log" 2>&1 </dev/null &
-  echo $! >"$home/pid"
+  # The node rotates server.log; server.out has what the launcher and the JVM print, since the previous start.
+  if [ -s "$home/server.out" ]; then mv -f "$home/server.out" "$home/server.out.1"; fi
+  if has_unit "$1"; then
+    start_unit "$1" "$launcher" >"$home/pid"
+  else
+    FLOTILLA_LOG_FILE=$home/server.log setsid nohup "$launcher" server "$home/server.properties" >>"$home/server.out" 2>&1 </dev/null &
+    echo $! >"$home/pid"
+  fi
+}
+
+# host_settings ID: the launcher, FLOTILLA_HEAP and FLOTILLA_OPTS of a running node, a line each. The launcher's line is
+# empty unless the node runs from a package that is still there.
+host_settings() {
+  local pid root launcher='' name
+  pid=$(node_pid "$1")
+  [ -n "$pid" ] || die "node $1 is not running"
+  root=$(tr '\0' '\n' <"/proc/$pid/cmdline" | sed -n 's#/lib/\*$##p')
+  for name in scripts bin; do
+    if [ -n "$root" ] && [ -x "$root/$name/flotilla" ]; then launcher=$root/$name/flotilla; fi
+  done
+  printf '%s\n' "$launcher"
+  for name in FLOTILLA_HEAP FLOTILLA_OPTS; do
+    printf '%s\n' "$(tr '\0\n' '\n ' <"/proc/$pid/environ" | sed -n "s/^$name=//p")"
+  done
 }
 
 # host_alive ID...: fails with the end of the log of a node that has ended.
 host_alive() {
-  local id pid ended=''
+  local id pid file ended=''
   for id in "$@"; do
     # Until the launcher runs, the process does not look like the node yet.
     pid=$(cat "$(node_dir "$id")/pid" 2>/dev/null || true)
     if [ -d "/proc/${pid:-none}" ]; then continue; fi
-    ended+="node $id exited; last lines of $(node_dir "$id")/server.log:"$'\n'"$(tail -n 15 "$(node_dir "$id")/server.log")"$'\n'
+    ended+="node $id exited"$'\n'
+    for file in "$(node_dir "$id")"/server.{log,out}; do
+      if [ -s "$file" ]; then ended+="last lines of $file:"$'\n'"$(tail -n 15 "$file")"$'\n'; fi
+    done
   done
   [ -z "$ended" ] || die "$ended"
 }
@@ -192,6 +224,7 @@ host_stop() {
       status=1
     fi
   done
+  for id in "$@"; do host_stop_unit "$id"; done
   deadline=$(($(now_ms) + seconds * 1000))
   for id in ${stopping[@]+"${stopping[@]}"}; do
     if ! ends_by "$deadline" "$id"; then

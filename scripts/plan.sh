@@ -113,7 +113,7 @@ take_over_shape() {
     if [ "${node_voters[$id]}" != - ]; then voters=$(tr ',' '\n' <<<"${node_voters[$id]}" | wc -l); fi
     [[ ${node_internal[$id]} =~ :([0-9]+)$ ]] ||
       die "$(at "${node_at[$id]}")${node_home[$id]}/server.properties has no INTERNAL listener; fix it" \
-        "(scripts/flotilla config check FILE)"
+        "($bin_dir/flotilla config check FILE)"
     port=$((BASH_REMATCH[1] - 1))
     if [ -z "$known_port" ] || [ "$port" -lt "$known_port" ]; then known_port=$port; fi
   done

@@ -78,6 +78,8 @@ fi
 [ $status = 0 ] || die "quickstart FAILED; the servers' logs are $FLOTILLA_CLUSTER/node-*/server.log"
 
 say ""
+first=$(node_ids | sed -n 1p)
+if [ "$(node_property "$first" http.api.enable)" = true ]; then say "Web console: http://$(node_http "$first")/"; fi
 say "The cluster is up. Try next:"
 say "  scripts/cluster-status.sh"
 say "  scripts/flotilla topics --bootstrap-server ${endpoints%%,*} --describe"

@@ -11,7 +11,7 @@ secrets_of() {
     printf '%s/secrets' "$cluster_dir"
     return 0
   fi
-  printf '%s/run/secrets/%s-%s-%s' "$FLOTILLA_ROOT" "$(address_of "$1")" "${dir//[!A-Za-z0-9._-]/_}" \
+  printf '%s/secrets/%s-%s-%s' "$run_dir" "$(address_of "$1")" "${dir//[!A-Za-z0-9._-]/_}" \
     "$(sha256sum <<<"$dir" | cut -c 1-8)"
 }
 

@@ -4,7 +4,7 @@
 # topic. Reported times are measured from the start of this script.
 #
 # Usage: start-cluster.sh [--nodes N | --controllers N --brokers N] [--base-port PORT] [--timeout SECONDS] [--dry-run]
-#                         [--dir DIR] [--secure] [--clean]
+#                         [--dir DIR] [--secure] [--systemd] [--clean]
 #        start-cluster.sh --hosts HOST,HOST,... [the options above but --clean] [--install-java]
 #                         [--user USER] [--identity FILE] [--ssh-option OPTION]...
 #
@@ -19,6 +19,7 @@
 #                        each host (default flotilla in the user's home), where the package is also installed
 #   --secure             create the cluster with TLS, authentication and ACLs (docs/security.md); needs openssl. The CA and
 #                        the administrator's credentials go to DIR/secrets; with --hosts, to run/secrets on this machine
+#   --systemd            run the nodes as systemd units, which restart after a crash and a reboot; user units unless root
 #   --clean              first delete the data and secrets of a stopped cluster in DIR; local clusters only
 #   --hosts HOST,...     HOST or USER@HOST, resolvable by all hosts and clients; nodes are placed round-robin
 #   --install-java       install a Java runtime if missing (Debian, as root)
@@ -26,6 +27,7 @@
 #   --ssh-option OPTION  passed as ssh -o, for example StrictHostKeyChecking=accept-new
 #
 # Each host needs sshd with passwordless login, bash and Java 17 or later, and must reach the other hosts on the node ports.
+# Run from a package, the scripts use ~/.local/state/flotilla in place of run.
 # FLOTILLA_HEAP and FLOTILLA_OPTS (JVM options) are passed to the nodes. Local nodes that share fewer than two cores each
 # run without the C2 compiler unless FLOTILLA_OPTS sets -XX:TieredStopAtLevel.
 set -euo pipefail
@@ -38,10 +40,10 @@ started=$(now_ms)
 . "$FLOTILLA_SCRIPTS/secrets.sh"
 # shellcheck source=scripts/plan.sh
 . "$FLOTILLA_SCRIPTS/plan.sh"
-# shellcheck source=scripts/package.sh
-. "$FLOTILLA_SCRIPTS/package.sh"
+# shellcheck source=scripts/deploy.sh
+. "$FLOTILLA_SCRIPTS/deploy.sh"
 
-nodes='' controllers='' brokers='' base_port='' clean=false timeout=60 install_java=false
+nodes='' controllers='' brokers='' base_port='' clean=false timeout=60 install_java=false systemd=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --nodes) nodes=${2:?--nodes needs a number}; shift 2 ;;
@@ -50,11 +52,12 @@ while [ $# -gt 0 ]; do
     --base-port) base_port=${2:?--base-port needs a port}; shift 2 ;;
     --timeout) timeout=${2:?--timeout needs seconds}; shift 2 ;;
     --secure) secure=true; shift ;;
+    --systemd) systemd=true; shift ;;
     --clean) clean=true; shift ;;
     --dry-run) dry_run=true; shift ;;
     --install-java) install_java=true; shift ;;
     -h | --help) usage_of "$0"; exit 0 ;;
-    *) cluster_option "$1" "${2:?$1 needs a value}"; shift 2 ;;
+    *) cluster_option "$1" "${2:-}"; shift 2 ;;
   esac
 done
 [[ ${nodes:-3} =~ ^[1-5]$ ]] || die "--nodes $nodes: must be 1 to 5; more brokers: --controllers 3 --brokers $nodes"
@@ -83,10 +86,13 @@ fi
 inspect_hosts
 if $clean && { [ ${#node_at[@]} -gt 0 ] || [ -f "$cluster_dir/secrets/ca.pem" ]; }; then
   for id in $(found_ids); do
-    [ "${node_state[$id]}" = down ] || die "node $id of $cluster_dir is running; stop it first: scripts/stop-cluster.sh$(again)"
+    [ "${node_state[$id]}" = down ] || die "node $id of $cluster_dir is running; stop it first: $bin_dir/stop-cluster.sh$(again)"
   done
   for id in $(found_ids); do
-    if $dry_run; then say "rm -rf ${node_home[$id]}"; else rm -rf --one-file-system -- "${node_home[$id]:?}"; fi
+    if $dry_run; then say "rm -rf ${node_home[$id]}"; else
+      on_host here remove_unit "$id"
+      rm -rf --one-file-system -- "${node_home[$id]:?}"
+    fi
   done
   if [ -f "$cluster_dir/secrets/ca.pem" ]; then
     if $dry_run; then say "rm -rf $cluster_dir/secrets"; else rm -rf --one-file-system -- "$cluster_dir/secrets"; fi
@@ -133,6 +139,7 @@ check() {
   for id in $(planned_on "$1"); do
     on_host "$1" check "$id" "$(planned_properties "$id" "$cluster_id")" || sound=false
   done
+  if $systemd; then on_host "$1" check_systemd || sound=false; fi
   $sound
 }
 
@@ -147,13 +154,13 @@ java() {
   fi
 }
 
-install() {
-  if [[ ${packages_at[$1]:-} != *" $package_name "* ]]; then copy_package "$1"; fi
+install_units() {
+  local id
+  for id in $(planned_on "$1"); do on_host "$1" install_unit "$id" "$launcher" || return; done
 }
 
 start() {
-  local id launcher=$FLOTILLA_SCRIPTS/flotilla
-  if $remote; then launcher=$package_name/scripts/flotilla; fi
+  local id
   for id in $(down_on "$1"); do on_host "$1" start "$id" "$launcher" || return; done
 }
 
@@ -203,13 +210,18 @@ wait_ready() {
   kill "$watcher" 2>/dev/null || true
   case $status in
     0) ;;
-    143) die "the cluster did not start; to stop the nodes that are running: scripts/stop-cluster.sh$(again)" ;;
-    *) die "the cluster was not ready within $timeout s; its nodes are still running; see their logs:" \
+    143) die "the cluster did not start; to stop the nodes that are running: $bin_dir/stop-cluster.sh$(again)" ;;
+    *) die "the cluster is not ready (see above); its nodes are still running; see their logs:" \
       "$(if $remote; then echo "$cluster_dir/node-N/server.log on each host"; else echo "$cluster_dir/node-*/server.log"; fi)" ;;
   esac
 }
 
 each_host check "${reachable[@]}" || die "nothing was started"
+launcher=$FLOTILLA_SCRIPTS/flotilla
+if $remote; then
+  name_package
+  launcher=$package_name/scripts/flotilla
+fi
 if [ ${#down[@]} -gt 0 ]; then
   if $secure; then
     issue_certificates "${down[@]}"
@@ -218,9 +230,8 @@ if [ ${#down[@]} -gt 0 ]; then
   fi
   if $remote; then
     each_host java "${down_hosts[@]}" || die "nothing was started"
-    name_package
     if $dry_run; then package_sha256=SHA256; else make_package; fi
-    each_host install "${down_hosts[@]}" || die "nothing was started"
+    each_host copy_package "${down_hosts[@]}" || die "nothing was started"
   fi
   each_host write "${down_hosts[@]}" || die "nothing was started"
   if ! $remote && trial_disables_c2 ${#plan_ids[@]}; then
@@ -228,8 +239,9 @@ if [ ${#down[@]} -gt 0 ]; then
     say "disabling the C2 compiler: ${#plan_ids[@]} nodes share $(nproc) core(s);" \
       "for sustained load, set FLOTILLA_OPTS=-XX:TieredStopAtLevel=4"
   fi
-  each_host start "${down_hosts[@]}" || die "not every node was started; fix the errors above and run this again"
 fi
+if $systemd; then each_host install_units "${reachable[@]}" || die "nothing was started"; fi
+each_host start ${down_hosts[@]+"${down_hosts[@]}"} || die "not every node was started; fix the errors above and run this again"
 wait_ready
 if $dry_run; then exit 0; fi
 
@@ -241,6 +253,12 @@ fi
 say "  endpoints  $endpoints"
 http=${node_http_at[${plan_ids[0]}]:-$(endpoint_of "${plan_ids[0]}" http)}
 if [ "$http" != - ]; then say "  metrics    $scheme://$http/metrics (likewise on each node); /health/ready reports readiness"; fi
+new_api=false
+if $enable_http_api || { $secure && [ ${#node_at[@]} = 0 ]; }; then new_api=true; fi
+api=$(each_endpoint broker http)
+api=$scheme://${api%%,*}
+if $new_api || [ -n "$console" ]; then say "  console    ${console:+$scheme://}${console:-$api}/"; fi
+if $systemd; then say "  systemd    units flotilla-node-*, started at boot; stop-cluster.sh --disable removes them"; fi
 for host in "${reachable[@]}"; do
   ids=$(planned_on "$host" | paste -sd' ')
   if $remote && [ -n "$ids" ]; then say "  $host  node $ids  ${dir_at[$host]} (package, configuration, data and logs)"; fi
@@ -254,11 +272,10 @@ if [ ${#left_out[@]} -gt 0 ]; then die "skipped (see above): node ${!left_out[*]
 connection="--bootstrap-server ${endpoints%%,*}$(shell_words ${command_config[@]+"${command_config[@]}"})" curl=curl
 if $secure; then curl+=$(shell_words --cacert "$secrets/ca.pem" --cert "$secrets/admin.pem"); fi
 say "Try next:"
-say "  scripts/flotilla topics $connection --create --topic greetings --partitions 3"
-say "  echo hello | scripts/flotilla console-producer $connection --topic greetings"
-say "  scripts/flotilla console-consumer $connection --topic greetings --from-beginning --max-messages 1"
-if $enable_http_api || { $secure && [ ${#node_at[@]} = 0 ]; }; then
-  api=$(each_endpoint broker http)
-  say "  $curl $scheme://${api%%,*}/v1/topics/greetings/records -d '{\"records\":[{\"value\":\"hello\"}]}'"
+say "  $bin_dir/flotilla topics $connection --create --topic greetings --partitions 3"
+say "  echo hello | $bin_dir/flotilla console-producer $connection --topic greetings"
+say "  $bin_dir/flotilla console-consumer $connection --topic greetings --from-beginning --max-messages 1"
+if $new_api; then
+  say "  $curl $api/v1/topics/greetings/records -d '{\"records\":[{\"value\":\"hello\"}]}'"
 fi
-say "  scripts/cluster-status.sh$(again)        scripts/stop-cluster.sh$(again)"
+say "  $bin_dir/cluster-status.sh$(again)        $bin_dir/stop-cluster.sh$(again)"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Stops a cluster's brokers, then its controllers. Each node transfers leadership before it exits.
 #
-# Usage: stop-cluster.sh [--dir DIR] [--node N] [--timeout SECONDS] [--kill] [--dry-run]
+# Usage: stop-cluster.sh [--dir DIR] [--node N] [--timeout SECONDS] [--kill] [--disable] [--dry-run]
 #                        [--hosts HOST,... [--user USER] [--identity FILE] [--ssh-option OPTION]...]
 #
 #   --dir DIR          cluster directory (default run/cluster; with --hosts, flotilla in the user's home)
@@ -9,6 +9,7 @@
 #                      waits until all replicas are back in sync
 #   --timeout SECONDS  shutdown time allowed before a node is killed (default 30)
 #   --kill             kill -9 immediately, to simulate a crash
+#   --disable          also remove the units of start-cluster.sh --systemd; otherwise the nodes start again at boot
 #   --dry-run          print the commands without running them
 #   --hosts HOST,...   see start-cluster.sh for this and the ssh options; a single host may be given
 set -euo pipefail
@@ -17,15 +18,16 @@ set -euo pipefail
 # shellcheck source=scripts/hosts.sh
 . "$FLOTILLA_SCRIPTS/hosts.sh"
 
-only='' timeout=30 kill=false
+only='' timeout=30 kill=false disable=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --node) only=${2:?--node needs a number}; shift 2 ;;
     --timeout) timeout=${2:?--timeout needs seconds}; shift 2 ;;
     --kill) kill=true; shift ;;
+    --disable) disable=true; shift ;;
     --dry-run) dry_run=true; shift ;;
     -h | --help) usage_of "$0"; exit 0 ;;
-    *) cluster_option "$1" "${2:?$1 needs a value}"; shift 2 ;;
+    *) cluster_option "$1" "${2:-}"; shift 2 ;;
   esac
 done
 [[ $timeout =~ ^[0-9]+$ ]] || die "--timeout $timeout: must be a number of seconds"
@@ -64,6 +66,19 @@ for leaving in "$(running broker)" "$(running broker,controller)" "$(running con
   each_host stop "${reachable[@]}" || held=false
   for host in "${reachable[@]}"; do stopped=$((stopped + $(wc -l <"$work/stop.$host"))); done
 done
+# A unit may be waiting to restart a node that is down.
+stop_units() {
+  local id
+  for id in $(found_on "$1"); do
+    [ -z "$only" ] || [ "$only" = "$id" ] || continue
+    if $disable; then
+      on_host "$1" remove_unit "$id" || return
+    elif [ "${node_state[$id]}" = down ]; then
+      on_host "$1" stop_unit "$id" || return
+    fi
+  done
+}
+each_host stop_units ${reachable[@]+"${reachable[@]}"} || held=false
 if [ "$stopped" = 0 ]; then
   say "no node of $cluster_dir is running"
 else

@@ -116,7 +116,7 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
         return operator(ssh, "");
     }
 
-    /** Runs a script of the project as the operator, with the options that reach hosts. */
+    /** Runs a script, named by its path from scripts/, as the operator, with the options that reach hosts. */
     Done script(String name, String... arguments) {
         List<String> command =
                 new ArrayList<>(List.of(ROOT.resolve("scripts").resolve(name).toString()));
@@ -131,6 +131,16 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
                 new ArrayList<>(List.of(ROOT.resolve("scripts/flotilla").toString()));
         command.addAll(List.of(arguments));
         return operator(command, input);
+    }
+
+    /** Starts a program as the operator, with its output and errors in files. The caller ends it. */
+    Process start(Path output, Path errors, String... command) throws IOException {
+        List<String> inside = new ArrayList<>(List.of(SCRIPT, "operator", folder.toString(), prefix));
+        inside.addAll(List.of(command));
+        return new ProcessBuilder(inside)
+                .redirectOutput(output.toFile())
+                .redirectError(errors.toFile())
+                .start();
     }
 
     private String key() {

@@ -1,0 +1,153 @@
+#!/usr/bin/env bash
+# Upgrades a cluster of start-cluster.sh --hosts to this version, one node at a time. After each restart it waits until every
+# replica is in sync. A node that exits or does not catch up gets its previous version back, and the upgrade stops.
+# Rerunning it skips the nodes that already run this version.
+#
+# Usage: upgrade-cluster.sh --hosts HOST,HOST,... [--package PATH] [--timeout SECONDS] [--dir DIR]
+#                           [--user USER] [--identity FILE] [--ssh-option OPTION]...
+#
+#   --package PATH     install this tar.gz of package.sh, or its unpacked directory, instead of this version
+#   --timeout SECONDS  how long each node may take to restart and catch up (default 600)
+#   --hosts HOST,...   see start-cluster.sh for this, --dir and the ssh options
+#
+# Each node keeps its FLOTILLA_HEAP and FLOTILLA_OPTS unless they are set here. Controller-only nodes are checked with curl,
+# on their HTTP port. The feature level is not raised, because that rules out going back (docs/operations.md#upgrading).
+set -euo pipefail
+# shellcheck source=scripts/lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=scripts/hosts.sh
+. "$FLOTILLA_SCRIPTS/hosts.sh"
+# shellcheck source=scripts/secrets.sh
+. "$FLOTILLA_SCRIPTS/secrets.sh"
+# shellcheck source=scripts/deploy.sh
+. "$FLOTILLA_SCRIPTS/deploy.sh"
+
+package='' timeout=600 stop_seconds=120
+while [ $# -gt 0 ]; do
+  case "$1" in
+    --package) package=${2:?--package needs a file}; shift 2 ;;
+    --timeout) timeout=${2:?--timeout needs seconds}; shift 2 ;;
+    -h | --help) usage_of "$0"; exit 0 ;;
+    *) cluster_option "$1" "${2:-}"; shift 2 ;;
+  esac
+done
+[[ $timeout =~ ^[1-9][0-9]{0,5}$ ]] || die "--timeout $timeout: must be 1 to 999999 seconds"
+$remote || die "--hosts is required; for a local cluster, see \"Rolling restart\" in docs/operations.md"
+require_java
+require_build
+open_hosts
+[ -z "$package" ] || use_package "$package"
+inspect_hosts
+[ ${#unreachable[@]} = 0 ] || die "nothing was changed: cannot reach ${!unreachable[*]}"
+[ ${#node_at[@]} -gt 0 ] || die "there is no cluster in $cluster_dir on ${hosts[*]}; see --dir"
+open_secrets
+require_secrets
+endpoints=$(found_endpoints)
+[ -n "$endpoints" ] || die "these hosts run no broker; list all hosts of the cluster"
+
+tool() { "$FLOTILLA_SCRIPTS/flotilla" "$@" ${command_config[@]+"${command_config[@]}"}; }
+
+controller_ready() {
+  local trust=()
+  if $secure; then trust=(--cacert "$secrets/ca.pem"); fi
+  curl --silent --fail --noproxy '*' --max-time 5 --output /dev/null ${trust[@]+"${trust[@]}"} \
+    "$scheme://${node_http_at[$1]}/health/ready"
+}
+
+# in_sync ID: waits until the node serves and every replica is in sync. Replaces the shell, so that it can be killed.
+in_sync() {
+  local bootstrap=${node_client[$1]} deadline=$((SECONDS + timeout))
+  if [ "$bootstrap" = - ]; then
+    bootstrap=$endpoints
+    until controller_ready "$1"; do
+      [ "$SECONDS" -lt "$deadline" ] || die "node $1 was not ready within $timeout s"
+      sleep 0.5
+    done
+  fi
+  exec "$FLOTILLA_SCRIPTS/flotilla" cluster ready --bootstrap-server "$bootstrap" --brokers "$brokers" --full-isr \
+    --timeout-ms "${timeout}000" ${command_config[@]+"${command_config[@]}"} >/dev/null
+}
+
+# exited ID: an ssh failure (255) proves nothing.
+exited() {
+  local status=0
+  on_host "${node_at[$1]}" alive "$1" || status=$?
+  [ "$status" = 1 ]
+}
+
+# require_others ID: exits unless all other nodes are up, since stopping this one too could lose the quorum.
+require_others() {
+  local other
+  for other in $(found_ids); do
+    [ "$other" != "$1" ] || continue
+    if ! on_host "${node_at[$other]}" settings "$other" >/dev/null ||
+      { [ "${node_client[$other]}" = - ] && ! controller_ready "$other"; }; then
+      die "the upgrade stopped: node $other on ${node_at[$other]} is down or not ready, so node $1 was left running;" \
+        "upgraded nodes: ${upgraded[*]:-none}"
+    fi
+  done
+}
+
+# restart ID LAUNCHER: fails as soon as the node exits.
+restart() {
+  local host=${node_at[$1]} waiter
+  on_host "$host" stop false "$stop_seconds" "$1" >/dev/null || return
+  FLOTILLA_HEAP=${FLOTILLA_HEAP:-${old_heap[$1]}} FLOTILLA_OPTS=${FLOTILLA_OPTS:-${old_options[$1]}} \
+    on_host "$host" start "$1" "$2" || return
+  (trap - EXIT && in_sync "$1") &
+  waiter=$!
+  while kill -0 "$waiter" 2>/dev/null; do
+    if exited "$1"; then kill "$waiter" 2>/dev/null; break; fi
+    sleep 0.5
+  done
+  wait "$waiter" && ! exited "$1"
+}
+
+name_package
+declare -A old_launcher=() old_heap=() old_options=()
+pending=() upgraded=()
+for id in $(found_ids); do
+  host=${node_at[$id]}
+  [ "${node_state[$id]}" = running ] ||
+    die "nothing was changed: node $id on $host is down; start it with the start-cluster.sh of the version that it ran"
+  on_host "$host" settings "$id" >"$work/settings" || die "nothing was changed"
+  { read -r "old_launcher[$id]" && read -r "old_heap[$id]" && read -r "old_options[$id]"; } <"$work/settings"
+  [ -n "${old_launcher[$id]}" ] || die "nothing was changed: the package of node $id on $host is gone, so it could not be rolled back"
+  [ "${node_client[$id]}" != - ] || controller_ready "$id" ||
+    die "nothing was changed: curl $scheme://${node_http_at[$id]}/health/ready fails for controller $id"
+  [[ ${old_launcher[$id]} == */"$package_name"/* ]] || pending+=("$id")
+done
+if [ ${#pending[@]} = 0 ]; then
+  say "every node already runs $package_name"
+  exit 0
+fi
+
+voters=$(tool metadata-quorum describe --status --bootstrap-server "$endpoints" | sed -n 's/^CurrentVoters://p' | tr -c 0-9 ' ') ||
+  die "nothing was changed"
+for id in $voters; do
+  [ -n "${node_at[$id]:-}" ] || die "nothing was changed: controller $id is on none of these hosts; list all hosts of the cluster"
+done
+brokers=$(tool cluster describe --bootstrap-server "$endpoints" | awk '$4 == "serving"' | wc -l) || die "nothing was changed"
+tool cluster ready --bootstrap-server "$endpoints" --brokers "$brokers" --full-isr --timeout-ms "${timeout}000" ||
+  die "nothing was changed: every replica must be in sync before an upgrade"
+make_package
+each_host copy_package "${reachable[@]}" || die "no node was restarted"
+
+for id in "${pending[@]}"; do
+  require_others "$id"
+  started=$(now_ms) previous=${old_launcher[$id]%/*/flotilla}
+  say "node $id on ${node_at[$id]}: ${previous##*/} -> $package_name"
+  if restart "$id" "$package_name/scripts/flotilla"; then
+    say "node $id is in sync after $(seconds_since "$started") s"
+    upgraded+=("$id")
+    continue
+  fi
+  exited "$id" 2>/dev/null || require_others "$id"
+  say "node $id failed; rolling it back to ${previous##*/}"
+  # The new settings may be the cause.
+  FLOTILLA_HEAP='' FLOTILLA_OPTS='' restart "$id" "${old_launcher[$id]}" ||
+    die "node $id did not recover with its previous version either; see ${node_home[$id]} on ${node_at[$id]}"
+  die "the upgrade stopped: node $id was rolled back and is in sync; upgraded nodes: ${upgraded[*]:-none}"
+done
+say "upgraded ${#upgraded[@]} of ${#node_at[@]} nodes. To enable the new features, after which there is no way back:"
+say "  $bin_dir/flotilla features --bootstrap-server ${endpoints%%,*}$(shell_words ${command_config[@]+"${command_config[@]}"}) --upgrade"
