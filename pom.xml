@@ -9,6 +9,9 @@
   <packaging>pom</packaging>
   <name>Flotilla</name>
   <description>A self-coordinating, ZooKeeper-free distributed log.</description>
+  <licenses>
+    <license><name>Apache-2.0</name></license>
+  </licenses>
 
   <modules>
     <module>proto</module>
@@ -38,6 +41,8 @@
     <!-- For each test and lifecycle method without a @Timeout. Long runs raise it: -Dtest.timeout=12h. -->
     <test.timeout>10m</test.timeout>
     <test.excluded.tags>process,chaos</test.excluded.tags>
+    <!-- Only the modules whose types applications use have Javadoc. -->
+    <skipJavadoc>true</skipJavadoc>
 
     <!-- The transport and the schema. grpc stays at the newest version whose code generator can be had. -->
     <grpc.version>1.83.1</grpc.version>
@@ -217,6 +222,42 @@
 
   <profiles>
     <profile>
+      <!-- The packages, and a Maven repository in dist/maven; scripts/package.sh turns it on. -->
+      <id>dist</id>
+      <modules><module>distribution</module></modules>
+      <distributionManagement>
+        <repository><id>dist</id><url>file:${flotilla.root}/dist/maven</url></repository>
+      </distributionManagement>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.4.0</version>
+            <executions>
+              <execution><goals><goal>jar-no-fork</goal></goals></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <skip>${skipJavadoc}</skip>
+              <doclint>none</doclint>
+              <quiet>true</quiet>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <!-- Javadoc 17 crashes if the client's internal packages are excluded too. -->
+              <excludePackageNames>io.flotilla.proto.internal.*:io.flotilla.testkit.internal</excludePackageNames>
+            </configuration>
+            <executions>
+              <execution><goals><goal>jar</goal></goals></execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- Static checks. They take several times as long as the build itself; scripts/test.sh turns them on. -->
       <id>checks</id>
       <build>
@@ -289,7 +330,8 @@
             <configuration>
               <configLocation>${project.basedir}/checkstyle.xml</configLocation>
               <sourceDirectories><sourceDirectory>${project.basedir}</sourceDirectory></sourceDirectories>
-              <includes>*/src/**/*.java,proto/src/main/proto/**,scripts/**,docs/**,.ci/**,README.md,ARCHITECTURE.md,CONTRIBUTING.md</includes>
+              <includes>*/src/**/*.java,proto/src/main/proto/**,scripts/**,docs/**,.ci/**,README*.md,ARCHITECTURE.md,CONTRIBUTING.md</includes>
+              <excludes>**/*.png</excludes>
             </configuration>
             <executions>
               <execution><goals><goal>check</goal></goals></execution>

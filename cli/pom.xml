@@ -12,6 +12,7 @@
   <description>The flotilla command.</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <distribution.lib>${project.build.directory}/flotilla/lib</distribution.lib>
     <!-- The class archive costs the build some seconds; without it nodes and tools start about twice as slowly. -->
     <skipClassArchive>false</skipClassArchive>

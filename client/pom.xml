@@ -11,6 +11,10 @@
   <artifactId>flotilla-client</artifactId>
   <description>The Java client: Producer, Consumer, Admin.</description>
 
+  <properties>
+    <skipJavadoc>false</skipJavadoc>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-model</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

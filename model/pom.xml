@@ -11,6 +11,10 @@
   <artifactId>flotilla-model</artifactId>
   <description>Pure types that every module shares: ids, record batches, the metadata image, errors, ports.</description>
 
+  <properties>
+    <skipJavadoc>false</skipJavadoc>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-proto</artifactId></dependency>
     <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId></dependency>

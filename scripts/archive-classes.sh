@@ -21,7 +21,8 @@ archive=${FLOTILLA_LIB%/lib}/classes.jsa
 work=$(mktemp -d "$archive.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 rm -f "$archive" "$archive.size"
-if ! FLOTILLA_OPTS="-XX:ArchiveClassesAtExit=$work/classes.jsa" \
+cd "$work" # FLOTILLA_OPTS cannot hold a path with spaces
+if ! FLOTILLA_OPTS=-XX:ArchiveClassesAtExit=classes.jsa \
   timeout 300 "$FLOTILLA_SCRIPTS/flotilla" rehearse "$work" >"$work/log" 2>&1 || ! [ -s "$work/classes.jsa" ]; then
   grep -v 'warning..cds' "$work/log" | tail -n 20
   die "could not create the class archive; nodes and tools will start without it"

@@ -3,9 +3,9 @@
 # left out and one line of counts. This needs neither root nor a container engine. Only as root on Debian does it install
 # missing tools.
 #
-# Usage: test.sh [--all | --fast] [--no-containers] [--minutes M] [--seeds N] [--mutants] [--kafka] [--jdk DIR]
+# Usage: test.sh [--all | --fast] [--no-containers] [--minutes M] [--seeds N] [--mutants] [--kafka] [--packages] [--jdk DIR]
 #
-# The full suite adds the slow Raft tests, all multi-process tests, the examples, the container tests and the simulator.
+# The full suite adds the slow Raft tests, all multi-process tests, the examples, the web console, the container tests and the simulator.
 # It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
 #
 #   --all            what CI runs: the full suite with --seeds 240, and three mutants
@@ -15,6 +15,7 @@
 #   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20)
 #   --mutants        also check that the simulator catches known bugs, for three and a half minutes
 #   --kafka          the full suite, with Kafka Streams, Connect, MirrorMaker and a comparison with a Kafka broker
+#   --packages       the full suite, then build the packages from the last commit and install them (check-packages.sh)
 #   --jdk DIR        build and test on the JDK (17 or later) in DIR
 #
 # Exits with 0 when everything holds. Maven's whole output is in target/test.log.
@@ -22,7 +23,7 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false kafka=false
+all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false kafka=false with_packages=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --all) all=true full=true; shift ;;
@@ -32,6 +33,7 @@ while [ $# -gt 0 ]; do
     --seeds) full=true seeds=${2:?--seeds needs a number}; shift 2 ;;
     --mutants) mutants=true; shift ;;
     --kafka) full=true kafka=true; shift ;;
+    --packages) full=true with_packages=true; shift ;;
     --jdk)
       export JAVA_HOME=${2:?--jdk needs a folder}
       [ -x "$JAVA_HOME/bin/javac" ] || die "--jdk $JAVA_HOME: there is no JDK in it"
@@ -58,7 +60,8 @@ log=target/test.log checked=target/checked
 quick_mutants=(report-before-sync serve-the-uncommitted forget-producers-on-recovery)
 
 lint_scripts() {
-  local scripts=(scripts/*.sh scripts/flotilla docker/*.sh examples/*/*.sh .ci/run chaos-tests/src/test/resources/hosts/*.sh)
+  local scripts=(scripts/*.sh scripts/flotilla docker/*.sh examples/*/*.sh .ci/run chaos-tests/src/test/resources/hosts/*.sh
+    distribution/src/deb/control/p*)
   if ! command -v shellcheck >/dev/null; then
     [ -z "${CI:-}" ] || die "the scripts cannot be checked: shellcheck is missing"
     say "scripts: NOT CHECKED, shellcheck is missing"
@@ -121,7 +124,8 @@ summary() {
 report_left_out() {
   command -v shellcheck >/dev/null || say "left out: shellcheck, which is not installed"
   if $fast; then say "left out: multi-process smoke tests"; fi
-  $full || say "left out: slow Raft tests, the full multi-process suite (with ssh hosts), the examples, the simulator"
+  $full || say "left out: slow Raft tests, the full multi-process suite (with ssh hosts), the examples, the console, the simulator"
+  $with_packages || say "left out: packages"
   grep '^left out: ' "$log" || true
   $containers || say "left out: container tests"
   $all || $mutants || say "left out: mutants"
@@ -192,6 +196,14 @@ touch "$checked"
 if $held; then
   say "compatibility with the last release"
   scripts/check-compatibility.sh 2>&1 | tee -a "$log" || held=false
+fi
+if $held && $full; then
+  say "web console and monitoring files"
+  scripts/check-console.sh 2>&1 | tee -a "$log" || held=false
+fi
+if $held && $with_packages; then
+  say "packages"
+  scripts/check-packages.sh 2>&1 | tee -a "$log" || held=false
 fi
 if $held && $full; then
   say "simulator"

@@ -11,6 +11,10 @@
   <artifactId>flotilla-test-kit</artifactId>
   <description>A JUnit extension that runs Flotilla for an application's tests.</description>
 
+  <properties>
+    <skipJavadoc>false</skipJavadoc>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-client</artifactId></dependency>
     <dependency>

@@ -1,0 +1,141 @@
+#!/usr/bin/env bash
+# Builds the packages from a clone of the last commit, and uses them as the docs say: the tar.gz as a user without
+# privileges, the Maven repository from another project, and the .deb and --systemd in a container that boots systemd.
+#
+# Usage: check-packages.sh [--dist DIR] [CHECK]...
+#
+#   --dist DIR  check these packages instead of building them
+#   CHECK       tar or deb (default: both)
+#
+# It needs root on Debian and a container engine, and takes about six minutes.
+set -euo pipefail
+# shellcheck source=scripts/lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+
+dist='' checks=()
+while [ $# -gt 0 ]; do
+  case "$1" in
+    --dist) dist=$(realpath "${2:?--dist needs a directory}"); shift 2 ;;
+    tar | deb) checks+=("$1"); shift ;;
+    -h | --help) usage_of "$0"; exit 0 ;;
+    *) die "unknown option '$1'; see --help" ;;
+  esac
+done
+[ ${#checks[@]} -gt 0 ] || checks=(tar deb)
+[ "$(id -u)" = 0 ] || die "run this as root"
+ensure_tools
+
+work=$(mktemp -d)
+home="$work/a home" container=flotilla-packages-$$ at=(--bootstrap-server 127.0.0.1:24092)
+chmod 755 "$work"
+clean_up() {
+  if [ -d "$home" ]; then unprivileged bin/stop-cluster.sh --kill || true; fi
+  docker rm --force "$container" >/dev/null 2>&1 || true
+  rm -rf "$work"
+}
+trap clean_up EXIT
+
+unprivileged() {
+  (cd "$home"/flotilla-*/ &&
+    setpriv --reuid=nobody --regid=nogroup --clear-groups env -i PATH=/usr/bin:/bin JAVA_HOME="$JAVA_HOME" HOME="$home" FLOTILLA_HEAP=384m "$@")
+}
+
+# code_block FILE LANGUAGE: the first such block of a Markdown file.
+code_block() { awk -v open="\`\`\`$2" '$0 == open && !seen++ { on = 1; next } /^```/ { on = 0 } on' "$1"; }
+
+check_tar() {
+  local file=$work/carried.txt
+  [ "$(tar -tzf "$dist"/*.tar.gz | cut -d / -f 1 | sort -u | wc -l)" = 1 ] || die "the tar.gz has several top folders"
+  install -d -o nobody "$home"
+  # Owned by root, so the package is read-only.
+  tar -xzf "$dist"/*.tar.gz -C "$home" --no-same-owner
+  unprivileged bin/flotilla config check config/server.properties
+  unprivileged bin/start-cluster.sh --base-port 24092 --timeout 180
+  cat "$home"/flotilla-*/docs/*.md >"$file"
+  unprivileged bin/flotilla topics "${at[@]}" --create --topic carried --partitions 1 --replication-factor 3
+  unprivileged bin/flotilla console-producer "${at[@]}" --topic carried <"$file"
+  unprivileged bin/flotilla console-consumer "${at[@]}" --topic carried --from-beginning --max-messages "$(wc -l <"$file")" \
+    --timeout-ms 60000 | cmp - "$file"
+  unprivileged bin/cluster-status.sh
+  say "ok: the tar.gz carried $(wc -l <"$file") lines on three nodes"
+  check_maven_example
+  unprivileged bin/stop-cluster.sh
+}
+
+check_maven_example() {
+  local project=$work/project repository=$work/repository cache=$HOME/.m2/repository entry artifact
+  mkdir -p "$project/src/main/java" "$repository/io"
+  # Shares Maven's cache, except for Flotilla's own artifacts.
+  for entry in "$cache"/* "$cache"/io/*; do
+    [[ $entry == "$cache"/io || $entry == "$cache"/io/flotilla ]] || ln -s "$entry" "$repository${entry#"$cache"}"
+  done
+  code_block "$FLOTILLA_ROOT/docs/java-client.md" xml | sed "s#/path/to/dist#$dist#" >"$project/pom.xml"
+  code_block "$FLOTILLA_ROOT/docs/java-client.md" java | sed 's/:9092/:24092/' >"$project/src/main/java/Example.java"
+  (cd "$project" && mvn -B -ntp -q -Dmaven.repo.local="$repository" compile exec:java) | tee "$work/example.log"
+  grep -q 'order-17 paid' "$work/example.log" || die "the example of docs/java-client.md did not print its record"
+  for artifact in {client,proto,test-kit}/*/*-{sources,javadoc}.jar; do
+    compgen -G "$dist/maven/io/flotilla/flotilla-$artifact" >/dev/null || die "dist/maven has no flotilla-$artifact"
+  done
+  say "ok: a separate Maven project ran the client example"
+}
+
+inside() { docker exec "$container" bash -euo pipefail -c "$1" || die "failed in the container: $1"; }
+# The container waits for systemd to be installed, and then becomes it.
+await_boot() { inside 'timeout 120 bash -c "until systemctl is-active -q multi-user.target; do sleep 0.2; done 2>/dev/null"'; }
+
+start_container() {
+  local base
+  "$FLOTILLA_SCRIPTS/build-image.sh" --base-only
+  base=flotilla-base:$(. /etc/os-release && printf '%s' "$VERSION_CODENAME")
+  # The container has no network, so this host downloads what the image lacks.
+  mkdir -p "$work/debs/partial"
+  docker run --rm --network none "$base" cat /var/lib/dpkg/status >"$work/status"
+  apt-get -qq -y -o Dir::State::status="$work/status" -o Dir::Cache="$work" -o Dir::Cache::archives=debs -o APT::Sandbox::User=root \
+    --download-only --no-install-recommends install systemd libpam-systemd dbus
+  docker run --detach --name "$container" --network none --cap-add SYS_ADMIN --security-opt apparmor=unconfined \
+    --cgroupns private --tmpfs /run --env container=docker --stop-signal SIGRTMIN+3 \
+    --volume "$work/debs:/debs:ro" --volume "$dist:/dist:ro" "$base" \
+    sh -c 'until [ -e /installed ]; do sleep 0.2; done; umount -R /sys/fs/cgroup; exec /lib/systemd/systemd' >/dev/null
+  inside 'DEBIAN_FRONTEND=noninteractive DPKG_FORCE=unsafe-io apt-get install -qq -y /debs/*.deb >/dev/null 2>&1; touch /installed'
+  await_boot
+}
+
+check_deb() {
+  local server='--bootstrap-server 127.0.0.1:9092'
+  local read="flotilla cluster ready $server --timeout-ms 120000 &&
+    flotilla console-consumer $server --topic t --from-beginning --max-messages 1 --timeout-ms 60000 | grep -x hello"
+  local cluster='runuser -u operator1 -- env HOME=/home/operator1 FLOTILLA_HEAP=256m /usr/lib/flotilla/bin'
+  local options="--dir '/home/operator1/a 100% cluster'"
+  ensure_engine
+  start_container
+  inside 'apt-get install -qq -y /dist/*.deb'
+  inside 'systemd-analyze verify /lib/systemd/system/flotilla.service 2>&1 | tee /verified; ! [ -s /verified ]'
+  inside "systemctl enable --now flotilla; flotilla cluster ready $server --timeout-ms 120000"
+  inside "flotilla topics $server --create --topic t; echo hello | flotilla console-producer $server --topic t"
+  # shellcheck disable=SC2016  # for the container's shell
+  inside '[ "$(stat -c %U "/proc/$(systemctl show -p MainPID --value flotilla)")" = flotilla ]'
+  inside "useradd -m operator1; $cluster/start-cluster.sh $options --systemd 2>&1 | grep 'loginctl enable-linger operator1' || [ \${PIPESTATUS[1]} = 0 ]"
+  inside "loginctl enable-linger operator1; systemctl start user@\$(id -u operator1)"
+  inside "$cluster/start-cluster.sh $options --nodes 1 --base-port 19092 --systemd --timeout 120"
+
+  docker restart --time 60 "$container" >/dev/null
+  await_boot
+  inside "$read"
+  inside 'flotilla cluster ready --bootstrap-server 127.0.0.1:19092 --timeout-ms 120000'
+  say "ok: the service and a node of start-cluster.sh --systemd came back after a reboot"
+  inside "$cluster/stop-cluster.sh $options --disable; ! ls /home/operator1/.config/systemd/user/*.service 2>/dev/null"
+
+  inside 'apt-get purge -qq -y flotilla'
+  inside '! systemctl is-active -q flotilla && ! [ -e /usr/lib/flotilla ] && ! [ -e /etc/flotilla ]'
+  inside "apt-get install -qq -y /dist/*.deb; systemctl start flotilla; $read"
+  say "ok: the .deb installed, ran and purged, and left its data"
+}
+
+if [ -z "$dist" ]; then
+  git clone --quiet "file://$FLOTILLA_ROOT" "$work/clone"
+  "$work/clone/scripts/package.sh"
+  dist=$work/clone/dist
+fi
+for check in "${checks[@]}"; do
+  if [ "$check" = tar ]; then check_tar; else check_deb; fi
+done

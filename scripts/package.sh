@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# Builds the packages of this checkout into dist/, without running tests.
+#
+# Usage: package.sh
+#
+#   dist/flotilla-VERSION.tar.gz    the flotilla command, the cluster scripts, .proto files and docs
+#   dist/flotilla_VERSION_all.deb   the same for Debian and Ubuntu, with a systemd unit
+#   dist/maven/                     a Maven repository with the client, the stubs and the test kit
+#   dist/SHA256SUMS
+#
+# Replaces an earlier dist/. Maven's output is in run/package.log.
+set -euo pipefail
+# shellcheck source=scripts/lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+
+case "${1:-}" in
+  '') ;;
+  -h | --help) usage_of "$0"; exit 0 ;;
+  *) die "unknown option '$1'; see --help" ;;
+esac
+ensure_tools
+cd "$FLOTILLA_ROOT"
+rm -rf dist distribution/target
+mkdir -p dist run
+say "building the packages, which takes a few minutes"
+if ! mvn -B -ntp -T 1C -Pdist -Dmaven.test.skip=true -Dmaven.install.skip=true -pl distribution,test-kit -am deploy >run/package.log 2>&1; then
+  grep -m 30 -F '[ERROR]' run/package.log || tail -n 30 run/package.log
+  die "the build failed; Maven's output is in run/package.log"
+fi
+cp distribution/target/*.tar.gz distribution/target/*.deb dist
+(cd dist && sha256sum -- *.tar.gz *.deb >SHA256SUMS)
+du -sh dist/*
