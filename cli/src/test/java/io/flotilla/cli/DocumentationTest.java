@@ -44,6 +44,7 @@ class DocumentationTest {
     @ValueSource(
             strings = {
                 "README.md",
+                "README.zh-CN.md",
                 "examples/README.md",
                 "docs/installation.md",
                 "docs/consumer-groups.md",
