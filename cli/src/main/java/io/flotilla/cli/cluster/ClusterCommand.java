@@ -67,8 +67,8 @@ public final class ClusterCommand {
 
         @Option(
                 names = "--full-isr",
-                description =
-                        "also wait until every replica of every partition is in sync; fails if a partition stays offline for 5 s")
+                description = "also wait until every replica of every partition is in sync;"
+                        + " fails if a partition stays offline for 5 s")
         private boolean fullIsr;
 
         @Option(names = "--first-write", description = "also wait until a record is acknowledged in a temporary topic")
