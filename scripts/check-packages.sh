@@ -73,7 +73,7 @@ check_maven_example() {
   code_block "$FLOTILLA_ROOT/docs/java-client.md" java | sed 's/:9092/:24092/' >"$project/src/main/java/Example.java"
   (cd "$project" && mvn -B -ntp -q -Dmaven.repo.local="$repository" compile exec:java) | tee "$work/example.log"
   grep -q 'order-17 paid' "$work/example.log" || die "the example of docs/java-client.md did not print its record"
-  for artifact in {client,proto,test-kit}/*/*-{sources,javadoc}.jar; do
+  for artifact in {client,proto,test-kit}'/*/*-'{sources,javadoc}.jar; do
     compgen -G "$dist/maven/io/flotilla/flotilla-$artifact" >/dev/null || die "dist/maven has no flotilla-$artifact"
   done
   say "ok: a separate Maven project ran the client example"
