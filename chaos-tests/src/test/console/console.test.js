@@ -187,7 +187,7 @@ test("under load the charts move, and a group shows its members and lag", async 
 });
 
 test("a killed node shows on every page, and a partition says why it is unhealthy", async () => {
-  await cluster.api("topics", { name: "single", partitions: 3, replication_factor: 1 });
+  await cluster.script("flotilla", "topics", cluster.bootstrap, "--create", "--topic=single", "--replica-assignment=1,2,3");
   await open("", 3);
   await see("Healthy");
   await cluster.kill("--node", "3");
@@ -239,7 +239,7 @@ test("10,000 partitions are paged", async () => {
   await rows().filter({ hasText: "widehealthy10,000" }).waitFor();
   const { offsets } = await eventually(() => cluster.api("topics/wide/offsets"));
   await cluster.api("topics/wide/records", { records: [{ partition: 9999, value: "in the last partition" }] });
-  await cluster.api("groups/wide/offsets", { topic: "wide", offsets });
+  await eventually(() => cluster.api("groups/wide/offsets", { topic: "wide", offsets }));
   await open("groups/wide");
   await see("1–50 of 10,000");
   await open("topics/wide/records");

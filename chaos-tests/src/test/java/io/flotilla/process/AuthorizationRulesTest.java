@@ -305,7 +305,9 @@ class AuthorizationRulesTest {
             default -> request[0].equals("POST") ? "{}" : "";
         };
         Scrape.Answer answer = client.https(request[0], CLUSTER.http(), path, json.replace('\'', '"'));
-        boolean admitted = answer.status() == 200 || answer.body().contains("TOPIC_ALREADY_EXISTS");
+        boolean admitted = answer.status() == 200
+                || Stream.of("TOPIC_ALREADY_EXISTS", "COORDINATOR_LOAD_IN_PROGRESS")
+                        .anyMatch(answer.body()::contains);
         Verdict verdict = admitted ? Verdict.ADMITTED : Verdict.NO_RESPONSE;
         if (answer.status() == 401) {
             verdict = Verdict.UNAUTHENTICATED;

@@ -118,6 +118,8 @@ class HttpApiTest {
         for (String invalid : List.of("", "[]", "{'name':'a b'}", "{'name':'x','other':1}", "[".repeat(100_000))) {
             post(400, 2, "/v1/topics", invalid);
         }
+        post(400, 2, "/v1/topics", "{'name':'x'} {'name':'y'}");
+        post(400, 2, "/v1/topics", "{'name':'x','name':'y'}");
         post(413, 2, "/v1/topics", " ".repeat(600_000));
 
         assertThat(get(2, "/v1/topics/managed/configs").get("configs"))
@@ -137,6 +139,14 @@ class HttpApiTest {
         publish(topic("reset", 1), 0, 5, "");
         assertThat(get(3, "/v1/topics/reset/offsets").get("offsets")).isEqualTo(json("{'0':0}"));
         JsonNode latest = get(3, "/v1/topics/reset/offsets?position=latest");
+        var reset = to(2, "/v1/groups/reset/offsets").POST(BodyPublishers.ofString(latest.toString()));
+        Await.until(
+                "the coordinator has loaded",
+                SOON,
+                () -> CLIENT.sendAsync(reset.build(), BodyHandlers.discarding())
+                                .join()
+                                .statusCode()
+                        != 503);
         post(200, 2, "/v1/groups/reset/offsets", latest.toString());
         assertThat(get(3, "/v1/groups/reset").at("/offsets/0/offset").asLong()).isEqualTo(5);
         post(400, 2, "/v1/groups/reset/offsets", "{'topic':'reset'}");

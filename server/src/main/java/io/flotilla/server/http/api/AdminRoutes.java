@@ -1,7 +1,9 @@
 package io.flotilla.server.http.api;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.StreamReadFeature;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.flotilla.proto.v1.CreateTopicResult;
@@ -12,12 +14,18 @@ import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ResetOffsetsRequest;
 import io.flotilla.proto.v1.TopicRef;
 import io.flotilla.server.http.HttpException;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
 /** Creates and deletes topics, and resets offsets. */
 final class AdminRoutes {
     /** The parser builds a tree many times this size, outside the memory budget. Fits 10,000 offsets. */
     private static final int BODY_BYTES_MAX = 512 << 10;
+
+    /** Protobuf's parser ignores repeated keys and whatever follows the first value, so this one checks first. */
+    private static final JsonFactory STRICT = JsonFactory.builder()
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .build();
 
     private AdminRoutes() {}
 
@@ -84,13 +92,20 @@ final class AdminRoutes {
             throw HttpException.invalid(
                     413, "the body has " + body.size() + " bytes; this route takes at most " + BODY_BYTES_MAX);
         }
-        try {
+        try (JsonParser strict = STRICT.createParser(body.newInput())) {
+            strict.nextToken();
+            strict.skipChildren();
+            if (strict.nextToken() != null) {
+                throw invalidBody("it has more than one JSON value");
+            }
             JsonFormat.parser().merge(body.toStringUtf8(), message);
             return message;
-        } catch (InvalidProtocolBufferException e) {
-            throw HttpException.invalid(
-                    400,
-                    "invalid body: " + HttpException.quote(String.valueOf(e.getMessage())) + "; see /v1/openapi.yaml");
+        } catch (IOException e) {
+            throw invalidBody(HttpException.quote(String.valueOf(e.getMessage())));
         }
+    }
+
+    private static HttpException invalidBody(String reason) {
+        return HttpException.invalid(400, "invalid body: " + reason + "; see /v1/openapi.yaml");
     }
 }
