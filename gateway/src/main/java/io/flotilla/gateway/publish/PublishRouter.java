@@ -9,22 +9,22 @@ import io.flotilla.model.record.SparseSequence;
 import io.flotilla.proto.v1.PublishRequest;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Turns requests into batches on the calling thread and passes them to their shard. Thread-safe. */
 final class PublishRouter {
-    private record ShardKey(String principal, int loop) {}
-
     private final GatewayContext context;
 
-    /** An entry is added, used and removed only on its key's loop. */
-    private final Map<ShardKey, PublishShard> shards = new ConcurrentHashMap<>();
+    /** For each loop, and confined to it: the shards by principal, least recently used first. */
+    private final List<Map<String, PublishShard>> shards = new ArrayList<>();
 
     PublishRouter(GatewayContext context) {
         this.context = context;
+        context.loops().forEach(loop -> shards.add(new LinkedHashMap<>(16, 0.75f, true)));
     }
 
     static ProducerToken newToken(long producerId, TopicImage topic) {
@@ -75,13 +75,16 @@ final class PublishRouter {
                 layout.partitions() < partitions ? newToken(producerId, topic).encode() : "");
         int loop = Math.floorMod(
                 topic.id().hashCode() + producerId, context.loops().size());
-        ShardKey key = new ShardKey(principal, loop);
-        context.loop(loop)
-                .execute(() -> shards.computeIfAbsent(key, this::newShard).submit(producerId, topic.id(), batches));
+        context.loop(loop).execute(() -> shard(loop, principal).submit(producerId, topic.id(), batches));
     }
 
-    private PublishShard newShard(ShardKey key) {
-        return new PublishShard(context, context.loop(key.loop()), key.principal(), () -> shards.remove(key));
+    /** Drops the loop's idle shards first. */
+    private PublishShard shard(int loop, String principal) {
+        Iterator<PublishShard> oldest = shards.get(loop).values().iterator();
+        while (oldest.hasNext() && oldest.next().isIdle()) {
+            oldest.remove();
+        }
+        return shards.get(loop).computeIfAbsent(principal, key -> new PublishShard(context, context.loop(loop), key));
     }
 
     /** A pseudorandom partition, with a leader if any has one. */

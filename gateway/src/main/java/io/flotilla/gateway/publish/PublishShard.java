@@ -32,7 +32,6 @@ final class PublishShard {
     private final ControlLoop loop;
     private final LeaderStreams streams;
     private final RandomGenerator random;
-    private final Runnable onIdle;
     /** A tick is scheduled unless this is empty. */
     private final Map<WriterKey, PartitionWriter> writers = new LinkedHashMap<>();
 
@@ -44,12 +43,9 @@ final class PublishShard {
     /** One counter serves all partitions, since gaps are allowed. It lasts 20 years at 100,000 batches a second. */
     private long nextSharedSequence;
 
-    /** Whether a request arrived since the last idle check. */
-    private boolean submitted;
+    private long lastSubmitNanos;
 
-    /** @param onIdle runs once, 10 to 20 minutes after the last request; the shard must not be used afterwards */
-    PublishShard(GatewayContext context, ControlLoop loop, String principal, Runnable onIdle) {
-        this.onIdle = onIdle;
+    PublishShard(GatewayContext context, ControlLoop loop, String principal) {
         this.context = context;
         this.loop = loop;
         // Calls share produce requests, so their client ids, hosts and traces cannot be forwarded.
@@ -57,12 +53,11 @@ final class PublishShard {
                 new CallContext(principal, "gateway", "", BrokerRegistration.INTERNAL_LISTENER, Long.MAX_VALUE, "");
         this.streams = new LeaderStreams(context.transports().produce(caller, loop), loop, context.clock());
         this.random = context.newRandom();
-        loop.after(IDLE_NANOS, this::checkIdle);
     }
 
     /** @param producerId of the request's token; -1 without one */
     void submit(long producerId, TopicId topic, List<PendingBatch> batches) {
-        submitted = true;
+        lastSubmitNanos = context.clock().nanos();
         if (writers.isEmpty()) {
             loop.after(TICK_NANOS, this::tick);
         }
@@ -73,13 +68,8 @@ final class PublishShard {
         }
     }
 
-    private void checkIdle() {
-        if (submitted || !writers.isEmpty()) {
-            submitted = false;
-            loop.after(IDLE_NANOS, this::checkIdle);
-        } else {
-            onIdle.run();
-        }
+    boolean isIdle() {
+        return writers.isEmpty() && context.clock().nanos() - lastSubmitNanos >= IDLE_NANOS;
     }
 
     private PartitionWriter newWriter(WriterKey key) {

@@ -317,9 +317,8 @@ class PublishApiTest {
             sent.get(i).acknowledge(i);
             gateway.pass(60_000);
             assertThat(gateway.openStreams).isZero();
+            assertThat(gateway.hasTimers()).isFalse();
         }
-        gateway.pass(TimeUnit.MINUTES.toMillis(20));
-        assertThat(gateway.hasTimers()).isFalse();
         assertThat(gateway.producerIds).isOne();
         assertThat(sent).map(Sent::sequence).containsExactly(0L, 1L, 2L);
     }
