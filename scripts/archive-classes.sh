@@ -9,14 +9,11 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-case "${1:-}" in
-  '') ;;
-  -h | --help) usage_of "$0"; exit 0 ;;
-  *) die "unknown option '$1'; see --help" ;;
-esac
+no_options "$@"
 require_java
 require_build
 
+FLOTILLA_LIB=$(realpath -s "$FLOTILLA_LIB")
 archive=${FLOTILLA_LIB%/lib}/classes.jsa
 work=$(mktemp -d "$archive.XXXXXX")
 trap 'rm -rf "$work"' EXIT

@@ -9,11 +9,7 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-case "${1:-}" in
-  '') ;;
-  -h | --help) usage_of "$0"; exit 0 ;;
-  *) die "unknown option '$1'; see --help" ;;
-esac
+no_options "$@"
 require_build
 command -v npm >/dev/null || die "npm not found; install Node.js 20.11 or later"
 command -v chromium >/dev/null || ensure_debian_packages chromium

@@ -24,6 +24,15 @@ die() {
 # usage_of FILE: the comment block at the head of a script is its --help.
 usage_of() { awk 'NR == 1 { next } /^#/ { sub(/^# ?/, ""); print; next } { exit }' "$1"; }
 
+# no_options ARGUMENT...: for a script that takes only --help.
+no_options() {
+  case "${1:-}" in
+    '') ;;
+    -h | --help) usage_of "$0"; exit 0 ;;
+    *) die "unknown option '$1'; see --help" ;;
+  esac
+}
+
 now_ms() { date +%s%3N; }
 # seconds_since START: since a value of now_ms, with one decimal
 seconds_since() { awk -v a="$1" -v b="$(now_ms)" 'BEGIN { printf "%.1f", (b - a) / 1000 }'; }

@@ -13,11 +13,7 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-case "${1:-}" in
-  '') ;;
-  -h | --help) usage_of "$0"; exit 0 ;;
-  *) die "unknown option '$1'; see --help" ;;
-esac
+no_options "$@"
 ensure_tools
 cd "$FLOTILLA_ROOT"
 rm -rf dist distribution/target
