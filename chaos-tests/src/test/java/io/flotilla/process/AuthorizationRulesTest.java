@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.base.Ascii;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import io.flotilla.conformance.KafkaRequests;
 import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;

@@ -49,41 +49,18 @@ class KafkaEcosystemTest {
     @TempDir
     static Path folder;
 
-    private static ClientProcess broker;
+    private static KafkaBroker broker;
     private static String kafka;
 
     @BeforeAll
     static void startKafka() throws IOException {
-        kafka = "127.0.0.1:" + freePort();
-        Path file = write("kafka.properties", """
-                process.roles=broker,controller
-                node.id=1
-                controller.quorum.voters=1@%2$s
-                listeners=PLAINTEXT://%1$s,CONTROLLER://%2$s
-                controller.listener.names=CONTROLLER
-                offsets.topic.replication.factor=1
-                offsets.topic.num.partitions=1
-                group.initial.rebalance.delay.ms=0
-                log.dirs=%3$s
-                """.formatted(kafka, "127.0.0.1:" + freePort(), folder.resolve("kafka")));
-        try (var format =
-                ApacheKafka.start(folder, "kafka.tools.StorageTool format -t JEXY6aqzQY-32P5TStzaFg -c " + file)) {
-            format.finish();
-        }
-        broker = ApacheKafka.start(folder, "kafka.Kafka " + file);
+        broker = new KafkaBroker(folder);
+        kafka = broker.address();
     }
 
     @AfterAll
     static void stopKafka() {
         broker.close();
-    }
-
-    @Test
-    void theRecordedTranscriptIsKafkas() throws Exception {
-        List<String> transcript = KafkaScript.run(kafka);
-        Files.write(Path.of("target", "kafka-transcript.txt"), transcript);
-
-        assertThat(transcript).containsExactlyElementsOf(KafkaScript.expected());
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.flotilla.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.conformance.KafkaRequests;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.HashMap;

@@ -6,6 +6,8 @@ import com.google.common.collect.Lists;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetSpec;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.conformance.KafkaRequests;
+import io.flotilla.conformance.KafkaSocket;
 import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.testkit.internal.Await;

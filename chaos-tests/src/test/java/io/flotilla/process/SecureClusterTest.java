@@ -12,6 +12,8 @@ import io.flotilla.client.Consumer;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.conformance.KafkaRequests;
+import io.flotilla.conformance.KafkaSocket;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.model.security.AclOperation;

@@ -3,6 +3,7 @@ package io.flotilla.process;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.conformance.KafkaSocket;
 import io.flotilla.model.id.Endpoint;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;

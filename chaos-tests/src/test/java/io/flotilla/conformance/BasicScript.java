@@ -1,18 +1,14 @@
-package io.flotilla.process;
+package io.flotilla.conformance;
 
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -25,7 +21,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.ElectionType;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionReplica;
 import org.apache.kafka.common.Uuid;
@@ -46,36 +41,23 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** One script of good and bad requests for a single broker. Its transcript is the same on Kafka and on Flotilla. */
-final class KafkaScript {
+/** One good and a few bad requests for each of the common APIs. */
+final class BasicScript extends KafkaScript {
     private static final TopicPartition FIRST = new TopicPartition("script", 0);
     private static final ConfigResource TOPIC = new ConfigResource(ConfigResource.Type.TOPIC, "script");
 
-    private final String bootstrap;
-    private final Admin admin;
-    private final List<String> transcript = new ArrayList<>();
-
-    private KafkaScript(String bootstrap, Admin admin) {
-        this.bootstrap = bootstrap;
-        this.admin = admin;
+    BasicScript() {
+        super("basic");
     }
 
-    /** As recorded from Kafka 4.3; KafkaEcosystemTest checks that. */
-    static List<String> expected() throws IOException {
-        return Files.readAllLines(Path.of("src", "test", "resources", "kafka-transcript.txt"));
-    }
-
-    static List<String> run(String bootstrap) throws Exception {
-        try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
-            var script = new KafkaScript(bootstrap, admin);
-            script.topics();
-            script.configs();
-            script.records();
-            script.groups();
-            script.members();
-            script.operations();
-            return script.transcript;
-        }
+    @Override
+    void run() throws Exception {
+        topics();
+        configs();
+        records();
+        groups();
+        members();
+        operations();
     }
 
     private void topics() {
@@ -115,10 +97,7 @@ final class KafkaScript {
         alter("cleanup.policy", "compact", OpType.APPEND);
         alter("cleanup.policy", "compact", OpType.SUBTRACT);
         alter("retention.ms", null, OpType.DELETE);
-        Await.until(
-                "the last change is visible",
-                ClientProcess.TIMEOUT,
-                () -> !overrides().contains("retention"));
+        Await.until("the last change is visible", TIMEOUT, () -> !overrides().contains("retention"));
         transcript.add("overrides: " + overrides());
         var missing = new ConfigResource(ConfigResource.Type.TOPIC, "missing");
         record(
@@ -157,7 +136,7 @@ final class KafkaScript {
             produce(socket, "with acks=2", "script", 2, 10);
             produce(socket, "too large", "script", -1, 2 << 20);
             produce(socket, "to a missing topic", "missing", -1, 10);
-            Await.until("both are committed", ClientProcess.TIMEOUT, () -> offset(OffsetSpec.latest()) == 2);
+            Await.until("both are committed", TIMEOUT, () -> offset(OffsetSpec.latest()) == 2);
             for (long offset : List.of(0L, 2L, 3L, -1L)) {
                 var fetched = socket.call(
                                 KafkaRequests.fetch("script", Uuid.ZERO_UUID, offset), 12, FetchResponseData.class)
@@ -359,14 +338,5 @@ final class KafkaScript {
             transcript.add("partitions of an auto-created topic: "
                     + producer.partitionsFor("automatic").size());
         }
-    }
-
-    private void record(String what, KafkaFuture<?> result) {
-        transcript.add(what + ": "
-                + result.toCompletionStage()
-                        .handle((value, failure) ->
-                                failure == null ? Objects.toString(value, "ok") : Errors.forException(failure))
-                        .toCompletableFuture()
-                        .join());
     }
 }

@@ -1,4 +1,4 @@
-package io.flotilla.process;
+package io.flotilla.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,24 +19,24 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.requests.RequestUtils;
 
 /** A Kafka connection that sends exactly what a test asks for. */
-final class KafkaSocket implements AutoCloseable {
+public final class KafkaSocket implements AutoCloseable {
     private static final String CLIENT_ID = "test\nERROR forged line";
 
     /** The length, key, version, correlation id and client id of a frame. */
-    static final int HEADER_BYTES = 14 + CLIENT_ID.length();
+    public static final int HEADER_BYTES = 14 + CLIENT_ID.length();
 
     private final Socket socket;
     private final Queue<RequestHeaderData> sent = new ArrayDeque<>();
     private int correlationId;
 
-    KafkaSocket(String address) throws IOException {
+    public KafkaSocket(String address) throws IOException {
         Endpoint endpoint = Endpoint.parse(address);
         socket = new Socket(endpoint.host(), endpoint.port());
         socket.setSoTimeout(60_000);
         socket.setTcpNoDelay(true);
     }
 
-    static byte[] frame(ApiMessage request, int version, int correlationId) {
+    public static byte[] frame(ApiMessage request, int version, int correlationId) {
         var header = new RequestHeaderData()
                 .setRequestApiKey(request.apiKey())
                 .setRequestApiVersion((short) version)
@@ -50,12 +50,12 @@ final class KafkaSocket implements AutoCloseable {
                 .array();
     }
 
-    <R extends ApiMessage> R call(ApiMessage request, int version, Class<R> type) throws IOException {
+    public <R extends ApiMessage> R call(ApiMessage request, int version, Class<R> type) throws IOException {
         send(request, version);
         return receive(type);
     }
 
-    void send(ApiMessage request, int version) throws IOException {
+    public void send(ApiMessage request, int version) throws IOException {
         write(frame(request, version, ++correlationId));
         sent.add(new RequestHeaderData()
                 .setRequestApiKey(request.apiKey())
@@ -63,17 +63,17 @@ final class KafkaSocket implements AutoCloseable {
                 .setCorrelationId(correlationId));
     }
 
-    void write(byte[] bytes) throws IOException {
+    public void write(byte[] bytes) throws IOException {
         socket.getOutputStream().write(bytes);
     }
 
-    ByteBuffer readFrame() throws IOException {
+    public ByteBuffer readFrame() throws IOException {
         var input = new DataInputStream(socket.getInputStream());
         return ByteBuffer.wrap(input.readNBytes(input.readInt()));
     }
 
     /** The response to the oldest request. */
-    <R extends ApiMessage> R receive(Class<R> type) throws IOException {
+    public <R extends ApiMessage> R receive(Class<R> type) throws IOException {
         RequestHeaderData request = sent.remove();
         ApiKeys api = ApiKeys.forId(request.requestApiKey());
         var frame = new ByteBufferAccessor(readFrame());
@@ -86,7 +86,7 @@ final class KafkaSocket implements AutoCloseable {
     }
 
     /** Waits briefly for a response or a close; a valid request may get neither. */
-    void awaitReaction() throws IOException {
+    public void awaitReaction() throws IOException {
         socket.setSoTimeout(50);
         try {
             socket.getInputStream().read();
@@ -96,7 +96,7 @@ final class KafkaSocket implements AutoCloseable {
     }
 
     /** Waits until the broker closes the connection, and returns how many bytes it sent before. */
-    int awaitClosed() throws IOException {
+    public int awaitClosed() throws IOException {
         try {
             return socket.getInputStream().readAllBytes().length;
         } catch (SocketException reset) {

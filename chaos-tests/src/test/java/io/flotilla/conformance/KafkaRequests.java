@@ -1,4 +1,4 @@
-package io.flotilla.process;
+package io.flotilla.conformance;
 
 import java.util.List;
 import org.apache.kafka.common.Uuid;
@@ -30,15 +30,15 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /** Requests for partition 0 of a topic. */
-final class KafkaRequests {
+public final class KafkaRequests {
     private KafkaRequests() {}
 
-    static MemoryRecords records(CompressionType codec, int valueBytes) {
+    public static MemoryRecords records(CompressionType codec, int valueBytes) {
         return MemoryRecords.withRecords(
                 Compression.of(codec).build(), new SimpleRecord(1_000, null, new byte[valueBytes]));
     }
 
-    static ProduceRequestData produce(String topic, int acks, MemoryRecords records) {
+    public static ProduceRequestData produce(String topic, int acks, MemoryRecords records) {
         var request = new ProduceRequestData().setAcks((short) acks).setTimeoutMs(30_000);
         request.topicData()
                 .add(new TopicProduceData()
@@ -48,7 +48,7 @@ final class KafkaRequests {
     }
 
     /** Names the topic both ways; each version encodes one of them. */
-    static FetchRequestData fetch(String topic, Uuid id, long offset) {
+    public static FetchRequestData fetch(String topic, Uuid id, long offset) {
         var partition = new FetchPartition().setFetchOffset(offset).setPartitionMaxBytes(1 << 20);
         return new FetchRequestData()
                 .setMinBytes(1)
@@ -56,11 +56,11 @@ final class KafkaRequests {
                         List.of(new FetchTopic().setTopic(topic).setTopicId(id).setPartitions(List.of(partition))));
     }
 
-    static MetadataRequestData metadata(String topic) {
+    public static MetadataRequestData metadata(String topic) {
         return new MetadataRequestData().setTopics(List.of(new MetadataRequestTopic().setName(topic)));
     }
 
-    static ListOffsetsRequestData listOffsets(String topic, long timestamp) {
+    public static ListOffsetsRequestData listOffsets(String topic, long timestamp) {
         return new ListOffsetsRequestData()
                 .setReplicaId(-1)
                 .setTopics(List.of(new ListOffsetsTopic()
@@ -68,7 +68,7 @@ final class KafkaRequests {
                         .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(timestamp)))));
     }
 
-    static OffsetForLeaderEpochRequestData epochEnd(String topic) {
+    public static OffsetForLeaderEpochRequestData epochEnd(String topic) {
         var request = new OffsetForLeaderEpochRequestData();
         request.topics()
                 .add(new OffsetForLeaderTopic()
@@ -77,12 +77,12 @@ final class KafkaRequests {
         return request;
     }
 
-    static FindCoordinatorRequestData findCoordinator(String group, int version) {
+    public static FindCoordinatorRequestData findCoordinator(String group, int version) {
         var request = new FindCoordinatorRequestData();
         return version >= 4 ? request.setCoordinatorKeys(List.of(group)) : request.setKey(group);
     }
 
-    static OffsetCommitRequestData commit(String group, String topic, long offset) {
+    public static OffsetCommitRequestData commit(String group, String topic, long offset) {
         return new OffsetCommitRequestData()
                 .setGroupId(group)
                 .setTopics(List.of(new OffsetCommitRequestTopic()
@@ -90,7 +90,7 @@ final class KafkaRequests {
                         .setPartitions(List.of(new OffsetCommitRequestPartition().setCommittedOffset(offset)))));
     }
 
-    static OffsetFetchRequestData committed(String group, String topic, int version) {
+    public static OffsetFetchRequestData committed(String group, String topic, int version) {
         if (version < 8) {
             return new OffsetFetchRequestData()
                     .setGroupId(group)

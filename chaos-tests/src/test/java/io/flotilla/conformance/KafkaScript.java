@@ -1,0 +1,76 @@
+package io.flotilla.conformance;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Requests for a single broker, whose transcript is the same on Kafka and on Flotilla. All scripts share the broker, so
+ * each uses its own topic and group names. An instance runs once.
+ */
+public abstract class KafkaScript {
+    static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+    final List<String> transcript = new ArrayList<>();
+    String bootstrap;
+    Admin admin;
+    private final String name;
+
+    KafkaScript(String name) {
+        this.name = name;
+    }
+
+    /** Every script, or the one that the system property flotilla.kafka.script names. */
+    public static List<KafkaScript> all() {
+        List<KafkaScript> scripts = new ArrayList<>();
+        scripts.add(new BasicScript());
+        String only = System.getProperty("flotilla.kafka.script");
+        scripts.removeIf(script -> only != null && !script.name.equals(only));
+        return scripts;
+    }
+
+    /** Sends the requests and adds a line to the transcript for each result. */
+    abstract void run() throws Exception;
+
+    /** Returns the transcript. */
+    public final List<String> runAgainst(String address) throws Exception {
+        try (Admin client = Admin.create(Map.of("bootstrap.servers", address))) {
+            bootstrap = address;
+            admin = client;
+            run();
+        }
+        return transcript;
+    }
+
+    /** The transcript of Kafka 4.3, which KafkaTranscriptTest records and checks. */
+    public final Path recording() {
+        return Path.of("src", "test", "resources", "kafka-transcripts", name + ".txt");
+    }
+
+    public final List<String> expected() throws IOException {
+        return Files.readAllLines(recording());
+    }
+
+    /** Waits for a result, and adds its value or error code to the transcript. */
+    final void record(String what, KafkaFuture<?> result) {
+        transcript.add(what + ": "
+                + result.toCompletionStage()
+                        .handle((value, failure) ->
+                                failure == null ? Objects.toString(value, "ok") : Errors.forException(failure))
+                        .toCompletableFuture()
+                        .join());
+    }
+
+    @Override
+    public final String toString() {
+        return name;
+    }
+}
