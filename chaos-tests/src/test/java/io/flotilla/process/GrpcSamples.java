@@ -43,7 +43,7 @@ final class GrpcSamples {
                     "AlterConfigs broker",
                     "alterations { resource { type: CONFIG_RESOURCE_TYPE_BROKER name: '1' }"
                             + " changes { key: 'log.retention.ms' } } validate_only: true"),
-            entry("UpdateFeatures", "level: 7 validate_only: true"),
+            entry("UpdateFeatures", "level: 8 validate_only: true"),
             entry("Join", "hello { group: '$group' member_id: 'member' subscription { topics: '$topic' } }"),
             entry("CommitOffsets", "group: '$group' member_epoch: -1 offsets { topic { name: '$topic' } }"),
             entry("ResetOffsets", "group: '$group' offsets { topic { name: '$topic' } offset: 0 }"),

@@ -19,7 +19,7 @@ class UpdateFeaturesTest {
     void theLevelIsNeverLowered() {
         assertThat(update(1).getError().getMessage()).contains("downgrades are not supported");
         assertThat(update(1).getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(cluster.image().featureLevel()).isEqualTo(7);
+        assertThat(cluster.image().featureLevel()).isEqualTo(8);
     }
 
     @Test
@@ -36,15 +36,15 @@ class UpdateFeaturesTest {
         assertThat(Decisions.decide(low, raise.build(), 1))
                 .isInstanceOfSatisfying(
                         Decision.Accepted.class,
-                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(7)));
+                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(8)));
     }
 
     @Test
     void aBrokerThatDoesNotUnderstandALevelStandsInItsWay() {
-        UpdateFeaturesResponse refused = update(8);
+        UpdateFeaturesResponse refused = update(9);
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 7, not 8");
+        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 8, not 9");
     }
 
     private UpdateFeaturesResponse update(int level) {

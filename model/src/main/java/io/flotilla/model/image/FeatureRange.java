@@ -3,7 +3,7 @@ package io.flotilla.model.image;
 /** Feature levels that a process understands, both ends included. */
 public record FeatureRange(int min, int max) {
     /** What this version understands. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 7);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 8);
 
     /** From this level on: planned changes of partitions, and configs of brokers that change while they run. */
     public static final int OPERATIONS = 2;
@@ -25,6 +25,15 @@ public record FeatureRange(int min, int max) {
 
     /** From this level on: the metadata holds ACLs, SCRAM credentials and client quotas. */
     public static final int SECURITY = 7;
+
+    /**
+     * From this level on, the cluster behaves as Kafka does in more cases.
+     *
+     * <ul>
+     *   <li>New partitions may have replicas on brokers that are out of service.
+     * </ul>
+     */
+    public static final int KAFKA_PARITY = 8;
 
     public FeatureRange {
         if (min < 1 || max < min) {
