@@ -1,7 +1,7 @@
 <configuration>
   <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
-    <encoder>
+    <encoder class="io.flotilla.server.EscapingEncoder">
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} - %msg%n%ex{0}</pattern>
     </encoder>
   </appender>

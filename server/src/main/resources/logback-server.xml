@@ -4,7 +4,7 @@
     <filter class="io.flotilla.server.ClosedStreamLogFilter"/>
     <file>${FLOTILLA_LOG_FILE:-}</file>
     <maxFileSize>${FLOTILLA_LOG_FILE_MAX_SIZE:-64MB}</maxFileSize>
-    <encoder>
+    <encoder class="io.flotilla.server.EscapingEncoder">
       <pattern>%d{yyyy-MM-dd HH:mm:ss.SSS} %-5level %logger{0} - %msg%n%ex{8}</pattern>
     </encoder>
   </appender>

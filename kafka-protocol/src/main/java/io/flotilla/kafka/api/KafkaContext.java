@@ -1,7 +1,6 @@
 package io.flotilla.kafka.api;
 
 import com.google.common.base.Ascii;
-import com.google.common.base.CharMatcher;
 import io.flotilla.broker.api.RevisionWaiter;
 import io.flotilla.broker.api.admin.AdminApi;
 import io.flotilla.broker.api.data.DataPath;
@@ -48,9 +47,7 @@ public record KafkaContext(
 
     /** Logs a warning that quotes client input. */
     public void warn(String message) {
-        warning.warn(CharMatcher.inRange(' ', '~')
-                .negate()
-                .replaceFrom(Ascii.truncate(message, WARNING_CHARS_MAX, "..."), '?'));
+        warning.warn(Ascii.truncate(message, WARNING_CHARS_MAX, "..."));
     }
 
     int brokerId() {

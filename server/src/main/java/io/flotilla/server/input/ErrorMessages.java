@@ -68,9 +68,13 @@ public final class ErrorMessages {
 
     /** Truncates user input and escapes its control and invisible characters, so that it prints on one line. */
     public static String excerpt(String input) {
-        String head = input.length() > EXCERPT_CHARS_MAX ? input.substring(0, EXCERPT_CHARS_MAX) + "..." : input;
+        return escape(input.length() > EXCERPT_CHARS_MAX ? input.substring(0, EXCERPT_CHARS_MAX) + "..." : input);
+    }
+
+    /** Replaces each control or invisible character, line breaks included, with its Unicode escape. */
+    public static String escape(String text) {
         return INVISIBLE
-                .matcher(head)
+                .matcher(text)
                 .replaceAll(match -> Matcher.quoteReplacement(
                         "\\u%04X".formatted(match.group().codePointAt(0))));
     }

@@ -1,7 +1,9 @@
 package io.flotilla.testkit.internal;
 
-import com.google.common.base.Throwables;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.server.input.ErrorMessages;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.ILoggerFactory;
@@ -96,8 +98,20 @@ public final class NodeLogProvider implements SLF4JServiceProvider {
                     Instant.ofEpochMilli(CLOCK.wallMs()),
                     level,
                     name.substring(name.lastIndexOf('.') + 1),
-                    MessageFormatter.basicArrayFormat(pattern, arguments),
-                    cause == null ? "" : Throwables.getStackTraceAsString(cause)));
+                    ErrorMessages.escape(String.valueOf(MessageFormatter.basicArrayFormat(pattern, arguments))),
+                    cause == null ? "" : escapedStackTrace(cause)));
+        }
+
+        /** Throwable prints each message and each frame with one call, after tabs for indentation. */
+        private static String escapedStackTrace(Throwable cause) {
+            var trace = new StringWriter();
+            cause.printStackTrace(new PrintWriter(trace) {
+                @Override
+                public void println(Object line) {
+                    super.println(ErrorMessages.escape(line.toString().replace("\t", "    ")));
+                }
+            });
+            return trace.toString();
         }
     }
 }
