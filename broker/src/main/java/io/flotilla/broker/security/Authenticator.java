@@ -15,6 +15,7 @@ import io.flotilla.model.security.ScramUser;
 import io.flotilla.model.time.Clock;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +55,7 @@ public final class Authenticator {
             .maximumSize(ADDRESSES_MAX)
             .<String, TokenBucket>build()
             .asMap();
+    private volatile @Nullable ScramDecoys decoys;
 
     /** @param mechanisms the enabled SASL mechanisms; unless empty, a TLS client must authenticate */
     public record Settings(boolean requiresTls, List<String> mechanisms) {}
@@ -185,22 +186,40 @@ public final class Authenticator {
 
     /** Blocks; only within {@link #attempt}. An unknown user takes as long as a wrong password. */
     public Identity ofPassword(String user, String password) {
-        ScramMechanism mechanism = Stream.of(ScramMechanism.values())
-                .filter(each -> credential(user, each).isPresent())
-                .min(Comparator.comparing(each -> !mechanisms().contains(each.saslName())))
-                .orElse(ScramMechanism.SCRAM_SHA_256);
-        Optional<ScramCredential> stored = credential(user, mechanism);
-        byte[] salt = stored.map(ScramCredential::salt).orElseGet(() -> new byte[1]);
-        int iterations = stored.map(ScramCredential::iterations).orElse(ScramCredential.ITERATIONS_MIN);
+        ScramMechanism mechanism = Collections.min(
+                decoys().mechanisms(user),
+                Comparator.comparing(each -> !mechanisms().contains(each.saslName())));
+        ScramCredential expected = credentialOrDecoy(user, mechanism);
+        byte[] salt = expected.salt();
+        int iterations = expected.iterations();
         ScramCredential given =
                 mechanism.credential(salt, mechanism.saltedPassword(password, salt, iterations), iterations);
-        if (!stored.equals(Optional.of(given))) {
+        if (!expected.equals(given)) {
             throw wrongPassword();
         }
         return ofCredential(user, mechanism, given);
     }
 
-    public Optional<ScramCredential> credential(String user, ScramMechanism mechanism) {
+    /**
+     * The user's credential, or else a decoy that no password matches and that every broker derives alike. Only within
+     * {@link #attempt}.
+     */
+    public ScramCredential credentialOrDecoy(String user, ScramMechanism mechanism) {
+        ScramCredential decoy = decoys().credential(user, mechanism); // for a known user too, to take as long
+        return credential(user, mechanism).orElse(decoy);
+    }
+
+    private ScramDecoys decoys() {
+        MetadataImage image = metadata.get().orElseThrow(Authorizer.NOT_READY::exception);
+        ScramDecoys current = decoys;
+        if (current == null || !current.isCurrent(image)) {
+            current = new ScramDecoys(image);
+            decoys = current;
+        }
+        return current;
+    }
+
+    private Optional<ScramCredential> credential(String user, ScramMechanism mechanism) {
         try {
             var key = new ScramUser(user, mechanism);
             return metadata.get().map(image -> image.security().credentials().get(key));

@@ -43,6 +43,19 @@ class AuthenticatorTest {
     }
 
     @Test
+    void anUnknownUsersPasswordTakesAsMuchWorkAsAKnownOnes() {
+        ScramMechanism slow = ScramMechanism.SCRAM_SHA_512;
+        node.apply(new ScramCredentialSet(USER, Optional.empty()));
+        node.apply(new ScramCredentialSet(
+                new ScramUser("bob", slow), Optional.of(slow.credential(new byte[24], new byte[64], 16_384))));
+
+        assertThat(new ScramDecoys(node.metadata().orElseThrow()).mechanisms("unknown"))
+                .containsExactly(slow);
+        assertThat(authenticator.credentialOrDecoy("unknown", slow).iterations())
+                .isEqualTo(16_384);
+    }
+
+    @Test
     void aNewPasswordRevokesOpenSessions() {
         Identity session = logIn("alice:open:sesame", HOST);
         assertThat(session.isValid()).isTrue();

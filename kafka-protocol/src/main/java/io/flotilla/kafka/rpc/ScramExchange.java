@@ -15,7 +15,8 @@ import org.apache.kafka.common.security.scram.internals.ScramMessages.ServerFirs
 
 /**
  * The server's two steps of RFC 5802, on Kafka's message parsers and cryptography. Kafka's own server rejects
- * librdkafka before 2.6.1, which repeats its nonce in front of the server's.
+ * librdkafka before 2.6.1, which repeats its nonce in front of the server's. An unknown user gets a challenge too, and
+ * fails at the proof as a wrong password does.
  */
 final class ScramExchange {
     private final Authenticator authenticator;
@@ -38,7 +39,7 @@ final class ScramExchange {
                 org.apache.kafka.common.security.scram.internals.ScramMechanism.forMechanismName(mechanism));
         this.clientFirst = new ClientFirstMessage(token);
         this.user = ScramFormatter.username(clientFirst.saslName());
-        this.credential = authenticator.credential(user, this.mechanism).orElseThrow(Authenticator::wrongPassword);
+        this.credential = authenticator.credentialOrDecoy(user, this.mechanism);
         this.serverFirst = new ServerFirstMessage(
                 clientFirst.nonce(), formatter.secureRandomString(), credential.salt(), credential.iterations());
     }

@@ -37,6 +37,10 @@ public enum ScramMechanism {
         return "SCRAM-" + digest;
     }
 
+    public int keyBytes() {
+        return keyBytes;
+    }
+
     /** Takes milliseconds by design. As in Kafka, the password is not normalized. */
     public byte[] saltedPassword(String password, byte[] salt, int iterations) {
         try {
