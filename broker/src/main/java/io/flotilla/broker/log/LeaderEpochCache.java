@@ -39,6 +39,16 @@ public final class LeaderEpochCache {
                 : starts.get(starts.size() - 1).epoch();
     }
 
+    /** Epoch of the batch that holds the offset; {@link EpochEnd#NO_EPOCH} below the first batch. */
+    public int epochAt(long offset) {
+        for (int i = starts.size() - 1; i >= 0; i--) {
+            if (starts.get(i).startOffset() <= offset) {
+                return starts.get(i).epoch();
+            }
+        }
+        return EpochEnd.NO_EPOCH;
+    }
+
     /** The largest epoch at or below the requested one, and its end offset (R1). */
     public EpochEnd endOffsetFor(int requestedEpoch, long logStart, long logEnd) {
         for (int i = starts.size() - 1; i >= 0; i--) {

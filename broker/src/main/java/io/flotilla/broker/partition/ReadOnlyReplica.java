@@ -1,6 +1,7 @@
 package io.flotilla.broker.partition;
 
 import io.flotilla.broker.isr.EpochEnd;
+import io.flotilla.broker.log.LeaderEpochCache;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogCorruption;
@@ -106,13 +107,17 @@ final class ReadOnlyReplica implements ReplicaRole {
         if (epoch != null) {
             callback.onFailure(epoch);
         } else if (params.spec() == OffsetSpec.EARLIEST) {
-            OffsetSearchResult start = new OffsetSearchResult(context.log().logStart(), -1, leaderEpoch);
+            long logStart = context.log().logStart();
+            var start = new OffsetSearchResult(
+                    logStart, -1, leaderEpoch, context.log().epochs().epochAt(logStart));
             callback.onResult(() -> start);
         } else if (params.spec() == OffsetSpec.TIMESTAMP) {
             LogView view = view();
             long upper = readableEnd();
+            LeaderEpochCache epochs = context.log().epochs().copy();
             callback.onResult(() -> view.findByTimestamp(params.timestampMs(), upper)
-                    .map(found -> new OffsetSearchResult(found.offset(), found.timestampMs(), leaderEpoch))
+                    .map(found -> new OffsetSearchResult(
+                            found.offset(), found.timestampMs(), leaderEpoch, epochs.epochAt(found.offset())))
                     .orElseThrow(() -> new CorruptLogException(corruption.offset(), corruption.description())));
         } else {
             callback.onFailure(unavailableError());

@@ -348,6 +348,20 @@ class LeaderReplicaTest {
     }
 
     @Test
+    void anOffsetComesWithTheEpochOfItsRecord() {
+        var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
+        assertThat(partition.ask(OffsetSpec.EARLIEST).get().run().recordEpoch()).isEqualTo(EPOCH);
+        partition.produce(Acks.ALL, 1);
+        partition.leadsWith(EPOCH + 1, 1, 1, 1).produce(Acks.ALL, 9);
+        partition.leadsWith(EPOCH + 2, 2, 1, 1).produce(Acks.ALL, 5);
+
+        assertThat(partition.ask(OffsetSpec.EARLIEST).get().run().recordEpoch()).isEqualTo(EPOCH);
+        assertThat(partition.ask(OffsetSpec.MAX_TIMESTAMP).get().run().recordEpoch())
+                .isEqualTo(EPOCH + 1);
+        assertThat(partition.ask(OffsetSpec.LATEST).get().run().recordEpoch()).isEqualTo(EPOCH + 2);
+    }
+
+    @Test
     void offsetsAreFoundByTime() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1, 5, 9); // timestamps 1001, 1005, 1009

@@ -104,7 +104,7 @@ record LogOffsetsHandler(KafkaContext context) {
         } else if (found.getOffset() >= 0) {
             result.setOffset(found.getOffset())
                     .setTimestamp(found.getTimestampMs())
-                    .setLeaderEpoch(version >= LEADER_EPOCH_VERSION ? found.getLeaderEpoch() : -1);
+                    .setLeaderEpoch(version >= LEADER_EPOCH_VERSION ? found.getRecordLeaderEpoch() : -1);
         }
     }
 

@@ -148,6 +148,7 @@ public final class OffsetsApi {
                 .setOffset(response.offset())
                 .setTimestampMs(response.timestampMs())
                 .setLeaderEpoch(response.leaderEpoch())
+                .setRecordLeaderEpoch(response.recordEpoch())
                 .build();
     }
 

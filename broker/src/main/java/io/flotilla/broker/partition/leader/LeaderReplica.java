@@ -11,6 +11,7 @@ import io.flotilla.broker.isr.ReplicaReport;
 import io.flotilla.broker.isr.ReportStatus;
 import io.flotilla.broker.isr.WriteStatus;
 import io.flotilla.broker.log.AppendedRange;
+import io.flotilla.broker.log.LeaderEpochCache;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.producer.SequenceCheckResult;
 import io.flotilla.broker.log.segment.LogCorruption;
@@ -308,27 +309,35 @@ public final class LeaderReplica implements ReplicaRole {
         if (epoch != null) {
             callback.onFailure(epoch);
         } else if (params.spec() == OffsetSpec.EARLIEST) {
-            callback.onResult(known(context.log().logStart()));
+            callback.onResult(earliest());
         } else {
             confirmLogEnd(params.deadlineNanos(), callback, () -> callback.onResult(search(params)));
         }
     }
 
-    private OffsetSearch known(long offset) {
-        return new KnownOffset(new OffsetSearchResult(offset, -1, state.leaderEpoch()));
+    private OffsetSearch earliest() {
+        PartitionLog log = context.log();
+        boolean empty = log.logStart() == log.logEnd();
+        return known(log.logStart(), empty ? state.leaderEpoch() : log.epochs().epochAt(log.logStart()));
+    }
+
+    private OffsetSearch known(long offset, int recordEpoch) {
+        return new KnownOffset(new OffsetSearchResult(offset, -1, state.leaderEpoch(), recordEpoch));
     }
 
     private OffsetSearch search(OffsetSearchParams params) {
         long upper = state.highWatermark();
         if (params.spec() == OffsetSpec.LATEST) {
-            return known(upper);
+            return known(upper, state.leaderEpoch());
         }
         LogView view = context.log().view();
         int epoch = state.leaderEpoch();
+        LeaderEpochCache epochs = context.log().epochs().copy();
         boolean byTime = params.spec() == OffsetSpec.TIMESTAMP;
         return () -> (byTime ? view.findByTimestamp(params.timestampMs(), upper) : view.maxTimestamp(upper))
-                .map(found -> new OffsetSearchResult(found.offset(), found.timestampMs(), epoch))
-                .orElse(new OffsetSearchResult(-1, -1, epoch));
+                .map(found -> new OffsetSearchResult(
+                        found.offset(), found.timestampMs(), epoch, epochs.epochAt(found.offset())))
+                .orElse(new OffsetSearchResult(-1, -1, epoch, EpochEnd.NO_EPOCH));
     }
 
     @Override
