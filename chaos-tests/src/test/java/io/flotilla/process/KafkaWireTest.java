@@ -349,7 +349,7 @@ class KafkaWireTest {
     }
 
     @Test
-    void aRetryIsDeduplicatedAndAnUnknownProducerLearnsTheLogStart() throws IOException {
+    void aRetryIsDeduplicatedAndAnUnknownProducerStartsAtAnySequence() throws IOException {
         create("idempotent", Map.of());
         var record = new SimpleRecord(1_000, null, new byte[1]);
         MemoryRecords first = MemoryRecords.withIdempotentRecords(Compression.NONE, 900, (short) 0, 0, record);
@@ -358,8 +358,7 @@ class KafkaWireTest {
         assertThat(produce("idempotent", first, 11).baseOffset()).isZero();
         PartitionProduceResponse unknown = produce(
                 "idempotent", MemoryRecords.withIdempotentRecords(Compression.NONE, 901, (short) 0, 5, record), 11);
-        assertThat(Errors.forCode(unknown.errorCode())).isEqualTo(Errors.UNKNOWN_PRODUCER_ID);
-        assertThat(List.of(unknown.baseOffset(), unknown.logStartOffset())).containsExactly(-1L, 0L);
+        assertThat(unknown.baseOffset()).isEqualTo(1);
     }
 
     @Test

@@ -127,14 +127,16 @@ final class ValidationQueue {
         }
 
         private BatchValidator.Result validate() {
-            if (request.receivedBytes() > batchBytesMax) {
-                return new BatchValidator.Invalid(BatchValidator.batchTooLarge(request.receivedBytes(), batchBytesMax));
+            AppendRequest.Converted converted = request.converted();
+            if (converted != null && converted.receivedBytes() > batchBytesMax) {
+                return new BatchValidator.Invalid(
+                        BatchValidator.batchTooLarge(converted.receivedBytes(), batchBytesMax));
             }
             return result != null ? result : BatchValidator.validate(request.batches(), storedBytesMax());
         }
 
         private int storedBytesMax() {
-            return request.receivedBytes() == AppendRequest.NOT_CONVERTED
+            return request.converted() == null
                     ? batchBytesMax
                     : Math.min(BatchLayout.MAX_ENTRY_BYTES, CONVERSION_GROWTH_MAX * batchBytesMax);
         }

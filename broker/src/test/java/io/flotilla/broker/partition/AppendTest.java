@@ -19,6 +19,7 @@ import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -213,15 +214,66 @@ class AppendTest {
     }
 
     @Test
-    void r20AfterARefusalTheRestOfThePipelineIsOutOfOrder() {
-        var partition = PartitionFixture.synced().leads(1); // below min ISR
-        var first = partition.submit(Acks.ALL, TestBatches.idempotent(5, 0, 1), 1_000);
-        var second = partition.submit(Acks.ALL, TestBatches.idempotent(5, 1, 2), 1_000);
-        partition.settle();
-        assertThat(first.code()).isEqualTo(ErrorCode.NOT_ENOUGH_REPLICAS);
-        assertThat(second.code()).isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
-        assertThat(second.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-        assertThat(partition.log().logEnd()).isZero();
+    void r20UnknownKafkaProducerMayStartAtAnySequence() {
+        var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
+        assertThat(partition
+                        .produceConverted(TestBatches.idempotent(5, 3, 1), false)
+                        .code())
+                .isEqualTo(ErrorCode.UNKNOWN_PRODUCER_ID);
+        assertThat(partition
+                        .produceConverted(TestBatches.idempotent(5, 3, 1), true)
+                        .get()
+                        .duplicate())
+                .isFalse();
+        assertThat(partition
+                        .produceConverted(TestBatches.idempotent(5, 3, 1), true)
+                        .get()
+                        .duplicate())
+                .isTrue();
+        assertThat(partition
+                        .produceConverted(TestBatches.idempotent(5, 5, 1), true)
+                        .code())
+                .isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    }
+
+    @Test
+    void r20UnknownKafkaProducerEvictsNoActiveOne() {
+        var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
+        for (int id = 0; id < RestartableLog.PRODUCERS_MAX; id++) {
+            partition.produce(Acks.ALL, TestBatches.idempotent(id, 0, 1));
+        }
+        assertThat(partition
+                        .produceConverted(TestBatches.idempotent(RestartableLog.PRODUCERS_MAX, 3, 1), true)
+                        .code())
+                .isEqualTo(ErrorCode.OVERLOADED);
+    }
+
+    @Test
+    void r20FollowerLearnsAProducerThatStartedAboveZero() {
+        var partition = PartitionFixture.synced().follows(2, EPOCH);
+        var batch = TestBatches.idempotent(5, 3, 1);
+        BatchPatch.assign(BatchView.at(batch, 0), 0, EPOCH, 1_000);
+        partition.answered(2, 0, batch).leadsWith(EPOCH + 1, 1, 1, 1);
+        assertThat(partition
+                        .produceConverted(TestBatches.idempotent(5, 3, 1), true)
+                        .get()
+                        .duplicate())
+                .isTrue();
+        assertThat(partition.log().logEnd()).isEqualTo(1);
+    }
+
+    @Test
+    void r20BelowMinIsrTheWholePipelineGetsNotEnoughReplicas() {
+        var partition = PartitionFixture.synced().leads(1);
+        partition.produce(Acks.LEADER, TestBatches.idempotent(5, 0, 1));
+        var duplicate = partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1));
+        var next = partition.produce(Acks.ALL, TestBatches.idempotent(5, 1, 2));
+        var afterTheGap = partition.produce(Acks.ALL, TestBatches.idempotent(5, 2, 3));
+        var ofAnUnknownProducer = partition.produce(Acks.ALL, TestBatches.idempotent(6, 1, 4));
+        assertThat(duplicate.isSilent()).as("waits for the high watermark").isTrue();
+        assertThat(List.of(next.code(), afterTheGap.code(), ofAnUnknownProducer.code()))
+                .containsOnly(ErrorCode.NOT_ENOUGH_REPLICAS);
+        assertThat(partition.log().logEnd()).isEqualTo(1);
     }
 
     /** A queue that is full refuses at the door, where no loop sees the batch. */

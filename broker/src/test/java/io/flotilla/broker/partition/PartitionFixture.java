@@ -195,6 +195,16 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         return heard;
     }
 
+    /** From a Kafka client. */
+    RecordingCallback<AppendResult> produceConverted(ByteBuffer batch, boolean mayStartAtAnySequence) {
+        RecordingCallback<AppendResult> heard = new RecordingCallback<>();
+        var converted = new AppendRequest.Converted(batch.remaining(), () -> mayStartAtAnySequence);
+        partition.append(
+                new AppendRequest(caller(1_000), Partition.ANY_EPOCH, Acks.ALL, batch, null, converted), heard);
+        settle();
+        return heard;
+    }
+
     /** From a client that knows this leader epoch. */
     RecordingCallback<AppendResult> produceIn(int epoch, ByteBuffer batches) {
         RecordingCallback<AppendResult> heard = new RecordingCallback<>();

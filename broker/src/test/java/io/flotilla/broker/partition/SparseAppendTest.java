@@ -164,7 +164,7 @@ class SparseAppendTest {
                         Acks.ALL,
                         TestBatches.together(batches),
                         new AppendRequest.Sparse(previous, Runnable::run),
-                        AppendRequest.NOT_CONVERTED),
+                        null),
                 callback);
         leader.settle();
         return callback;

@@ -1,9 +1,9 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.api.data.OffsetsApi;
 import io.flotilla.broker.api.data.ProduceApi;
 import io.flotilla.broker.network.CallMemory;
 import io.flotilla.broker.partition.request.AppendCallback;
+import io.flotilla.broker.partition.request.AppendRequest;
 import io.flotilla.broker.partition.request.AppendResult;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaErrors;
@@ -15,9 +15,6 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.proto.v1.Acks;
-import io.flotilla.proto.v1.ListOffsetsQuery;
-import io.flotilla.proto.v1.ListOffsetsRequest;
-import io.flotilla.proto.v1.OffsetSpec;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.TopicRef;
 import java.nio.ByteBuffer;
@@ -26,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -45,9 +43,13 @@ final class ProduceHandler {
     private static final short ZSTD_VERSION = 7;
     private static final short LEADER_HINT_VERSION = 10;
 
+    private static final FlotillaError RETRY_IN_ORDER = FlotillaError.notApplied(
+            ErrorCode.OVERLOADED, "the previous batch of this producer failed; retry both in order");
+
     private final KafkaContext context;
     private final CallMemory memory;
     private final ProduceApi api;
+    private final ProducePipeline pipeline = new ProducePipeline();
 
     ProduceHandler(KafkaContext context, CallMemory memory) {
         this.context = context;
@@ -139,6 +141,10 @@ final class ProduceHandler {
         };
     }
 
+    private static boolean isGap(FlotillaError error) {
+        return error.code() == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || error.code() == ErrorCode.UNKNOWN_PRODUCER_ID;
+    }
+
     /** The batch of one partition. Its futures publish the result to other threads. */
     private final class Append implements AppendCallback {
         private final TopicRef topic;
@@ -156,6 +162,7 @@ final class ProduceHandler {
         private @Nullable ByteBuffer converted;
         private int chargedBytes;
         private boolean hasAppendTime;
+        private ProducePipeline.@Nullable Batch pipelined;
 
         Append(String topic, PartitionProduceData partition, short version, CallContext caller) {
             this.topic = TopicRef.newBuilder().setName(topic).build();
@@ -186,7 +193,16 @@ final class ProduceHandler {
             converted = batch;
             chargedBytes = Math.max(0, batch.remaining() - receivedBytes);
             memory.charge(chargedBytes);
-            api.produceConverted(request.build(), batch, receivedBytes, caller, arrivedNanos, this);
+            BatchView header = BatchView.at(batch, 0);
+            if (header.isIdempotent()) {
+                pipelined = pipeline.add(topic, result.index(), header);
+            }
+            var origin = new AppendRequest.Converted(receivedBytes, () -> !followsRetriableFailure());
+            api.produceConverted(request.build(), batch, origin, caller, arrivedNanos, this);
+        }
+
+        private boolean followsRetriableFailure() {
+            return pipelined != null && pipelined.followsRetriableFailure();
         }
 
         @Override
@@ -213,7 +229,8 @@ final class ProduceHandler {
         }
 
         @Override
-        public void onFailed(FlotillaError error) {
+        public void onFailed(FlotillaError cause) {
+            FlotillaError error = isGap(cause) && followsRetriableFailure() ? RETRY_IN_ORDER : cause;
             Errors code = KafkaErrors.ofProduce(error, version);
             result.setErrorCode(code.code()).setErrorMessage(KafkaErrors.message(error));
             if (code == Errors.NOT_LEADER_OR_FOLLOWER && version >= LEADER_HINT_VERSION) {
@@ -222,29 +239,13 @@ final class ProduceHandler {
                                 .setLeaderId(leader.brokerId())
                                 .setLeaderEpoch(leader.leaderEpoch()));
             }
-            if (code == Errors.UNKNOWN_PRODUCER_ID) {
-                finishWithLogStart();
-            } else {
-                finish();
-            }
-        }
-
-        /** Without the log start, the Java client retries the same sequence instead of starting a new epoch. */
-        private void finishWithLogStart() {
-            ListOffsetsRequest request = ListOffsetsRequest.newBuilder()
-                    .addQueries(ListOffsetsQuery.newBuilder()
-                            .setTopic(topic)
-                            .setPartition(result.index())
-                            .setSpec(OffsetSpec.OFFSET_SPEC_EARLIEST))
-                    .build();
-            var unused = new OffsetsApi(context.data())
-                    .listOffsets(request, caller)
-                    .thenAccept(found ->
-                            result.setLogStartOffset(found.getResults(0).getOffset()))
-                    .whenComplete((ignored, failure) -> finish());
+            finish();
         }
 
         private void finish() {
+            if (pipelined != null) {
+                pipelined.complete(Errors.forCode(result.errorCode()).exception() instanceof RetriableException);
+            }
             context.data().events().onProduced(context.nowNanos() - arrivedNanos);
             done.complete(null);
         }

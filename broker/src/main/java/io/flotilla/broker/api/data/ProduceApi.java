@@ -24,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates produce requests and submits them to their partitions, in order. One instance per stream or connection,
@@ -56,14 +57,14 @@ public final class ProduceApi {
      */
     public void produce(
             ProduceRequest request, ByteBuffer batches, CallContext caller, long nowNanos, AppendCallback callback) {
-        produceConverted(request, batches, AppendRequest.NOT_CONVERTED, caller, nowNanos, callback);
+        produceConverted(request, batches, null, caller, nowNanos, callback);
     }
 
-    /** As {@link #produce}, for a batch that arrived in another format and had {@code receivedBytes} in it. */
+    /** As {@link #produce}, for a batch of a Kafka client. */
     public void produceConverted(
             ProduceRequest request,
             ByteBuffer batches,
-            int receivedBytes,
+            AppendRequest.@Nullable Converted converted,
             CallContext caller,
             long nowNanos,
             AppendCallback callback) {
@@ -74,7 +75,7 @@ public final class ProduceApi {
             int epoch = request.hasLeaderEpoch() ? request.getLeaderEpoch() : Partition.ANY_EPOCH;
             ByteBuffer canonical = CanonicalBatches.of(batches);
             AppendRequest.Sparse sparse = request.hasSparse() ? sparse(request.getSparse(), acks, canonical) : null;
-            AppendRequest append = new AppendRequest(context, epoch, acks, canonical, sparse, receivedBytes);
+            AppendRequest append = new AppendRequest(context, epoch, acks, canonical, sparse, converted);
             checkProducerIds(append);
             lookup.findToWrite(
                     topic,

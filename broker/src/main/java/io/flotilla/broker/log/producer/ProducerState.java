@@ -35,7 +35,7 @@ public final class ProducerState {
 
     /**
      * Validates the batches of one append at leader time {@code nowMs}. They must be all new or all duplicates; a mix
-     * is out of order. Batches of the same producer must be consecutive.
+     * is out of order. Batches of the same producer must be consecutive, and an unknown producer must start at 0.
      */
     public SequenceCheckResult check(BatchRegion region, long nowMs) {
         var latest = new TreeMap<Long, BatchView>();
@@ -80,7 +80,7 @@ public final class ProducerState {
     }
 
     /** Rejects a new producer if it would evict an unexpired one. */
-    private SequenceCheckResult checkCapacity(Set<Long> writers, long nowMs) {
+    public SequenceCheckResult checkCapacity(Set<Long> writers, long nowMs) {
         long fresh = writers.stream().filter(id -> !producers.containsKey(id)).count();
         long forgotten = fresh == 0 ? 0 : Math.min(producers.size(), producers.size() + writers.size() - limits.max());
         var oldest = byLastWrite.values().iterator();

@@ -13,6 +13,7 @@ import io.flotilla.broker.isr.WriteStatus;
 import io.flotilla.broker.log.AppendedRange;
 import io.flotilla.broker.log.LeaderEpochCache;
 import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.log.TimestampBounds;
 import io.flotilla.broker.log.producer.SequenceCheckResult;
 import io.flotilla.broker.log.segment.LogCorruption;
 import io.flotilla.broker.log.segment.LogView;
@@ -40,6 +41,7 @@ import io.flotilla.broker.partition.request.OffsetSearch;
 import io.flotilla.broker.partition.request.OffsetSearchParams;
 import io.flotilla.broker.partition.request.OffsetSearchResult;
 import io.flotilla.broker.partition.request.OffsetSpec;
+import io.flotilla.broker.partition.request.RecordRules;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
@@ -49,6 +51,7 @@ import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchValidator;
 import java.nio.ByteBuffer;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -113,7 +116,7 @@ public final class LeaderReplica implements ReplicaRole {
         BatchRegion batches = BatchRegion.of(request.batches());
         AppendRequest.Sparse sparse = request.sparse();
         SequenceCheckResult verdict = sparse == null
-                ? context.log().producers().check(batches, nowMs)
+                ? checkSequence(request, batches, nowMs)
                 : context.log().producers().checkSparse(batches, sparse.previous(), nowMs);
         if (sparse != null && verdict instanceof SequenceCheckResult.Retry retry) {
             // Only the committed log proves that a batch is stored, or that it never will be.
@@ -126,15 +129,29 @@ public final class LeaderReplica implements ReplicaRole {
             delayAck(request, callback, result(duplicate.baseOffset(), duplicate.lastOffset(), -1, true));
             return;
         }
-        FlotillaError error = checkTopicConstraints(valid, nowMs);
+        RecordRules rules = recordRules(nowMs);
+        FlotillaError error = checkRecords(valid, rules);
         if (error == null) {
-            error = checkSequenceAndCapacity(verdict, request);
+            error = checkCapacityAndSequence(verdict, request);
+        } else {
+            callback.onInvalidRecords(rules);
         }
         if (error == null) {
             appendToLog(request, callback);
         } else {
             rejectAppend(request, callback, error);
         }
+    }
+
+    private SequenceCheckResult checkSequence(AppendRequest request, BatchRegion batches, long nowMs) {
+        SequenceCheckResult verdict = context.log().producers().check(batches, nowMs);
+        AppendRequest.Converted converted = request.converted();
+        if (verdict instanceof SequenceCheckResult.UnknownProducer unknown
+                && converted != null
+                && converted.mayStartAtAnySequence().getAsBoolean()) {
+            return context.log().producers().checkCapacity(Set.of(unknown.producerId()), nowMs);
+        }
+        return verdict;
     }
 
     private void rejectAppend(AppendRequest request, AppendCallback callback, FlotillaError error) {
@@ -221,29 +238,40 @@ public final class LeaderReplica implements ReplicaRole {
         };
     }
 
-    private @Nullable FlotillaError checkTopicConstraints(BatchValidator.Valid records, long nowMs) {
-        if (records.firstKeyless() >= 0 && context.log().compaction().isEnabled()) {
-            return context.errors().missingKey(records.firstKeyless());
-        }
-        return context.topicConfig().log().appendTimes()
-                ? null
-                : context.log().timestampBounds().check(records.minTimestampMs(), records.maxTimestampMs(), nowMs);
+    private RecordRules recordRules(long nowMs) {
+        boolean appendTimes = context.topicConfig().log().appendTimes();
+        return new RecordRules(
+                context.log().compaction().isEnabled(),
+                appendTimes ? TimestampBounds.UNLIMITED : context.log().timestampBounds(),
+                nowMs);
     }
 
-    private @Nullable FlotillaError checkSequenceAndCapacity(SequenceCheckResult verdict, AppendRequest request) {
+    private @Nullable FlotillaError checkRecords(BatchValidator.Valid records, RecordRules rules) {
+        if (records.firstKeyless() >= 0 && rules.keyRequired()) {
+            return context.errors().missingKey(records.firstKeyless());
+        }
+        return rules.timestamps().check(records.minTimestampMs(), records.maxTimestampMs(), rules.nowMs());
+    }
+
+    /**
+     * Disk and ISR errors come first, because they cause the gaps that later batches of a pipeline run into. On a
+     * sequence error librdkafka bumps its epoch and resends every unacknowledged batch, even those already in the log.
+     */
+    private @Nullable FlotillaError checkCapacityAndSequence(SequenceCheckResult verdict, AppendRequest request) {
+        if (!context.space().acceptsLeaderAppends()) {
+            return context.errors().noSpace(context.space().lowSpaceMessage());
+        }
+        if (request.acks() == Acks.ALL && state.committed().belowMinIsr()) {
+            return context.errors().notEnoughReplicas(state.committed());
+        }
         if (verdict instanceof SequenceCheckResult.UnknownProducer unknown
                 && context.rejectedProducers().contains(unknown.producerId())) {
             return context.errors()
                     .sequence(new SequenceCheckResult.OutOfOrder(unknown.producerId(), 0, unknown.baseSequence()));
         }
-        if (!(verdict instanceof SequenceCheckResult.Accept)) {
-            return context.errors().sequence(verdict);
-        }
-        if (!context.space().acceptsLeaderAppends()) {
-            return context.errors().noSpace(context.space().lowSpaceMessage());
-        }
-        boolean tooFew = request.acks() == Acks.ALL && state.committed().belowMinIsr();
-        return tooFew ? context.errors().notEnoughReplicas(state.committed()) : null;
+        return verdict instanceof SequenceCheckResult.Accept
+                ? null
+                : context.errors().sequence(verdict);
     }
 
     private AppendResult result(long baseOffset, long lastOffset, long appendTimeMs, boolean duplicate) {

@@ -4,10 +4,13 @@ import io.flotilla.model.error.FlotillaError;
 
 /**
  * Receives the progress of one append. Called on the loop, on a reader for a sparse retry, or on the caller's thread
- * when the queue is full; must not block. With {@link Acks#NONE} only {@link #onConsumed} and {@link #onLocalAppend}
- * are called.
+ * when the queue is full; must not block. With {@link Acks#NONE} neither {@link #onAcknowledged} nor {@link #onFailed}
+ * is called.
  */
 public interface AppendCallback {
+    /** The request is about to be rejected because a record breaks these rules. Called before {@link #onConsumed}. */
+    default void onInvalidRecords(RecordRules rules) {}
+
     /** The request's buffer may be released. Called once, before the result. */
     default void onConsumed() {}
 

@@ -4,6 +4,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param batches canonical entries between position and limit; writable, because the leader patches its fields in
  *     place; owned by the partition until {@link AppendCallback#onConsumed}
  * @param sparse null for consecutive sequences
- * @param receivedBytes for a converted batch, its size as the client sent it; {@code max.message.bytes} applies to that
+ * @param converted null unless the batch came from a Kafka client
  */
 public record AppendRequest(
         CallContext context,
@@ -22,8 +23,15 @@ public record AppendRequest(
         Acks acks,
         ByteBuffer batches,
         @Nullable Sparse sparse,
-        int receivedBytes) {
-    public static final int NOT_CONVERTED = 0;
+        @Nullable Converted converted) {
+    /**
+     * A single batch that was converted from Kafka's format.
+     *
+     * @param receivedBytes its size as the client sent it; {@code max.message.bytes} applies to that
+     * @param mayStartAtAnySequence whether it may be the first batch of an unknown producer without starting at
+     *     sequence 0 (KIP-360); evaluated on the loop, after the earlier requests were appended or rejected
+     */
+    public record Converted(int receivedBytes, BooleanSupplier mayStartAtAnySequence) {}
 
     /**
      * Allows gaps in the sequences. The batches are uncompressed, of one producer and ascending; acks is ALL.
@@ -34,11 +42,11 @@ public record AppendRequest(
     public record Sparse(long previous, Executor readers) {}
 
     public AppendRequest(CallContext context, int leaderEpoch, Acks acks, ByteBuffer batches) {
-        this(context, leaderEpoch, acks, batches, null, NOT_CONVERTED);
+        this(context, leaderEpoch, acks, batches, null, null);
     }
 
     public AppendRequest withBatches(ByteBuffer replacement) {
-        return new AppendRequest(context, leaderEpoch, acks, replacement, sparse, receivedBytes);
+        return new AppendRequest(context, leaderEpoch, acks, replacement, sparse, converted);
     }
 
     /** Releases the request's buffer and, unless acks is NONE, reports the error. */
