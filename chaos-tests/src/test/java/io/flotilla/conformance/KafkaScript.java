@@ -32,6 +32,7 @@ public abstract class KafkaScript {
     public static List<KafkaScript> all() {
         List<KafkaScript> scripts = new ArrayList<>();
         scripts.add(new BasicScript());
+        scripts.add(new ConfigsScript());
         String only = System.getProperty("flotilla.kafka.script");
         scripts.removeIf(script -> only != null && !script.name.equals(only));
         return scripts;

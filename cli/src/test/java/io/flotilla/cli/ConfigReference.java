@@ -82,9 +82,7 @@ final class ConfigReference {
     }
 
     private static List<String> topicRow(TopicConfigKey key) {
-        // A key exposes its valid values only in the error for an invalid one.
-        String valid =
-                TopicConfigKey.defect(key.key(), "?").orElseThrow().replaceFirst(".*must be (a whole number )?", "");
+        String valid = key.validValues().description().replaceFirst("^a (whole )?number ", "");
         TopicDoc doc = describe(key);
         return List.of(code(key.key()), code(key.defaultValue()), valid, doc.serverKey(), doc.description());
     }
@@ -102,17 +100,19 @@ final class ConfigReference {
             case MESSAGE_TIMESTAMP_TYPE ->
                 new TopicDoc("", "whether records carry the producer's or the leader's time");
             case SEGMENT_BYTES ->
-                new TopicDoc(ServerKey.LOG_SEGMENT_BYTES, "a segment rolls before it exceeds this size");
+                new TopicDoc(ServerKey.LOG_SEGMENT_BYTES, "a segment rolls before it exceeds this size, or 1 GiB");
             case SEGMENT_MS -> new TopicDoc(ServerKey.LOG_ROLL_MS, "a segment rolls before its records span more time");
             case RETENTION_MS ->
                 new TopicDoc(ServerKey.LOG_RETENTION_MS, "age at which a segment is deleted; -1 for never");
             case RETENTION_BYTES ->
                 new TopicDoc(
                         ServerKey.LOG_RETENTION_BYTES,
-                        "old segments are deleted while the rest hold this much; -1 for no limit");
+                        "old segments are deleted while the rest hold this much; negative for no limit");
             case FILE_DELETE_DELAY_MS ->
-                new TopicDoc(ServerKey.LOG_SEGMENT_DELETE_DELAY_MS, "how long a deleted segment stays on disk");
-            case CLEANUP_POLICY -> new TopicDoc(ServerKey.LOG_CLEANUP_POLICY, "retention, compaction or both");
+                new TopicDoc(
+                        ServerKey.LOG_SEGMENT_DELETE_DELAY_MS,
+                        "how long a deleted segment stays on disk, up to 24 days");
+            case CLEANUP_POLICY -> new TopicDoc(ServerKey.LOG_CLEANUP_POLICY, "retention, compaction, both or neither");
             case MIN_CLEANABLE_DIRTY_RATIO ->
                 new TopicDoc(ServerKey.LOG_CLEANER_MIN_CLEANABLE_RATIO, "uncompacted share that triggers compaction");
             case MIN_COMPACTION_LAG_MS ->
@@ -129,6 +129,19 @@ final class ConfigReference {
                 new TopicDoc(ServerKey.LOG_MESSAGE_TIMESTAMP_BEFORE_MAX_MS, "how far a timestamp may be in the past");
             case MESSAGE_TIMESTAMP_AFTER_MAX_MS ->
                 new TopicDoc(ServerKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS, "how far a timestamp may be in the future");
+            case FLUSH_MESSAGES, FLUSH_MS ->
+                new TopicDoc("", "no effect: a `synced` topic fsyncs every batch; refused on a `replicated` topic");
+            case COMPRESSION_TYPE, COMPRESSION_GZIP_LEVEL, COMPRESSION_LZ4_LEVEL, COMPRESSION_ZSTD_LEVEL ->
+                new TopicDoc("", "no effect: batches keep the producer's codec");
+            case INDEX_INTERVAL_BYTES, SEGMENT_INDEX_BYTES, SEGMENT_JITTER_MS, PREALLOCATE ->
+                new TopicDoc("", "no effect: tunes Kafka's storage format");
+            case LEADER_REPLICATION_THROTTLED_REPLICAS, FOLLOWER_REPLICATION_THROTTLED_REPLICAS ->
+                new TopicDoc("", "no effect: the follower's throttle applies to every reassignment");
+            case REMOTE_STORAGE_ENABLE,
+                    REMOTE_LOG_COPY_DISABLE,
+                    REMOTE_LOG_DELETE_ON_DISABLE,
+                    LOCAL_RETENTION_MS,
+                    LOCAL_RETENTION_BYTES -> new TopicDoc("", "no effect, as in Kafka without tiered storage");
         };
     }
 

@@ -146,7 +146,11 @@ final class BrokerRole implements AutoCloseable {
         BrokerServices services = broker.services;
         KafkaConfig config = base.config.kafka();
         return new KafkaContext(
-                new KafkaContext.Settings(base.config.nodeId(), config.recompressFetches(), config.autoCreateTopics()),
+                new KafkaContext.Settings(
+                        base.config.nodeId(),
+                        config.recompressFetches(),
+                        config.autoCreateTopics(),
+                        KafkaConfig.configTypes()),
                 services.clientPath,
                 new KafkaContext.Apis(services.ids, services.groups, services.admin, services.metadata),
                 services.revisions,

@@ -19,8 +19,7 @@ public record LogConfig(
         RetentionPolicy retention,
         CompactionRules compaction,
         TimestampBounds timestamps) {
-    /** Largest segment: 1 GiB, well below what protobuf parsers read. */
-    public static final int SEGMENT_BYTES_MAX = 1 << 30;
+    public static final int SEGMENT_BYTES_MAX = LogSettings.SEGMENT_BYTES_MAX;
 
     private static final int BYTES_WORTH_COMPANIONS_MAX = 64 << 10;
     private static final long SEGMENT_MS = 7 * 24 * 3_600_000L;

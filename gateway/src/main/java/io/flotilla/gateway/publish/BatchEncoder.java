@@ -45,7 +45,7 @@ final class BatchEncoder {
     private BatchEncoder() {}
 
     static int batchBytesMax(TopicSettings settings) {
-        return Math.min(BATCH_BYTES_MAX, settings.maxMessageBytes());
+        return Math.max(1, Math.min(BATCH_BYTES_MAX, settings.maxMessageBytes()));
     }
 
     /** The batches by partition, and in request order within each. */

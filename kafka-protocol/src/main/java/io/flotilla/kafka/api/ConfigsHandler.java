@@ -5,10 +5,13 @@ import com.google.common.primitives.Ints;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.ValidValues;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.AlterConfigsResponse;
 import io.flotilla.proto.v1.AlterConfigsResult;
@@ -26,6 +29,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -109,7 +113,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                                 .toList()));
     }
 
-    private static DescribeConfigsResponseData.DescribeConfigsResult described(
+    private DescribeConfigsResponseData.DescribeConfigsResult described(
             DescribeConfigsResource resource, DescribeConfigsResult found, boolean withSynonyms) {
         ApiError error = KafkaErrors.ofEntry(found.getError());
         var result = new DescribeConfigsResponseData.DescribeConfigsResult()
@@ -120,20 +124,38 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
         List<String> keys = Objects.requireNonNullElse(resource.configurationKeys(), List.of());
         for (ConfigEntry entry : found.getEntriesList()) {
             if (keys.isEmpty() || keys.contains(entry.getKey())) {
-                var synonym = new DescribeConfigsSynonym()
-                        .setName(entry.getKey())
-                        .setValue(entry.getValue())
-                        .setSource(source(entry.getSource()));
-                result.configs()
-                        .add(new DescribeConfigsResourceResult()
-                                .setName(entry.getKey())
-                                .setValue(entry.getValue())
-                                .setReadOnly(entry.getReadOnly())
-                                .setConfigSource(synonym.source())
-                                .setSynonyms(withSynonyms ? List.of(synonym) : List.of()));
+                result.configs().add(described(entry, type(resource.resourceType(), entry.getKey()), withSynonyms));
             }
         }
         return result;
+    }
+
+    /** As in Kafka, a password is null, and so is a key that is unset and has no default. */
+    private static DescribeConfigsResourceResult described(ConfigEntry entry, ConfigType type, boolean withSynonyms) {
+        boolean sensitive = type == ConfigType.PASSWORD;
+        boolean unset = entry.getValue().isEmpty() && entry.getSource() == ConfigSource.CONFIG_SOURCE_DEFAULT;
+        var synonym = new DescribeConfigsSynonym()
+                .setName(entry.getKey())
+                .setValue(sensitive || (unset && type != ConfigType.LIST) ? null : entry.getValue())
+                .setSource(source(entry.getSource()));
+        return new DescribeConfigsResourceResult()
+                .setName(entry.getKey())
+                .setValue(synonym.value())
+                .setReadOnly(entry.getReadOnly())
+                .setIsSensitive(sensitive)
+                .setConfigSource(synonym.source())
+                .setConfigType(
+                        DescribeConfigsResponse.ConfigType.valueOf(type.name()).id())
+                .setDocumentation(null)
+                .setSynonyms(withSynonyms && !unset ? List.of(synonym) : List.of());
+    }
+
+    private ConfigType type(byte resourceType, String key) {
+        Optional<ValidValues> dynamic = resourceType == TOPIC
+                ? TopicConfigKey.named(key).map(TopicConfigKey::validValues)
+                : BrokerConfigKey.named(key).map(BrokerConfigKey::validValues);
+        return dynamic.map(ValidValues::type)
+                .orElseGet(() -> context.settings().configTypes().getOrDefault(key, ConfigType.STRING));
     }
 
     /** The old AlterConfigs replaces all of a resource's overrides. */
@@ -151,6 +173,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
             }
             return apply(
                             alterations,
+                            image,
                             body.validateOnly(),
                             (resource, error) -> new AlterConfigsResponseData.AlterConfigsResourceResponse()
                                     .setResourceType(resource.type())
@@ -181,6 +204,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                         body.resources().stream()
                                 .map(resource -> alteration(resource, image))
                                 .toList(),
+                        image,
                         body.validateOnly(),
                         (resource, error) -> new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
                                 .setResourceType(resource.type())
@@ -190,7 +214,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                 .thenApply(results -> new IncrementalAlterConfigsResponseData().setResponses(results));
     }
 
-    private static Alteration alteration(
+    private Alteration alteration(
             IncrementalAlterConfigsRequestData.AlterConfigsResource resource, MetadataImage image) {
         Map<String, @Nullable String> changes = new TreeMap<>();
         ApiError error = ApiError.NONE;
@@ -202,11 +226,13 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                 changes.put(config.name(), null);
             } else if (config.value() == null) {
                 error = new ApiError(Errors.INVALID_REQUEST, "only DELETE takes no value");
-            } else if (operation == OpType.SET || config.name().endsWith(".throttled.replicas")) {
+            } else if (operation == OpType.SET) {
                 changes.put(config.name(), config.value());
-            } else if (config.name().equals(TopicConfigKey.CLEANUP_POLICY.key())) {
-                String current = TopicConfigKey.CLEANUP_POLICY.valueIn(
-                        overrides(resource.resourceType(), resource.resourceName(), image));
+            } else if (type(resource.resourceType(), config.name()) == ConfigType.LIST) {
+                Map<String, String> overrides = overrides(resource.resourceType(), resource.resourceName(), image);
+                String current = TopicConfigKey.named(config.name())
+                        .map(key -> key.valueIn(overrides))
+                        .orElse(overrides.getOrDefault(config.name(), ""));
                 changes.put(config.name(), editList(current, operation, config.value()));
             } else {
                 error = new ApiError(Errors.INVALID_CONFIG, "APPEND and SUBTRACT need a list, such as cleanup.policy");
@@ -223,14 +249,20 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
     }
 
     private <R> CompletionStage<List<R>> apply(
-            List<Alteration> alterations, boolean validateOnly, BiFunction<Alteration, ApiError, R> result) {
+            List<Alteration> alterations,
+            MetadataImage image,
+            boolean validateOnly,
+            BiFunction<Alteration, ApiError, R> result) {
         AlterConfigsRequest.Builder alter = AlterConfigsRequest.newBuilder().setValidateOnly(validateOnly);
         for (Alteration alteration : alterations) {
             if (alteration.error().isSuccess()) {
                 ConfigResource resource = resource(alteration.type(), alteration.name());
                 ConfigAlteration.Builder changes = alter.addAlterationsBuilder().setResource(resource);
-                IgnoredConfigs.remove(alteration.changes(), resource.getType(), resource.getName(), context);
-                alteration.changes().forEach((key, value) -> {
+                Map<String, @Nullable String> kept = alteration.type() == TOPIC
+                        ? IgnoredConfigs.filterTopic(
+                                alteration.name(), alteration.changes(), image.featureLevel(), context)
+                        : IgnoredConfigs.filterBroker(alteration.name(), alteration.changes(), context);
+                kept.forEach((key, value) -> {
                     ConfigChange.Builder change = changes.addChangesBuilder().setKey(key);
                     if (value != null) {
                         change.setValue(value);

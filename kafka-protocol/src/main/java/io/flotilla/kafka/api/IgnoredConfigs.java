@@ -1,47 +1,83 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.proto.v1.ConfigResourceType;
+import io.flotilla.broker.api.admin.ConfigLengths;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.ConfigType;
+import io.flotilla.model.image.TopicConfigKey;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configs that Kafka's tools set, or that mirrored topics bring, and that only tune how a Kafka broker stores or copies
- * records. They are accepted with a warning, and not stored.
+ * Drops the config changes that Kafka accepts and that have no effect here, if the controller cannot store them. In the
+ * maps, a null value deletes its key.
  */
 final class IgnoredConfigs {
-    private static final Set<String> TOPIC = Set.of(
-            "compression.type",
-            "compression.gzip.level",
-            "compression.lz4.level",
-            "compression.zstd.level",
-            "follower.replication.throttled.replicas",
-            "leader.replication.throttled.replicas",
-            "index.interval.bytes",
-            "message.downconversion.enable",
-            "message.format.version",
-            "preallocate",
-            "segment.index.bytes",
-            "segment.jitter.ms");
+    /** Internal to Kafka, or removed in Kafka 4.0 but still brought along by mirrored topics. */
+    private static final Set<String> TOPIC =
+            Set.of("internal.segment.bytes", "message.downconversion.enable", "message.format.version");
 
-    private static final Set<String> BROKER = Set.of("leader.replication.throttled.rate");
+    private static final String LEADER_THROTTLE = "leader.replication.throttled.rate";
 
     private IgnoredConfigs() {}
 
-    /** @param configs a null value deletes its key */
-    static void remove(
-            Map<String, ? extends @Nullable String> configs,
-            ConfigResourceType type,
-            String name,
-            KafkaContext context) {
-        Set<String> ignored = type == ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC ? TOPIC : BROKER;
-        List<String> set = ignored.stream()
-                .filter(key -> configs.remove(key) != null)
-                .sorted()
-                .toList();
-        if (!set.isEmpty()) {
-            context.warn("Ignoring the configs " + set + " of '" + name + "': they have no effect in Flotilla");
+    /** The changes to send to the controller. */
+    static Map<String, @Nullable String> filterTopic(
+            String topic, Map<String, ? extends @Nullable String> changes, int featureLevel, KafkaContext context) {
+        Map<String, @Nullable String> kept = new TreeMap<>();
+        List<String> ignored = new ArrayList<>();
+        changes.forEach((name, value) -> {
+            Optional<TopicConfigKey> key = TopicConfigKey.named(name);
+            if (value != null
+                    && !key.map(known -> isIgnored(known, value, featureLevel)).orElse(TOPIC.contains(name))) {
+                kept.put(name, value);
+                return;
+            }
+            if (value != null) {
+                ignored.add(name);
+            }
+            if (key.isPresent() && key.get().featureLevel() <= featureLevel) {
+                kept.put(name, null); // an older value must not stay behind
+            }
+        });
+        warn(ignored, topic, context);
+        return kept;
+    }
+
+    /** The changes to send to the controller. */
+    static Map<String, @Nullable String> filterBroker(
+            String broker, Map<String, @Nullable String> changes, KafkaContext context) {
+        Map<String, @Nullable String> kept = new TreeMap<>(changes);
+        if (kept.remove(LEADER_THROTTLE) != null) {
+            warn(List.of(LEADER_THROTTLE), broker, context);
+        }
+        kept.entrySet()
+                .removeIf(change -> change.getValue() == null
+                        && BrokerConfigKey.named(change.getKey()).isEmpty());
+        return kept;
+    }
+
+    private static boolean isIgnored(TopicConfigKey key, String value, int featureLevel) {
+        if (key.hasEffect()) {
+            return false;
+        }
+        ConfigType type = key.validValues().type();
+        if (type == ConfigType.LIST && value.length() > ConfigLengths.CHARS_MAX) {
+            return true; // the throttled replicas of a large reassignment
+        }
+        String normalized = type.normalize(value);
+        return featureLevel < key.featureLevel()
+                && key.validValues().contains(normalized)
+                && !key.requestsFsync(normalized);
+    }
+
+    private static void warn(List<String> keys, String resource, KafkaContext context) {
+        if (!keys.isEmpty()) {
+            context.warn("Ignoring the configs " + keys + " of '" + resource + "': they have no effect in Flotilla");
         }
     }
 }

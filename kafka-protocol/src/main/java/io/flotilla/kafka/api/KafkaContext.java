@@ -12,7 +12,9 @@ import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.MetadataImage;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -39,8 +41,10 @@ public record KafkaContext(
      *
      * @param recompress whether fetches keep each batch's codec
      * @param autoCreateTopics whether a Metadata request may create topics
+     * @param configTypes the type of each key of server.properties
      */
-    public record Settings(int brokerId, boolean recompress, boolean autoCreateTopics) {}
+    public record Settings(
+            int brokerId, boolean recompress, boolean autoCreateTopics, Map<String, ConfigType> configTypes) {}
 
     /** The request layer, besides the data path. */
     public record Apis(ProducerIdSource producerIds, GroupApi groups, AdminApi admin, MetadataApi metadata) {}

@@ -1,13 +1,16 @@
 package io.flotilla.kafka.api;
 
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.CompactionSettings;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.Ids;
-import io.flotilla.proto.v1.ConfigResourceType;
-import io.flotilla.proto.v1.ConfigSource;
+import io.flotilla.proto.v1.ConfigEntry;
 import io.flotilla.proto.v1.CreatePartitionsRequest;
 import io.flotilla.proto.v1.CreateTopicResult;
 import io.flotilla.proto.v1.CreateTopicsRequest;
@@ -53,14 +56,17 @@ record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext cal
 
     CompletionStage<? extends ApiMessage> handle() {
         return switch (request.api()) {
-            case CREATE_TOPICS -> create(request.body(CreateTopicsRequestData.class));
+            case CREATE_TOPICS ->
+                context.revisions()
+                        .awaitBestEffort(1, caller)
+                        .thenCompose(image -> create(request.body(CreateTopicsRequestData.class), image));
             case DELETE_TOPICS -> delete(request.body(DeleteTopicsRequestData.class));
             case CREATE_PARTITIONS -> extend(request.body(CreatePartitionsRequestData.class));
             default -> deleteRecords(request.body(DeleteRecordsRequestData.class));
         };
     }
 
-    private CompletionStage<CreateTopicsResponseData> create(CreateTopicsRequestData body) {
+    private CompletionStage<CreateTopicsResponseData> create(CreateTopicsRequestData body, MetadataImage image) {
         var response = new CreateTopicsResponseData();
         CreateTopicsRequest.Builder create = CreateTopicsRequest.newBuilder().setValidateOnly(body.validateOnly());
         for (CreatableTopic topic : body.topics()) {
@@ -68,7 +74,7 @@ record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext cal
             if (error.isFailure()) {
                 response.topics().add(created(topic.name(), error));
             } else {
-                create.addTopics(newTopic(topic));
+                create.addTopics(newTopic(topic, image));
             }
         }
         if (create.getTopicsCount() == 0) {
@@ -78,14 +84,14 @@ record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext cal
                 .createTopics(create.build(), context.within(caller, body.timeoutMs()))
                 .thenApply(results -> {
                     for (int i = 0; i < results.getResultsCount(); i++) {
-                        response.topics().add(created(results.getResults(i), create.getTopics(i)));
+                        response.topics().add(created(results.getResults(i), create.getTopics(i), image));
                     }
                     return response;
                 });
     }
 
     /** The request layer takes 0 for the default, where Kafka takes -1. */
-    private static ApiError validate(CreatableTopic topic) {
+    private ApiError validate(CreatableTopic topic) {
         if (topic.numPartitions() == 0 || topic.numPartitions() < DEFAULT) {
             return new ApiError(
                     Errors.INVALID_PARTITIONS,
@@ -97,12 +103,29 @@ record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext cal
                     "the replication factor is " + topic.replicationFactor()
                             + "; use at least 1, or -1 for the default");
         }
-        return topic.configs().stream().anyMatch(config -> config.value() == null)
-                ? new ApiError(Errors.INVALID_CONFIG, "a topic config has no value")
-                : ApiError.NONE;
+        if (topic.configs().stream().anyMatch(config -> config.value() == null)) {
+            return new ApiError(Errors.INVALID_CONFIG, "a topic config has no value");
+        }
+        // The request layer would fail the whole request for these.
+        if (InternalTopics.contains(topic.name())) {
+            return new ApiError(
+                    context.image().topics().named(topic.name()).isPresent()
+                            ? Errors.TOPIC_ALREADY_EXISTS
+                            : Errors.POLICY_VIOLATION,
+                    "topic " + topic.name() + " is internal; brokers create it when a consumer group first needs it");
+        }
+        return CompactionSettings.conflict(configs(topic))
+                .map(conflict -> new ApiError(Errors.INVALID_CONFIG, conflict))
+                .orElse(ApiError.NONE);
     }
 
-    private NewTopic newTopic(CreatableTopic topic) {
+    private static Map<String, String> configs(CreatableTopic topic) {
+        Map<String, String> configs = new TreeMap<>();
+        topic.configs().forEach(config -> configs.put(config.name(), config.value()));
+        return configs;
+    }
+
+    private NewTopic newTopic(CreatableTopic topic, MetadataImage image) {
         NewTopic.Builder created = NewTopic.newBuilder()
                 .setName(topic.name())
                 .setPartitions(Math.max(0, topic.numPartitions()))
@@ -111,10 +134,13 @@ record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext cal
                 .forEach(replicas -> created.addAssignmentsBuilder()
                         .setPartition(replicas.partitionIndex())
                         .addAllBrokerIds(replicas.brokerIds()));
-        Map<String, String> configs = new TreeMap<>();
-        topic.configs().forEach(config -> configs.put(config.name(), config.value()));
-        IgnoredConfigs.remove(configs, ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC, topic.name(), context);
-        return created.putAllConfigs(configs).build();
+        IgnoredConfigs.filterTopic(topic.name(), configs(topic), image.featureLevel(), context)
+                .forEach((key, value) -> {
+                    if (value != null) {
+                        created.putConfigs(key, value);
+                    }
+                });
+        return created.build();
     }
 
     private static CreatableTopicResult created(String name, ApiError error) {
@@ -124,21 +150,24 @@ record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext cal
                 .setErrorMessage(error.message());
     }
 
-    private static CreatableTopicResult created(CreateTopicResult result, NewTopic requested) {
+    private CreatableTopicResult created(CreateTopicResult result, NewTopic requested, MetadataImage image) {
         CreatableTopicResult created = created(result.getName(), KafkaErrors.ofEntry(result.getError()));
         Topic topic = result.getTopic();
         if (topic.getPartitionsCount() == 0) {
             return created;
         }
-        new TreeMap<>(topic.getConfigsMap())
-                .forEach((key, value) -> created.configs()
-                        .add(new CreatableTopicConfigs()
-                                .setName(key)
-                                .setValue(value)
-                                .setConfigSource(ConfigsHandler.source(
-                                        requested.containsConfigs(key)
-                                                ? ConfigSource.CONFIG_SOURCE_DYNAMIC_TOPIC
-                                                : ConfigSource.CONFIG_SOURCE_DEFAULT))));
+        Map<String, String> overrides = Maps.filterKeys(
+                topic.getConfigsMap(),
+                key -> requested.containsConfigs(key)
+                        || !image.topics().defaults().containsKey(key));
+        for (ConfigEntry entry : context.admin().describeNewTopic(topic.getName(), overrides, image, caller)) {
+            created.configs()
+                    .add(new CreatableTopicConfigs()
+                            .setName(entry.getKey())
+                            .setValue(entry.getValue())
+                            .setReadOnly(entry.getReadOnly())
+                            .setConfigSource(ConfigsHandler.source(entry.getSource())));
+        }
         return created.setTopicId(uuid(topic.getId()))
                 .setNumPartitions(topic.getPartitionsCount())
                 .setReplicationFactor((short) topic.getPartitions(0).getReplicasCount());

@@ -20,6 +20,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -63,7 +64,7 @@ class SharedPortTest {
         var budget = new MemoryBudget(64 << 20, 10_000, clock);
         var data = new DataPath(null, null, clock, Runnable::run, StreamLimits.defaults(), "CLIENT");
         var context = new KafkaContext(
-                new KafkaContext.Settings(1, false, false),
+                new KafkaContext.Settings(1, false, false, Map.of()),
                 data,
                 null,
                 null,

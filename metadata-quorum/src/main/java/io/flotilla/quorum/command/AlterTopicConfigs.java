@@ -41,8 +41,7 @@ final class AlterTopicConfigs {
     /** Applies all changes to the draft, or none and says why. */
     static Optional<FlotillaError> alter(Draft draft, TopicImage topic, List<ConfigChange> changes) {
         for (ConfigChange change : changes) {
-            Optional<String> defect = TopicConfigKey.unsupportedAt(draft.image().featureLevel(), change.getKey())
-                    .or(() -> defect(topic, change));
+            Optional<String> defect = defect(draft.image().featureLevel(), topic, change);
             if (defect.isPresent()) {
                 return Optional.of(FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, defect.get()));
             }
@@ -76,7 +75,7 @@ final class AlterTopicConfigs {
         });
     }
 
-    private static Optional<String> defect(TopicImage topic, ConfigChange change) {
+    private static Optional<String> defect(int featureLevel, TopicImage topic, ConfigChange change) {
         String key = change.getKey();
         Optional<TopicConfigKey> known = TopicConfigKey.named(key);
         if (known.isPresent() && known.get() == TopicConfigKey.DURABILITY) {
@@ -87,6 +86,8 @@ final class AlterTopicConfigs {
                     : Optional.of("durability of topic " + topic.name() + " is " + now
                             + " and fixed at creation; create another topic to change it");
         }
-        return change.hasValue() || known.isEmpty() ? TopicConfigKey.defect(key, change.getValue()) : Optional.empty();
+        return change.hasValue()
+                ? TopicConfigKey.defect(featureLevel, key, change.getValue(), topic.configs())
+                : TopicConfigKey.defectOfKey(featureLevel, key);
     }
 }

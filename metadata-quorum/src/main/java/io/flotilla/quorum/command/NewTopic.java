@@ -68,9 +68,10 @@ final class NewTopic {
         if (image.topics().withId(id()).isPresent()) {
             return refused(ErrorCode.INVALID_REQUEST, "topic id " + id() + " is taken");
         }
-        for (Map.Entry<String, String> config : configs().entrySet()) {
-            Optional<String> badConfig = TopicConfigKey.unsupportedAt(image.featureLevel(), config.getKey())
-                    .or(() -> TopicConfigKey.defect(config.getKey(), config.getValue()));
+        Map<String, String> configs = configs();
+        for (Map.Entry<String, String> config : configs.entrySet()) {
+            Optional<String> badConfig =
+                    TopicConfigKey.defect(image.featureLevel(), config.getKey(), config.getValue(), configs);
             if (badConfig.isPresent()) {
                 return refused(ErrorCode.INVALID_CONFIG, badConfig.get());
             }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.CleanupPolicy;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.MetadataImage;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** R7, producer ids, and the identity of the cluster. */
@@ -83,6 +85,50 @@ class ConfigsAndIdsTest {
         assertThat(log.retentionMs()).hasValue(-1);
         assertThat(log.retentionBytes()).hasValue(5_000_000_000L);
         assertThat(log.segmentMs()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "flush.ms, 1000",
+        "compression.type, lz4",
+        "min.insync.replicas, 32768",
+        "max.message.bytes, 1023",
+        "segment.bytes, 1073741825",
+        "retention.bytes, -2",
+        "file.delete.delay.ms, 2147483648",
+        "cleanup.policy, ''"
+    })
+    void whatOlderVotersRejectWaitsForItsFeatureLevel(String key, String value) {
+        TestCluster old = TestCluster.atLevel(FeatureRange.SECURITY, 1);
+
+        old.refused(ErrorCode.INVALID_CONFIG, old.config(old.topic("orders", Map.of(), 1), key, value));
+        cluster.accepted(cluster.config(cluster.topic("orders", Map.of(), 1), key, value));
+    }
+
+    @Test
+    void valuesBeyondWhatALogSupportsAreClamped() {
+        Map<String, String> configs = Map.of(
+                "segment.bytes", "2147483647",
+                "retention.bytes", "-2",
+                "file.delete.delay.ms", "9223372036854775807",
+                "cleanup.policy", "");
+        TopicId topic = cluster.topic("orders", configs, 1);
+
+        LogSettings log =
+                cluster.image().topics().withId(topic).orElseThrow().settings().log();
+        assertThat(log.segmentBytes()).hasValue(1 << 30);
+        assertThat(log.retentionBytes()).hasValue(-1);
+        assertThat(log.fileDeleteDelayMs()).hasValue(Integer.MAX_VALUE);
+        assertThat(log.compaction().policy()).hasValue(new CleanupPolicy(false, false));
+    }
+
+    @Test
+    void aTopicThatDoesNotFsyncEveryBatchRefusesAFlushInterval() {
+        TopicId topic = cluster.topic("orders", Map.of("durability", "replicated"), 1);
+
+        cluster.refused(ErrorCode.INVALID_CONFIG, cluster.config(topic, "flush.messages", "1"));
+        cluster.refused(ErrorCode.INVALID_CONFIG, cluster.config(topic, "flush.ms", "1000"));
+        cluster.accepted(cluster.config(topic, "flush.ms", Long.toString(Long.MAX_VALUE)));
     }
 
     @Test

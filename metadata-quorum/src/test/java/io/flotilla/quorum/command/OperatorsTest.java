@@ -76,7 +76,7 @@ class OperatorsTest {
                 .getAlterConfigsBuilder()
                 .getAlterationsBuilder(0)
                 .getChangesBuilder(0)
-                .setValue("1");
+                .setValue("-1");
         assertThat(refusal(validated).getReason()).isEqualTo("INVALID_CONFIG");
     }
 

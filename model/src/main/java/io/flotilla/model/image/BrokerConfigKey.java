@@ -3,30 +3,33 @@ package io.flotilla.model.image;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 
 /** The dynamic broker configs, with Kafka's names. */
+@SuppressWarnings("ImmutableEnumChecker") // the predicates of ValidValues are stateless
 public enum BrokerConfigKey {
     /** Kafka's name and value (KIP-1066); single directories cannot be named yet. */
-    CORDONED_LOG_DIRS("cordoned.log.dirs", "", Scope.ONE, Checks.cordon()),
+    CORDONED_LOG_DIRS(
+            "cordoned.log.dirs",
+            "",
+            Scope.ONE,
+            new ValidValues(
+                    ConfigType.LIST,
+                    "* for all directories of the broker, or empty for none",
+                    List.of("", "*")::contains)),
     FOLLOWER_REPLICATION_THROTTLED_RATE(
-            "follower.replication.throttled.rate", Long.toString(Long.MAX_VALUE), Scope.ANY, Checks.atLeast(1)),
+            "follower.replication.throttled.rate", Long.toString(Long.MAX_VALUE), Scope.ANY, ValidValues.longsFrom(1)),
     REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND(
             "replica.alter.log.dirs.io.max.bytes.per.second",
             Long.toString(Long.MAX_VALUE),
             Scope.ANY,
-            Checks.atLeast(1)),
-    NUM_PARTITIONS("num.partitions", "1", Scope.ALL, Checks.between(1, 10_000)),
-    DEFAULT_REPLICATION_FACTOR("default.replication.factor", "0", Scope.ALL, Checks.between(0, Short.MAX_VALUE)),
-    MIN_INSYNC_REPLICAS("min.insync.replicas", "2", Scope.ALL, Checks.topic(TopicConfigKey.MIN_INSYNC_REPLICAS)),
-    MESSAGE_MAX_BYTES("message.max.bytes", "1048576", Scope.ALL, Checks.topic(TopicConfigKey.MAX_MESSAGE_BYTES)),
-    UNCLEAN_LEADER_ELECTION_ENABLE(
-            "unclean.leader.election.enable",
-            "false",
-            Scope.ALL,
-            Checks.topic(TopicConfigKey.UNCLEAN_LEADER_ELECTION_ENABLE)),
+            ValidValues.longsFrom(1)),
+    NUM_PARTITIONS("num.partitions", "1", Scope.ALL, ValidValues.ints(1, 10_000)),
+    DEFAULT_REPLICATION_FACTOR("default.replication.factor", "0", Scope.ALL, ValidValues.ints(0, Short.MAX_VALUE)),
+    MIN_INSYNC_REPLICAS("min.insync.replicas", "2", Scope.ALL, ValidValues.ints(1, Short.MAX_VALUE)),
+    MESSAGE_MAX_BYTES("message.max.bytes", "1048576", Scope.ALL, ValidValues.ints(1024, 16 << 20)),
+    UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", "false", Scope.ALL, ValidValues.BOOLEAN),
     /** Named as in KIP-578. Replayed commands are decided against the default: changing it needs a feature level. */
-    MAX_BROKER_PARTITIONS("max.broker.partitions", "15000", Scope.ALL, Checks.between(1, Integer.MAX_VALUE));
+    MAX_BROKER_PARTITIONS("max.broker.partitions", "15000", Scope.ALL, ValidValues.ints(1, Integer.MAX_VALUE));
 
     /** The value of {@link #CORDONED_LOG_DIRS} that cordons a broker. */
     public static final String ALL_DIRECTORIES = "*";
@@ -42,13 +45,13 @@ public enum BrokerConfigKey {
     private final String key;
     private final String defaultValue;
     private final Scope scope;
-    private final Function<String, Optional<String>> defect;
+    private final ValidValues validValues;
 
-    BrokerConfigKey(String key, String defaultValue, Scope scope, Function<String, Optional<String>> defect) {
+    BrokerConfigKey(String key, String defaultValue, Scope scope, ValidValues validValues) {
         this.key = key;
         this.defaultValue = defaultValue;
         this.scope = scope;
-        this.defect = defect;
+        this.validValues = validValues;
     }
 
     public String key() {
@@ -58,6 +61,10 @@ public enum BrokerConfigKey {
     /** The value used if the key is not set at any level. */
     public String defaultValue() {
         return defaultValue;
+    }
+
+    public ValidValues validValues() {
+        return validValues;
     }
 
     /** The lowest feature level at which the key can be set dynamically. */
@@ -106,39 +113,6 @@ public enum BrokerConfigKey {
 
     /** Validates the value of a known key, and returns the error message if it is invalid. */
     public static Optional<String> defectOfValue(String key, String value) {
-        return named(key).flatMap(known -> known.defect.apply(value).map(text -> key + "=" + value + ": " + text));
-    }
-
-    private static final class Checks {
-        private Checks() {}
-
-        static Function<String, Optional<String>> cordon() {
-            return value -> List.of("", ALL_DIRECTORIES).contains(value)
-                    ? Optional.empty()
-                    : Optional.of(
-                            "must be " + ALL_DIRECTORIES + " for all directories of the broker, or empty for none");
-        }
-
-        static Function<String, Optional<String>> atLeast(long min) {
-            return between(min, Long.MAX_VALUE);
-        }
-
-        static Function<String, Optional<String>> between(long min, long max) {
-            return value -> {
-                try {
-                    long number = Long.parseLong(value);
-                    return number >= min && number <= max
-                            ? Optional.empty()
-                            : Optional.of("must be between " + min + " and " + max);
-                } catch (NumberFormatException e) {
-                    return Optional.of("must be a whole number between " + min + " and " + max);
-                }
-            };
-        }
-
-        /** The same values as the topic's config. */
-        static Function<String, Optional<String>> topic(TopicConfigKey key) {
-            return value -> TopicConfigKey.defect(key.key(), value);
-        }
+        return named(key).flatMap(known -> known.validValues.defect(key, value));
     }
 }

@@ -16,10 +16,11 @@ public record CleanupPolicy(boolean deletes, boolean compacts) {
 
     public static final CleanupPolicy DELETE = new CleanupPolicy(true, false);
 
-    /** Reads a list such as {@code compact,delete}; empty when it is none. */
+    /** Reads a list such as {@code compact,delete}; empty if it is invalid. An empty list keeps all records. */
     public static Optional<CleanupPolicy> ofConfigValue(String value) {
-        List<String> parts =
-                Arrays.stream(value.split(",", -1)).map(String::trim).toList();
+        List<String> parts = value.isEmpty()
+                ? List.of()
+                : Arrays.stream(value.split(",", -1)).map(String::trim).toList();
         return List.of(DELETES, COMPACTS).containsAll(parts)
                 ? Optional.of(new CleanupPolicy(parts.contains(DELETES), parts.contains(COMPACTS)))
                 : Optional.empty();

@@ -49,7 +49,8 @@ public record CompactionSettings(
 
     private static OptionalLong lag(Map<String, String> configs, TopicConfigKey key) {
         try {
-            return LogSettings.number(configs, key);
+            String value = configs.get(key.key());
+            return value == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(value.trim()));
         } catch (NumberFormatException e) {
             return OptionalLong.empty();
         }

@@ -30,6 +30,7 @@ public record FeatureRange(int min, int max) {
      * From this level on, the cluster behaves as Kafka does in more cases.
      *
      * <ul>
+     *   <li>Topics store all of Kafka's configs, with Kafka's ranges.
      *   <li>New partitions may have replicas on brokers that are out of service.
      * </ul>
      */

@@ -28,18 +28,23 @@ public record LogSettings(
         boolean appendTimes,
         OptionalLong timestampBeforeMaxMs,
         OptionalLong timestampAfterMaxMs) {
+    /** Largest segment: 1 GiB, well below what protobuf parsers read. */
+    public static final int SEGMENT_BYTES_MAX = 1 << 30;
+
     /** All is left to the brokers. */
     public static final LogSettings NONE = of(Map.of());
 
-    /** Reads configs that {@link TopicConfigKey} has checked. */
+    /** Reads configs that {@link TopicConfigKey} has checked. Kafka's ranges are wider than what a log supports. */
     public static LogSettings of(Map<String, String> configs) {
         OptionalLong bytes = number(configs, TopicConfigKey.SEGMENT_BYTES);
         return new LogSettings(
-                bytes.isPresent() ? OptionalInt.of(Math.toIntExact(bytes.getAsLong())) : OptionalInt.empty(),
+                bytes.isPresent()
+                        ? OptionalInt.of((int) Math.min(bytes.getAsLong(), SEGMENT_BYTES_MAX))
+                        : OptionalInt.empty(),
                 number(configs, TopicConfigKey.SEGMENT_MS),
                 number(configs, TopicConfigKey.RETENTION_MS),
-                number(configs, TopicConfigKey.RETENTION_BYTES),
-                number(configs, TopicConfigKey.FILE_DELETE_DELAY_MS),
+                clamp(number(configs, TopicConfigKey.RETENTION_BYTES), -1, Long.MAX_VALUE),
+                clamp(number(configs, TopicConfigKey.FILE_DELETE_DELAY_MS), 0, Integer.MAX_VALUE),
                 CompactionSettings.of(configs),
                 TopicConfigKey.MESSAGE_TIMESTAMP_TYPE.valueIn(configs).equals("LogAppendTime"),
                 number(configs, TopicConfigKey.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
@@ -49,5 +54,9 @@ public record LogSettings(
     static OptionalLong number(Map<String, String> configs, TopicConfigKey key) {
         String value = configs.get(key.key());
         return value == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(value));
+    }
+
+    private static OptionalLong clamp(OptionalLong value, long min, long max) {
+        return value.isEmpty() ? value : OptionalLong.of(Math.max(min, Math.min(max, value.getAsLong())));
     }
 }

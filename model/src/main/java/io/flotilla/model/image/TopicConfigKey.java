@@ -1,40 +1,75 @@
 package io.flotilla.model.image;
 
+import static io.flotilla.model.image.ValidValues.BOOLEAN;
+import static io.flotilla.model.image.ValidValues.ints;
+import static io.flotilla.model.image.ValidValues.intsFrom;
+import static io.flotilla.model.image.ValidValues.longsFrom;
+import static io.flotilla.model.image.ValidValues.oneOf;
+
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
-/** The topic configs, with Kafka's names, their defaults and their validators. */
+/** The topic configs: {@code durability}, and all of Kafka 4.3's. Some of those are stored but have no effect. */
+@SuppressWarnings("ImmutableEnumChecker") // the predicates of ValidValues are stateless
 public enum TopicConfigKey {
     DURABILITY("durability", Durability.SYNCED.configValue(), oneOf("synced", "replicated")),
-    MIN_INSYNC_REPLICAS("min.insync.replicas", "2", between(1, Short.MAX_VALUE)),
-    MAX_MESSAGE_BYTES("max.message.bytes", "1048576", between(1024, 16 << 20)),
-    UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", "false", oneOf("true", "false")),
+    MIN_INSYNC_REPLICAS("min.insync.replicas", "2", intsFrom(1)),
+    MAX_MESSAGE_BYTES("max.message.bytes", "1048576", ints(0, 16 << 20)),
+    UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", "false", BOOLEAN),
     MESSAGE_TIMESTAMP_TYPE("message.timestamp.type", "CreateTime", oneOf("CreateTime", "LogAppendTime")),
-    SEGMENT_BYTES("segment.bytes", "134217728", between(1 << 20, 1 << 30)),
-    SEGMENT_MS("segment.ms", "604800000", between(1, Long.MAX_VALUE)),
-    RETENTION_MS("retention.ms", "604800000", between(-1, Long.MAX_VALUE)),
-    RETENTION_BYTES("retention.bytes", "-1", between(-1, Long.MAX_VALUE)),
-    FILE_DELETE_DELAY_MS("file.delete.delay.ms", "60000", between(0, Integer.MAX_VALUE)),
-    CLEANUP_POLICY("cleanup.policy", "delete", TopicConfigKey::policyDefect),
-    MIN_CLEANABLE_DIRTY_RATIO("min.cleanable.dirty.ratio", "0.5", TopicConfigKey::shareDefect),
-    MIN_COMPACTION_LAG_MS("min.compaction.lag.ms", "0", between(0, Long.MAX_VALUE)),
-    MAX_COMPACTION_LAG_MS("max.compaction.lag.ms", "9223372036854775807", between(1, Long.MAX_VALUE)),
-    DELETE_RETENTION_MS("delete.retention.ms", "86400000", between(0, Long.MAX_VALUE)),
+    SEGMENT_BYTES("segment.bytes", "134217728", intsFrom(1 << 20)),
+    SEGMENT_MS("segment.ms", "604800000", longsFrom(1)),
+    RETENTION_MS("retention.ms", "604800000", longsFrom(-1)),
+    RETENTION_BYTES("retention.bytes", "-1", longsFrom(Long.MIN_VALUE)),
+    FILE_DELETE_DELAY_MS("file.delete.delay.ms", "60000", longsFrom(0)),
+    CLEANUP_POLICY("cleanup.policy", "delete", Values.POLICIES),
+    MIN_CLEANABLE_DIRTY_RATIO("min.cleanable.dirty.ratio", "0.5", Values.RATIO),
+    MIN_COMPACTION_LAG_MS("min.compaction.lag.ms", "0", longsFrom(0)),
+    MAX_COMPACTION_LAG_MS("max.compaction.lag.ms", Values.UNLIMITED, longsFrom(1)),
+    DELETE_RETENTION_MS("delete.retention.ms", "86400000", longsFrom(0)),
     MESSAGE_TIMESTAMP_BEFORE_MAX_MS(
-            "message.timestamp.before.max.ms", "9223372036854775807", between(0, Long.MAX_VALUE)),
-    MESSAGE_TIMESTAMP_AFTER_MAX_MS("message.timestamp.after.max.ms", "9223372036854775807", between(0, Long.MAX_VALUE));
+            "message.timestamp.before.max.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.CLUSTER_DEFAULTS),
+    MESSAGE_TIMESTAMP_AFTER_MAX_MS(
+            "message.timestamp.after.max.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.CLUSTER_DEFAULTS),
+
+    // The following keys have no effect.
+    FLUSH_MESSAGES("flush.messages", Values.UNLIMITED, longsFrom(1), FeatureRange.KAFKA_PARITY),
+    FLUSH_MS("flush.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.KAFKA_PARITY),
+    COMPRESSION_TYPE("compression.type", "producer", Values.CODECS, FeatureRange.KAFKA_PARITY),
+    COMPRESSION_GZIP_LEVEL("compression.gzip.level", "-1", Values.GZIP_LEVELS, FeatureRange.KAFKA_PARITY),
+    COMPRESSION_LZ4_LEVEL("compression.lz4.level", "9", ints(1, 17), FeatureRange.KAFKA_PARITY),
+    COMPRESSION_ZSTD_LEVEL("compression.zstd.level", "3", ints(-131_072, 22), FeatureRange.KAFKA_PARITY),
+    INDEX_INTERVAL_BYTES("index.interval.bytes", "4096", intsFrom(0), FeatureRange.KAFKA_PARITY),
+    SEGMENT_INDEX_BYTES("segment.index.bytes", "10485760", intsFrom(4), FeatureRange.KAFKA_PARITY),
+    SEGMENT_JITTER_MS("segment.jitter.ms", "0", longsFrom(0), FeatureRange.KAFKA_PARITY),
+    PREALLOCATE("preallocate", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
+    LEADER_REPLICATION_THROTTLED_REPLICAS(
+            "leader.replication.throttled.replicas", "", Values.REPLICAS, FeatureRange.KAFKA_PARITY),
+    FOLLOWER_REPLICATION_THROTTLED_REPLICAS(
+            "follower.replication.throttled.replicas", "", Values.REPLICAS, FeatureRange.KAFKA_PARITY),
+    REMOTE_STORAGE_ENABLE("remote.storage.enable", "false", Values.NO_TIERED_STORAGE, FeatureRange.KAFKA_PARITY),
+    REMOTE_LOG_COPY_DISABLE("remote.log.copy.disable", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
+    REMOTE_LOG_DELETE_ON_DISABLE("remote.log.delete.on.disable", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
+    LOCAL_RETENTION_MS("local.retention.ms", "-2", longsFrom(-2), FeatureRange.KAFKA_PARITY),
+    LOCAL_RETENTION_BYTES("local.retention.bytes", "-2", longsFrom(-2), FeatureRange.KAFKA_PARITY);
 
     private final String key;
     private final String defaultValue;
-    private final Function<String, Optional<String>> defect;
+    private final ValidValues validValues;
+    private final int featureLevel;
 
-    TopicConfigKey(String key, String defaultValue, Function<String, Optional<String>> defect) {
+    TopicConfigKey(String key, String defaultValue, ValidValues validValues) {
+        this(key, defaultValue, validValues, 0);
+    }
+
+    TopicConfigKey(String key, String defaultValue, ValidValues validValues, int featureLevel) {
         this.key = key;
         this.defaultValue = defaultValue;
-        this.defect = defect;
+        this.validValues = validValues;
+        this.featureLevel = featureLevel;
     }
 
     public String key() {
@@ -43,6 +78,20 @@ public enum TopicConfigKey {
 
     public String defaultValue() {
         return defaultValue;
+    }
+
+    public ValidValues validValues() {
+        return validValues;
+    }
+
+    /** The lowest feature level at which the key can be set. */
+    public int featureLevel() {
+        return featureLevel;
+    }
+
+    /** False for a key that is only stored and described. */
+    public boolean hasEffect() {
+        return compareTo(FLUSH_MESSAGES) < 0;
     }
 
     /** The value set in {@code configs}, else the default. */
@@ -54,59 +103,90 @@ public enum TopicConfigKey {
         return Arrays.stream(values()).filter(k -> k.key.equals(key)).findFirst();
     }
 
-    /** Validates a key and value, and returns the error message if either is invalid. */
-    public static Optional<String> defect(String key, String value) {
+    /** Why the key cannot be set or deleted at this feature level, where some voters may not know it; else empty. */
+    public static Optional<String> defectOfKey(int featureLevel, String key) {
         Optional<TopicConfigKey> known = named(key);
         if (known.isEmpty()) {
-            return Optional.of("unknown topic config '" + key + "'; valid configs: "
-                    + String.join(
-                            ", ",
-                            Arrays.stream(values()).map(TopicConfigKey::key).toList()));
+            return Optional.of("unknown topic config '" + key + "'; the configs that have an effect: "
+                    + Arrays.stream(values())
+                            .filter(TopicConfigKey::hasEffect)
+                            .map(TopicConfigKey::key)
+                            .collect(Collectors.joining(", ")));
         }
-        return known.get().defect.apply(value).map(text -> key + "=" + value + ": " + text);
+        return needsLevel(key, known.get().featureLevel, featureLevel);
     }
 
-    /** Why the key cannot be set or deleted at this feature level, where some voters may not know it; else empty. */
-    public static Optional<String> unsupportedAt(int featureLevel, String key) {
-        boolean gated =
-                key.equals(MESSAGE_TIMESTAMP_BEFORE_MAX_MS.key) || key.equals(MESSAGE_TIMESTAMP_AFTER_MAX_MS.key);
-        return gated && featureLevel < FeatureRange.CLUSTER_DEFAULTS
-                ? Optional.of(key + " needs feature level " + FeatureRange.CLUSTER_DEFAULTS + ", the cluster is at "
-                        + featureLevel + "; upgrade all nodes, then raise the level")
-                : Optional.empty();
+    /**
+     * Why a topic cannot have this config; empty if it can.
+     *
+     * @param configs the topic's other configs
+     */
+    public static Optional<String> defect(int featureLevel, String key, String value, Map<String, String> configs) {
+        return defectOfKey(featureLevel, key)
+                .or(() -> named(key).flatMap(known -> known.defectOfValue(featureLevel, value, configs)));
     }
 
-    private static Function<String, Optional<String>> oneOf(String... values) {
-        List<String> legal = List.of(values);
-        return value ->
-                legal.contains(value) ? Optional.empty() : Optional.of("must be one of " + String.join(", ", legal));
+    private Optional<String> defectOfValue(int level, String value, Map<String, String> configs) {
+        Optional<String> invalid = validValues.defect(key, value);
+        if (invalid.isPresent()) {
+            return invalid;
+        }
+        if (requestsFsync(value) && !DURABILITY.valueIn(configs).equals(Durability.SYNCED.configValue())) {
+            return Optional.of(key + "=" + value + " is not supported with durability=replicated; create the topic"
+                    + " with durability=synced, which fsyncs every batch");
+        }
+        return wasValidBeforeKafkaParity(value)
+                ? Optional.empty()
+                : needsLevel(key + "=" + value, FeatureRange.KAFKA_PARITY, level);
     }
 
-    private static Function<String, Optional<String>> between(long min, long max) {
-        return value -> {
-            try {
-                long number = Long.parseLong(value);
-                return number >= min && number <= max
-                        ? Optional.empty()
-                        : Optional.of("must be between " + min + " and " + max);
-            } catch (NumberFormatException e) {
-                return Optional.of("must be a whole number between " + min + " and " + max);
-            }
+    /** Whether the value limits how long records may stay without an fsync. */
+    public boolean requestsFsync(String value) {
+        return (this == FLUSH_MS || this == FLUSH_MESSAGES) && !value.equals(defaultValue);
+    }
+
+    /** Older voters reject values outside these ranges, and commands in old logs must replay unchanged. */
+    private boolean wasValidBeforeKafkaParity(String value) {
+        return switch (this) {
+            case MIN_INSYNC_REPLICAS -> Long.parseLong(value) <= Short.MAX_VALUE;
+            case MAX_MESSAGE_BYTES -> Long.parseLong(value) >= 1024;
+            case SEGMENT_BYTES -> Long.parseLong(value) <= 1 << 30;
+            case RETENTION_BYTES -> Long.parseLong(value) >= -1;
+            case FILE_DELETE_DELAY_MS -> Long.parseLong(value) <= Integer.MAX_VALUE;
+            case CLEANUP_POLICY -> !value.isEmpty();
+            default -> true;
         };
     }
 
-    private static Optional<String> policyDefect(String value) {
-        return CleanupPolicy.ofConfigValue(value).isPresent()
+    private static Optional<String> needsLevel(String subject, int needed, int current) {
+        return current >= needed
                 ? Optional.empty()
-                : Optional.of("must be delete, compact, or both, separated by a comma");
+                : Optional.of(subject + " needs feature level " + needed + ", the cluster is at " + current
+                        + "; upgrade all nodes, then raise the level");
     }
 
-    private static Optional<String> shareDefect(String value) {
-        try {
-            double share = Double.parseDouble(value);
-            return share >= 0 && share <= 1 ? Optional.empty() : Optional.of("must be between 0 and 1");
-        } catch (NumberFormatException e) {
-            return Optional.of("must be a number between 0 and 1");
-        }
+    private static final class Values {
+        static final String UNLIMITED = "9223372036854775807";
+        static final ValidValues CODECS = oneOf("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd");
+        static final ValidValues GZIP_LEVELS = new ValidValues(
+                ConfigType.INT,
+                "between 1 and 9, or -1",
+                Pattern.compile("-1|[1-9]").asMatchPredicate());
+        static final ValidValues NO_TIERED_STORAGE =
+                new ValidValues(ConfigType.BOOLEAN, "false, because there is no tiered storage", "false"::equals);
+        static final ValidValues POLICIES = new ValidValues(
+                ConfigType.LIST,
+                "delete, compact, both separated by a comma, or empty",
+                value -> CleanupPolicy.ofConfigValue(value).isPresent());
+        static final ValidValues RATIO = new ValidValues(ConfigType.DOUBLE, "a number between 0 and 1", value -> {
+            double ratio = Double.parseDouble(value);
+            return ratio >= 0 && ratio <= 1;
+        });
+        static final ValidValues REPLICAS = new ValidValues(
+                ConfigType.LIST,
+                "a list of PARTITION:BROKER, or *",
+                Pattern.compile("\\*|(\\d+:\\d+)?+(,(\\d+:\\d+)?+)*+").asMatchPredicate());
+
+        private Values() {}
     }
 }

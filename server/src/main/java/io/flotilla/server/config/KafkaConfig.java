@@ -1,5 +1,10 @@
 package io.flotilla.server.config;
 
+import io.flotilla.model.image.ConfigType;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 /**
  * The settings that apply only to Kafka clients.
  *
@@ -10,5 +15,10 @@ public record KafkaConfig(boolean recompressFetches, boolean autoCreateTopics) {
         return new KafkaConfig(
                 properties.text(ServerKey.KAFKA_FETCH_COMPRESSION_TYPE).equals("producer"),
                 properties.flag(ServerKey.AUTO_CREATE_TOPICS_ENABLE));
+    }
+
+    /** The type of each server key, for DescribeConfigs. */
+    public static Map<String, ConfigType> configTypes() {
+        return Stream.of(ServerKey.values()).collect(Collectors.toUnmodifiableMap(ServerKey::key, ServerKey::type));
     }
 }

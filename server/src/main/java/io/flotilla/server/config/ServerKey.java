@@ -1,6 +1,7 @@
 package io.flotilla.server.config;
 
 import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.Durability;
 import java.util.Arrays;
 import java.util.List;
@@ -510,6 +511,10 @@ public enum ServerKey {
     /** Whether its value must stay out of logs, descriptions and process arguments. */
     public boolean isSecret() {
         return key.endsWith(".password");
+    }
+
+    ConfigType type() {
+        return isSecret() ? ConfigType.PASSWORD : check.type();
     }
 
     public String documentation() {

@@ -1,5 +1,6 @@
 package io.flotilla.server.config;
 
+import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.text.Suggestion;
 import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.input.InputFileException;
@@ -134,7 +135,8 @@ public final class ServerProperties {
             } else {
                 known(name, origin).ifPresent(key -> {
                     origins.put(key, origin);
-                    values.put(key, value.trim());
+                    values.put(
+                            key, key.type() == ConfigType.BOOLEAN ? key.type().normalize(value) : value.trim());
                 });
             }
         });

@@ -1,5 +1,6 @@
 package io.flotilla.server.config;
 
+import io.flotilla.model.image.ConfigType;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -11,6 +12,24 @@ import java.util.regex.Pattern;
 interface ValueCheck {
     /** Empty when the value is legal. */
     Optional<String> defect(String value);
+
+    default ConfigType type() {
+        return ConfigType.STRING;
+    }
+
+    private static ValueCheck typed(ConfigType type, ValueCheck check) {
+        return new ValueCheck() {
+            @Override
+            public Optional<String> defect(String value) {
+                return check.defect(value);
+            }
+
+            @Override
+            public ConfigType type() {
+                return type;
+            }
+        };
+    }
 
     static ValueCheck any() {
         return value -> Optional.empty();
@@ -42,49 +61,54 @@ interface ValueCheck {
 
     static ValueCheck oneOf(String... values) {
         List<String> legal = List.of(values);
-        return value ->
-                legal.contains(value) ? Optional.empty() : Optional.of("must be one of " + String.join(", ", legal));
+        return typed(
+                legal.equals(List.of("true", "false")) ? ConfigType.BOOLEAN : ConfigType.STRING,
+                value -> legal.contains(value)
+                        ? Optional.empty()
+                        : Optional.of("must be one of " + String.join(", ", legal)));
     }
 
     static ValueCheck listOf(String... values) {
         List<String> legal = List.of(values);
-        return value -> {
+        return typed(ConfigType.LIST, value -> {
             List<String> parts =
                     Arrays.stream(value.split(",", -1)).map(String::trim).toList();
             return legal.containsAll(parts)
                     ? Optional.empty()
                     : Optional.of("must be a list of " + String.join(" and ", legal) + ", separated by a comma");
-        };
+        });
     }
 
     /** A bound that can be left out. */
     static ValueCheck positiveOrUnlimited(long max) {
         String range = "must be a whole number between 1 and " + max + ", or -1 for no limit";
         ValueCheck number = between(-1, max);
-        return value -> number.defect(value).isPresent() || value.equals("0") ? Optional.of(range) : Optional.empty();
+        return typed(
+                number.type(),
+                value -> number.defect(value).isPresent() || value.equals("0") ? Optional.of(range) : Optional.empty());
     }
 
     static ValueCheck betweenReal(double min, double max) {
         String range = "must be a number between " + min + " and " + max;
-        return value -> {
+        return typed(ConfigType.DOUBLE, value -> {
             try {
                 double number = Double.parseDouble(value);
                 return number >= min && number <= max ? Optional.empty() : Optional.of(range);
             } catch (NumberFormatException e) {
                 return Optional.of(range);
             }
-        };
+        });
     }
 
     static ValueCheck between(long min, long max) {
         String range = "must be a whole number between " + min + " and " + max;
-        return value -> {
+        return typed(max > Integer.MAX_VALUE ? ConfigType.LONG : ConfigType.INT, value -> {
             try {
                 long number = Long.parseLong(value);
                 return number >= min && number <= max ? Optional.empty() : Optional.of(range);
             } catch (NumberFormatException e) {
                 return Optional.of(range);
             }
-        };
+        });
     }
 }

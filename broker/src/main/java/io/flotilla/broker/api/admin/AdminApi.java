@@ -33,6 +33,7 @@ import io.flotilla.proto.v1.AlterPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.AlterPartitionReassignmentsResponse;
 import io.flotilla.proto.v1.AlterReplicaLogDirsRequest;
 import io.flotilla.proto.v1.AlterReplicaLogDirsResponse;
+import io.flotilla.proto.v1.ConfigEntry;
 import io.flotilla.proto.v1.ConfigResource;
 import io.flotilla.proto.v1.ConfigResourceType;
 import io.flotilla.proto.v1.CreatePartitionsRequest;
@@ -69,6 +70,8 @@ import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
 import io.flotilla.proto.v1.VerifyReplicasResponse;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -250,6 +253,14 @@ public final class AdminApi {
                                         .setError(Errors.toMessage(error))
                                         .build()))
                         .build());
+    }
+
+    /** All configs of a topic with these overrides, which need not exist; none if the caller may not read them. */
+    public List<ConfigEntry> describeNewTopic(
+            String topic, Map<String, String> overrides, MetadataImage image, CallContext caller) {
+        return authorizer.allows(caller, DESCRIBE_CONFIGS, Resource.topic(topic))
+                ? operations.describeNewTopic(overrides, image)
+                : List.of();
     }
 
     public CompletableFuture<ElectLeadersResponse> electLeaders(ElectLeadersRequest request, CallContext caller) {

@@ -25,6 +25,7 @@ import io.flotilla.proto.v1.AlterPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.AlterPartitionReassignmentsResponse;
 import io.flotilla.proto.v1.AlterReplicaLogDirsRequest;
 import io.flotilla.proto.v1.AlterReplicaLogDirsResponse;
+import io.flotilla.proto.v1.ConfigEntry;
 import io.flotilla.proto.v1.CreatePartitionsRequest;
 import io.flotilla.proto.v1.CreatePartitionsResponse;
 import io.flotilla.proto.v1.CreateTopicsRequest;
@@ -54,6 +55,8 @@ import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
 import io.flotilla.proto.v1.VerifyReplicasResponse;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.UUID;
@@ -112,7 +115,7 @@ final class AdminOperations {
         if (invalid.isPresent()) {
             return CompletableFuture.failedFuture(invalid.get().exception());
         }
-        var forwarded = request.toBuilder()
+        var forwarded = ConfigNormalizer.normalize(request).toBuilder()
                 .setRequestId(orRandomId(request.getRequestId()))
                 .build();
         return controller
@@ -135,7 +138,7 @@ final class AdminOperations {
     }
 
     CompletionStage<AlterConfigsResponse> alterConfigs(AlterConfigsRequest request, CallContext caller) {
-        var operation = AdministrativeOperation.newBuilder().setAlterConfigs(request);
+        var operation = AdministrativeOperation.newBuilder().setAlterConfigs(ConfigNormalizer.normalize(request));
         return checked(request, caller)
                 .thenCompose(valid ->
                         administer(operation, request.getRequestId(), caller, AdministrativeResult::getAlterConfigs));
@@ -165,6 +168,10 @@ final class AdminOperations {
 
     CompletableFuture<DescribeConfigsResponse> describeConfigs(DescribeConfigsRequest request, CallContext caller) {
         return revisions.read(request.getMinRevision(), caller, image -> configs.describe(request, image));
+    }
+
+    List<ConfigEntry> describeNewTopic(Map<String, String> overrides, MetadataImage image) {
+        return configs.topic(overrides, image).getEntriesList();
     }
 
     CompletableFuture<ListPartitionReassignmentsResponse> listPartitionReassignments(

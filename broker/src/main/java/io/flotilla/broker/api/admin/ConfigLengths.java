@@ -10,8 +10,8 @@ import java.util.Optional;
  * Limits the length of config keys and values; a number padded with zeros is valid at any length. Checked before a
  * request becomes a command, so that it stays out of the Raft log and stored commands replay unchanged. Stateless.
  */
-final class ConfigLengths {
-    private static final int CHARS_MAX = 256;
+public final class ConfigLengths {
+    public static final int CHARS_MAX = 256;
 
     private ConfigLengths() {}
 

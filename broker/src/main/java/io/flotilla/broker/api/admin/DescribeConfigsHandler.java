@@ -8,7 +8,6 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
-import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.ConfigEntry;
 import io.flotilla.proto.v1.ConfigResource;
@@ -16,12 +15,17 @@ import io.flotilla.proto.v1.ConfigSource;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResponse;
 import io.flotilla.proto.v1.DescribeConfigsResult;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
 /** Handles DescribeConfigs: effective values and their sources, from the metadata and the static config. */
 final class DescribeConfigsHandler {
+    private static final List<String> REPLICATION_FACTORS =
+            List.of(BrokerConfigKey.DEFAULT_REPLICATION_FACTOR.key(), "offsets.topic.replication.factor");
+    private static final int REPLICATION_FACTOR_MAX = 3;
+
     private final StaticBrokerConfig own;
 
     DescribeConfigsHandler(StaticBrokerConfig own) {
@@ -41,7 +45,7 @@ final class DescribeConfigsHandler {
             case CONFIG_RESOURCE_TYPE_TOPIC ->
                 image.topics()
                         .named(resource.getName())
-                        .map(topic -> topic(topic, image.brokerConfigs()))
+                        .map(topic -> topic(topic.configs(), image))
                         .orElseGet(() -> refused(
                                 ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
                                 "there is no topic named '" + resource.getName() + "'"));
@@ -54,7 +58,8 @@ final class DescribeConfigsHandler {
         };
     }
 
-    private DescribeConfigsResult.Builder topic(TopicImage topic, BrokerConfigsImage configs) {
+    DescribeConfigsResult.Builder topic(Map<String, String> overrides, MetadataImage image) {
+        BrokerConfigsImage configs = image.brokerConfigs();
         DescribeConfigsResult.Builder result = DescribeConfigsResult.newBuilder();
         Map<String, ConfigEntry> entries = new TreeMap<>();
         for (TopicConfigKey key : TopicConfigKey.values()) {
@@ -68,16 +73,15 @@ final class DescribeConfigsHandler {
         for (BrokerConfigKey key : BrokerConfigKey.values()) {
             key.topicKey()
                     .map(TopicConfigKey::key)
-                    .filter(topic.defaults()::containsKey)
+                    .filter(image.topics().defaults()::containsKey)
                     .ifPresent(name -> entries.put(name, clusterDefault(name, key, configs)));
         }
-        topic.configs()
-                .forEach((key, value) -> entries.computeIfPresent(
-                        key,
-                        (same, behind) -> behind.toBuilder()
-                                .setValue(value)
-                                .setSource(ConfigSource.CONFIG_SOURCE_DYNAMIC_TOPIC)
-                                .build()));
+        overrides.forEach((key, value) -> entries.computeIfPresent(
+                key,
+                (same, behind) -> behind.toBuilder()
+                        .setValue(value)
+                        .setSource(ConfigSource.CONFIG_SOURCE_DYNAMIC_TOPIC)
+                        .build()));
         return result.addAllEntries(entries.values());
     }
 
@@ -140,7 +144,19 @@ final class DescribeConfigsHandler {
                         key,
                         entry(key, value, ConfigSource.CONFIG_SOURCE_DYNAMIC_BROKER)
                                 .build()));
+        for (String key : REPLICATION_FACTORS) {
+            entries.computeIfPresent(key, (same, entry) -> resolveReplicationFactor(entry, image));
+        }
         return DescribeConfigsResult.newBuilder().addAllEntries(entries.values());
+    }
+
+    /** Tools create topics with the described value, so 0 is replaced with the replication factor that it selects. */
+    private static ConfigEntry resolveReplicationFactor(ConfigEntry entry, MetadataImage image) {
+        int automatic = Math.max(
+                1, Math.min(REPLICATION_FACTOR_MAX, image.brokers().all().size()));
+        return entry.getValue().equals("0")
+                ? entry.toBuilder().setValue(Integer.toString(automatic)).build()
+                : entry;
     }
 
     private DescribeConfigsResult.Builder elsewhere(String name, MetadataImage image) {

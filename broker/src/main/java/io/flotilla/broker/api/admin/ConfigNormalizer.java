@@ -1,0 +1,48 @@
+package io.flotilla.broker.api.admin;
+
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.image.ValidValues;
+import io.flotilla.proto.v1.AlterConfigsRequest;
+import io.flotilla.proto.v1.ConfigAlteration;
+import io.flotilla.proto.v1.ConfigChange;
+import io.flotilla.proto.v1.CreateTopicsRequest;
+import io.flotilla.proto.v1.NewTopic;
+
+/**
+ * Rewrites config values as Kafka parses them, before a request becomes a command. Voters of every version therefore
+ * see only one spelling of each value. Stateless.
+ */
+final class ConfigNormalizer {
+    private ConfigNormalizer() {}
+
+    static CreateTopicsRequest normalize(CreateTopicsRequest request) {
+        CreateTopicsRequest.Builder normalized = request.toBuilder();
+        for (NewTopic.Builder topic : normalized.getTopicsBuilderList()) {
+            topic.build().getConfigsMap().forEach((key, value) -> topic.putConfigs(key, normalize(key, value)));
+        }
+        return normalized.build();
+    }
+
+    static AlterConfigsRequest normalize(AlterConfigsRequest request) {
+        AlterConfigsRequest.Builder normalized = request.toBuilder();
+        for (ConfigAlteration.Builder alteration : normalized.getAlterationsBuilderList()) {
+            for (ConfigChange.Builder change : alteration.getChangesBuilderList()) {
+                if (change.hasValue()) {
+                    change.setValue(normalize(change.getKey(), change.getValue()));
+                }
+            }
+        }
+        return normalized.build();
+    }
+
+    /** A name that both topics and brokers have has one type. */
+    private static String normalize(String key, String value) {
+        return TopicConfigKey.named(key)
+                .map(TopicConfigKey::validValues)
+                .or(() -> BrokerConfigKey.named(key).map(BrokerConfigKey::validValues))
+                .map(ValidValues::type)
+                .map(type -> type.normalize(value))
+                .orElse(value);
+    }
+}
