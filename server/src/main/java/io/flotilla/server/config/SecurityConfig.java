@@ -1,6 +1,7 @@
 package io.flotilla.server.config;
 
 import com.google.common.base.Splitter;
+import com.google.common.collect.ImmutableSet;
 import io.flotilla.broker.security.Authenticator;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.client.internal.security.StoreFile;
@@ -18,6 +19,7 @@ import javax.security.auth.x500.X500Principal;
  * A node's TLS, authentication and ACL settings.
  *
  * @param nodeSubject the attributes that mark a node's certificate, in the form of RFC 2253
+ * @param tlsHosts the hosts that the TLS listeners advertise
  * @param mechanisms of a SASL_SSL listener
  */
 public record SecurityConfig(
@@ -26,6 +28,7 @@ public record SecurityConfig(
         StoreFile trustStore,
         String clientAuth,
         String nodeSubject,
+        Set<String> tlsHosts,
         List<String> mechanisms,
         Optional<Jwks> jwks,
         Authorizer.Settings acls) {
@@ -48,6 +51,11 @@ public record SecurityConfig(
             return client.isTls() || http.isTls() || internal.isTls();
         }
 
+        /** Raft has the protocol of INTERNAL. */
+        Protocol of(String listener) {
+            return listener.equals("CLIENT") ? client : internal;
+        }
+
         public boolean acceptsPlaintext() {
             return !migrationPhase.equals("none");
         }
@@ -60,7 +68,7 @@ public record SecurityConfig(
     /** Which bearer tokens are valid. */
     public record Jwks(String url, String issuer, Set<String> audiences, String userClaim, int clockSkewSeconds) {}
 
-    static SecurityConfig of(ServerProperties properties) {
+    static SecurityConfig of(ServerProperties properties, NodeConfig.Listeners listeners) {
         Map<String, Protocol> named = protocols(properties.text(ServerKey.LISTENER_SECURITY_PROTOCOL_MAP));
         Protocol client = named.getOrDefault("CLIENT", Protocol.PLAINTEXT);
         UnaryOperator<String> values =
@@ -73,16 +81,21 @@ public record SecurityConfig(
                         Set.copyOf(split(properties.text(ServerKey.SASL_OAUTHBEARER_EXPECTED_AUDIENCE), ',')),
                         properties.text(ServerKey.SASL_OAUTHBEARER_SUB_CLAIM_NAME),
                         properties.number(ServerKey.SASL_OAUTHBEARER_CLOCK_SKEW_SECONDS)));
+        var protocols = new Protocols(
+                client,
+                named.getOrDefault("HTTP", client),
+                named.getOrDefault("INTERNAL", Protocol.PLAINTEXT),
+                properties.text(ServerKey.SECURITY_MIGRATION_PHASE));
         return new SecurityConfig(
-                new Protocols(
-                        client,
-                        named.getOrDefault("HTTP", client),
-                        named.getOrDefault("INTERNAL", Protocol.PLAINTEXT),
-                        properties.text(ServerKey.SECURITY_MIGRATION_PHASE)),
+                protocols,
                 StoreFile.of(StoreFile.KEYSTORE, values),
                 StoreFile.of(StoreFile.TRUSTSTORE, values),
                 properties.text(ServerKey.SSL_CLIENT_AUTH),
                 properties.text(ServerKey.SSL_NODE_SUBJECT),
+                listeners.advertised().entrySet().stream()
+                        .filter(listener -> protocols.of(listener.getKey()).isTls())
+                        .map(listener -> listener.getValue().host())
+                        .collect(ImmutableSet.toImmutableSet()),
                 split(properties.text(ServerKey.SASL_ENABLED_MECHANISMS), ',').stream()
                         .filter(name -> jwks.isPresent()
                                 || (properties.isGiven(ServerKey.SASL_ENABLED_MECHANISMS)
@@ -139,7 +152,7 @@ public record SecurityConfig(
     public List<String> warnings(NodeConfig.Listeners listeners) {
         List<String> open = new ArrayList<>();
         listeners.bound().forEach((name, endpoint) -> {
-            Protocol protocol = name.equals("CLIENT") ? protocols.client() : protocols.internal();
+            Protocol protocol = protocols.of(name);
             if ((!protocol.isTls() || protocols.acceptsPlaintext())
                     && !endpoint.host().matches("localhost|127\\..*|::1|\\[::1]")) {
                 open.add(name + "://" + endpoint);

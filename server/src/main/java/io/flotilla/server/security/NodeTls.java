@@ -53,7 +53,9 @@ final class NodeTls implements MetricGroup {
         this.nodeAttributes = attributes(new X500Principal(config.nodeSubject()));
         this.hasTrustStore = config.trustStore().isSet();
         boolean mutual = config.protocols().internal().isTls();
-        this.material = new KeyMaterial(config.keyStore(), config.trustStore(), own -> {
+        var rotation = new CertificateRotation(config.tlsHosts(), mutual, clock);
+        this.material = new KeyMaterial(config.keyStore(), config.trustStore(), (chain, trust) -> {
+            X509Certificate own = chain.get(0);
             if (own.getNotAfter().toInstant().toEpochMilli() < clock.wallMs()) {
                 throw new CertificateException(
                         "its certificate expired at " + own.getNotAfter().toInstant());
@@ -61,6 +63,7 @@ final class NodeTls implements MetricGroup {
             if (mutual) {
                 requireNode(own);
             }
+            rotation.accept(chain, trust);
         });
         var warning = new ThrottledWarning(NodeTls.class, clock);
         var nodes = material.trustManager(
@@ -126,6 +129,11 @@ final class NodeTls implements MetricGroup {
         }
     }
 
+    /** The CAs of the trust store, or the JVM's without one. */
+    List<X509Certificate> authorities() {
+        return material.authorities();
+    }
+
     /** Blocks on the files. */
     void reload() {
         try {
@@ -151,7 +159,7 @@ final class NodeTls implements MetricGroup {
         }
         readings.gauge(
                 "tls_reload_failing",
-                "1 while a changed key store or trust store cannot be loaded.",
+                "1 while a changed key store or trust store is invalid, and the earlier ones stay in use.",
                 reloadFailure.isEmpty() ? 0 : 1);
     }
 

@@ -54,7 +54,7 @@ public final class SecureChannels implements ClientInterceptor {
     /** Throws IllegalArgumentException if a file cannot be loaded. */
     SecureChannels(Settings settings) {
         try {
-            this.material = new KeyMaterial(settings.keyStore(), settings.trustStore(), certificate -> {});
+            this.material = new KeyMaterial(settings.keyStore(), settings.trustStore(), (chain, trust) -> {});
             this.context = GrpcSslContexts.forClient()
                     .keyManager(material.keyManager())
                     .trustManager(material.trustManager(

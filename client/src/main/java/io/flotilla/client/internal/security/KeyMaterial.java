@@ -6,6 +6,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.KeyStoreException;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
@@ -19,13 +20,14 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /** The current contents of a key store and a trust store. Handshakes after a reload use the new ones. Thread-safe. */
 public final class KeyMaterial {
     private final StoreFile keyStore;
     private final StoreFile trustStore;
-    private final PeerCheck ownCheck;
+    private final OwnCheck ownCheck;
     private volatile Loaded current;
 
     /** A handshake that began before a reload still finds its key. */
@@ -36,15 +38,20 @@ public final class KeyMaterial {
         void check(X509Certificate certificate) throws CertificateException;
     }
 
+    /** A condition on the key store's chain, given the CAs that are loaded with it. */
+    public interface OwnCheck {
+        void check(List<X509Certificate> chain, X509TrustManager trust) throws GeneralSecurityException;
+    }
+
     private record Loaded(
             int generation, List<ByteBuffer> files, Optional<StoreFile.KeyEntry> key, X509ExtendedTrustManager trust) {}
 
     /**
      * Loads both files. Without a trust store, it trusts the JVM's CAs.
      *
-     * @param ownCheck must hold for the key store's certificate
+     * @param ownCheck must hold for the stores; it runs last, so stores that pass it are used
      */
-    public KeyMaterial(StoreFile keyStore, StoreFile trustStore, PeerCheck ownCheck) throws IOException {
+    public KeyMaterial(StoreFile keyStore, StoreFile trustStore, OwnCheck ownCheck) throws IOException {
         this.keyStore = keyStore;
         this.trustStore = trustStore;
         this.ownCheck = ownCheck;
@@ -73,26 +80,32 @@ public final class KeyMaterial {
         Optional<StoreFile.KeyEntry> key =
                 keyStore.isSet() ? Optional.of(keyStore.key(files.get(0).array())) : Optional.empty();
         try {
+            X509ExtendedTrustManager trust = trusting(
+                    trustStore.isSet() ? trustStore.certificates(files.get(1).array()) : List.of());
             if (key.isPresent()) {
-                X509Certificate own = key.get().chain().get(0);
-                ownCheck.check(own);
+                ownCheck.check(key.get().chain(), trust);
             }
-            KeyStore anchors = null;
-            if (trustStore.isSet()) {
-                anchors = KeyStore.getInstance("PKCS12");
-                anchors.load(null, null);
-                for (X509Certificate certificate :
-                        trustStore.certificates(files.get(1).array())) {
-                    anchors.setCertificateEntry("ca-" + anchors.size(), certificate);
-                }
-            }
-            TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            factory.init(anchors);
-            return new Loaded(generation, files, key, (X509ExtendedTrustManager) factory.getTrustManagers()[0]);
+            return new Loaded(generation, files, key, trust);
         } catch (GeneralSecurityException e) {
             throw new IOException(
                     "ssl.keystore.location=" + keyStore.location() + " cannot be used: " + e.getMessage(), e);
         }
+    }
+
+    /** Trusts these CAs, or the JVM's if there are none. */
+    public static X509ExtendedTrustManager trusting(List<X509Certificate> authorities) throws GeneralSecurityException {
+        KeyStore anchors = KeyStore.getInstance("PKCS12");
+        try {
+            anchors.load(null, null);
+        } catch (IOException e) {
+            throw new KeyStoreException(e);
+        }
+        for (X509Certificate certificate : authorities) {
+            anchors.setCertificateEntry("ca-" + anchors.size(), certificate);
+        }
+        TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        factory.init(authorities.isEmpty() ? null : anchors);
+        return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
     }
 
     /** Empty without a key store. */
