@@ -104,3 +104,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses its earlier certificates, and would fail to restart"
           runbook: docs/security.md#rotation
+      - alert: FlotillaJwksRefreshFailing
+        expr: flotilla_jwks_refresh_failing > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot fetch the JWKS, and checks tokens against its earlier keys"
+          runbook: docs/security.md#jwt

@@ -23,6 +23,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -38,6 +39,7 @@ public final class NodeSecurity implements MetricGroup {
 
     private final SecurityConfig config;
     private final Optional<NodeTls> tls;
+    private final Optional<JwksCache> jwks;
     private final Authorizer authorizer;
     private final ClientSecurity clients;
     private final ClientSecurity http;
@@ -54,9 +56,13 @@ public final class NodeSecurity implements MetricGroup {
         AuditLog audit =
                 protocols.usesTls() || config.acls().enabled() ? AuditLog.toLogger(clock) : Authorizer.DISABLED.audit();
         this.authorizer = new Authorizer(config.acls(), this::metadata, audit);
-        Optional<TokenVerifier> tokens = config.jwks().isPresent()
-                ? Optional.of(new JwtVerifier(config.jwks().get()))
+        Supplier<List<X509Certificate>> authorities =
+                () -> tls.map(NodeTls::authorities).orElse(List.of());
+        this.jwks = config.jwks().isPresent()
+                ? Optional.of(new JwksCache(config.jwks().get().url(), authorities, clock))
                 : Optional.empty();
+        Optional<TokenVerifier> tokens =
+                jwks.map(keys -> new JwtVerifier(config.jwks().orElseThrow(), keys));
         var quotas = new ClientQuotas(this::metadata, clock);
         Function<SecurityConfig.Protocol, ClientSecurity> listener = protocol -> {
             var settings = new Authenticator.Settings(
@@ -146,6 +152,7 @@ public final class NodeSecurity implements MetricGroup {
     @Override
     public void read(Readings readings) {
         tls.ifPresent(contexts -> contexts.read(readings));
+        jwks.ifPresent(keys -> keys.read(readings));
         readings.counter(
                 "authentication_failures_total",
                 "Rejected logins, certificates and plaintext requests.",
