@@ -71,7 +71,14 @@ public final class Broker {
         StaticConfigs statics = new StaticConfigs(config);
         this.applied = new AppliedMetadata(
                 base.ports.metadataLoop(),
-                List.of(engine.replicas(), groups.listener(), base.image, watch, base.run, statics),
+                List.of(
+                        engine.replicas(),
+                        groups.listener(),
+                        base.image,
+                        watch,
+                        base.run,
+                        statics,
+                        groups.offsetsTopicGrower()),
                 statics.forBroker());
         long sessionNanos = TimeUnit.MILLISECONDS.toNanos(config.replication().sessionTimeoutMs());
         HealthReporter health =

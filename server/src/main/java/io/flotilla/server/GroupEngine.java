@@ -5,6 +5,7 @@ import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.group.GroupLagCollector;
 import io.flotilla.broker.api.group.GroupRequestRouter;
 import io.flotilla.broker.api.group.OffsetsTopicCreator;
+import io.flotilla.broker.api.group.OffsetsTopicGrower;
 import io.flotilla.broker.api.group.PartitionLagClient;
 import io.flotilla.broker.coordinator.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.OffsetsPartitions;
@@ -75,6 +76,13 @@ final class GroupEngine {
     /** Must hear of the metadata before those who look up coordinators in it. */
     MetadataListener listener() {
         return shards;
+    }
+
+    MetadataListener offsetsTopicGrower() {
+        return new OffsetsTopicGrower(
+                new GrpcControllerForwarder(base.ports.control(), base.clock, base.controller),
+                base.ports.metadataLoop(),
+                base.config.groups().offsets().replicationFactor());
     }
 
     MetricGroup metrics() {

@@ -66,6 +66,7 @@ final class Administration {
                 }
             }
             case ALTER_SECURITY -> answer = AlterSecurity.decide(draft, operation.getAlterSecurity());
+            case GROW_OFFSETS_TOPIC -> answer = GrowOffsetsTopic.decide(draft);
             default -> {
                 return Decision.reject(ErrorCode.INVALID_REQUEST, "this version does not support the operation type");
             }
@@ -80,7 +81,11 @@ final class Administration {
 
     /** Why the operation is refused as a whole. */
     private static Optional<Decision> refusal(MetadataImage image, AdministrativeOperation operation) {
-        int level = operation.hasAlterSecurity() ? FeatureRange.SECURITY : FeatureRange.OPERATIONS;
+        int level = switch (operation.getOperationCase()) {
+            case ALTER_SECURITY -> FeatureRange.SECURITY;
+            case GROW_OFFSETS_TOPIC -> FeatureRange.KAFKA_PARITY;
+            default -> FeatureRange.OPERATIONS;
+        };
         if (image.featureLevel() < level && operation.getOperationCase() != OperationCase.UPDATE_FEATURES) {
             return Optional.of(Decision.reject(
                     ErrorCode.UNSUPPORTED_VERSION,

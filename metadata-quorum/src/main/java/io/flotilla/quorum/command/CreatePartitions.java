@@ -4,7 +4,6 @@ import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
-import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.wire.Errors;
@@ -14,7 +13,6 @@ import io.flotilla.proto.v1.CreatePartitionsRequest;
 import io.flotilla.proto.v1.CreatePartitionsResponse;
 import io.flotilla.proto.v1.CreatePartitionsResult;
 import io.flotilla.proto.v1.NewPartitions;
-import io.flotilla.quorum.placement.ReplicaPlacement;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -62,7 +60,7 @@ final class CreatePartitions {
                         .sorted((a, b) -> Integer.compare(a.getPartition(), b.getPartition()))
                         .map(AddedPartition::getBrokerIdsList)
                         .toList()
-                : ReplicaPlacement.place(draft.image().placeable(), added, replicationFactor(topic), seed);
+                : AutomaticAssignment.assign(draft.image(), added, replicationFactor(topic), seed);
     }
 
     private static void create(Draft draft, String name, List<List<Integer>> placed) {
@@ -108,18 +106,7 @@ final class CreatePartitions {
         }
         return wish.getAssignmentsCount() > 0
                 ? defectOfAssignments(draft, topic, wish)
-                : defectOfRoom(draft.image().placeable(), topic);
-    }
-
-    private static Optional<FlotillaError> defectOfRoom(List<BrokerRegistration> brokers, TopicImage topic) {
-        int wanted = replicationFactor(topic);
-        return wanted <= brokers.size()
-                ? Optional.empty()
-                : refused(
-                        ErrorCode.INVALID_REPLICATION_FACTOR,
-                        "partitions of topic '" + topic.name() + "' have " + wanted + " replicas, and only "
-                                + brokers.size() + " brokers are in service and not cordoned; start more brokers, or"
-                                + " name the replicas");
+                : AutomaticAssignment.check(draft.image(), replicationFactor(topic));
     }
 
     private static Optional<FlotillaError> defectOfAssignments(Draft draft, TopicImage topic, NewPartitions wish) {

@@ -10,7 +10,6 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.AssignedReplicas;
 import io.flotilla.proto.internal.v1.TopicDefaults;
 import io.flotilla.proto.internal.v1.TopicToCreate;
-import io.flotilla.quorum.placement.ReplicaPlacement;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,8 +24,6 @@ final class NewTopic {
 
     /** Most partitions that one request can create; keeps a revision and its answer to a few megabytes. */
     static final int PARTITIONS_AT_ONCE_MAX = 20_000;
-
-    private static final int DEFAULT_REPLICATION_FACTOR_MAX = 3;
 
     private final MetadataImage image;
     private final TopicToCreate wish;
@@ -98,7 +95,7 @@ final class NewTopic {
                         .sorted((a, b) -> Integer.compare(a.getPartition(), b.getPartition()))
                         .map(AssignedReplicas::getBrokerIdsList)
                         .toList()
-                : ReplicaPlacement.place(image.placeable(), partitions(), replicationFactor(), seed);
+                : AutomaticAssignment.assign(image, partitions(), replicationFactor(), seed);
     }
 
     /** How many partitions the topic gets. */
@@ -116,7 +113,7 @@ final class NewTopic {
         }
         return defaults.getReplicationFactor() != 0
                 ? defaults.getReplicationFactor()
-                : Math.min(DEFAULT_REPLICATION_FACTOR_MAX, image.brokers().all().size());
+                : image.defaultReplicationFactor();
     }
 
     private Optional<FlotillaError> defectOfCounts() {
@@ -126,20 +123,11 @@ final class NewTopic {
                     "topic '" + name() + "' cannot have " + partitions() + " partitions; 1 to " + PARTITIONS_MAX
                             + " are allowed");
         }
-        int eligible = image.placeable().size();
-        if (replicationFactor() < 0 || (replicationFactor() == 0 && eligible > 0)) {
+        if (replicationFactor() < 0) {
             return refused(
                     ErrorCode.INVALID_REPLICATION_FACTOR, "replication factor " + replicationFactor() + " is below 1");
         }
-        if (eligible == 0 || replicationFactor() > eligible) {
-            return refused(
-                    ErrorCode.INVALID_REPLICATION_FACTOR,
-                    "replication factor " + replicationFactor()
-                            + " is larger than the number of brokers in service that are not cordoned, "
-                            + eligible + " of " + image.brokers().all().size()
-                            + " registered; start more brokers or ask for fewer replicas");
-        }
-        return Optional.empty();
+        return AutomaticAssignment.check(image, replicationFactor());
     }
 
     private Optional<FlotillaError> defectOfAssignments() {

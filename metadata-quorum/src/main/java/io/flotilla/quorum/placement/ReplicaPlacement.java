@@ -44,6 +44,31 @@ public final class ReplicaPlacement {
         return placed;
     }
 
+    /**
+     * Chooses {@code count} of the candidates to join the present brokers, preferring racks that are not used yet.
+     *
+     * @param candidates at least {@code count}, none of them present
+     * @param rotation consecutive values spread the choice over equally good candidates
+     */
+    public static List<BrokerRegistration> extend(
+            List<BrokerRegistration> present, List<BrokerRegistration> candidates, int count, long rotation) {
+        Set<String> racks = new TreeSet<>();
+        present.forEach(broker -> racks.add(rackOf(broker)));
+        List<BrokerRegistration> remaining = new ArrayList<>(candidates);
+        Collections.rotate(remaining, Math.floorMod(rotation, remaining.size()));
+        List<BrokerRegistration> chosen = new ArrayList<>(count);
+        while (chosen.size() < count) {
+            BrokerRegistration next = remaining.stream()
+                    .filter(broker -> !racks.contains(rackOf(broker)))
+                    .findFirst()
+                    .orElse(remaining.get(0));
+            remaining.remove(next);
+            racks.add(rackOf(next));
+            chosen.add(next);
+        }
+        return chosen;
+    }
+
     /** A broker, its place in the ring, and how many replicas it got so far. */
     private static final class Candidate {
         private final int brokerId;

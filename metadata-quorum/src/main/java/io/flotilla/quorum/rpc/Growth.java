@@ -41,7 +41,7 @@ final class Growth {
      */
     private static boolean canWait(AdministrativeOperation operation) {
         return switch (operation.getOperationCase()) {
-            case CREATE_PARTITIONS -> true;
+            case CREATE_PARTITIONS, GROW_OFFSETS_TOPIC -> true;
             case ALTER_PARTITION_REASSIGNMENTS ->
                 operation.getAlterPartitionReassignments().getReassignmentsList().stream()
                         .anyMatch(move -> move.getTargetCount() > 0);

@@ -6,6 +6,7 @@ import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.CommandResult;
+import io.flotilla.proto.internal.v1.GrowOffsetsTopicOperation;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.AlterPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.ConfigAlteration;
@@ -100,6 +101,10 @@ final class Operations {
                 .getChangesBuilder(0)
                 .clearValue();
         return config;
+    }
+
+    static AdministrativeOperation.Builder growOffsetsTopic() {
+        return AdministrativeOperation.newBuilder().setGrowOffsetsTopic(GrowOffsetsTopicOperation.getDefaultInstance());
     }
 
     static AdministrativeOperation.Builder upgrade() {

@@ -205,7 +205,8 @@ class OperatorsTest {
                 .isEqualTo("UNKNOWN_TOPIC_OR_PARTITION");
         assertThat(grow(assigned(List.of(1, 2))).getError().getReason()).isEqualTo("INVALID_REPLICA_ASSIGNMENT");
         assertThat(grow(assigned(List.of(1, 2, 9))).getError().getReason()).isEqualTo("INVALID_REPLICA_ASSIGNMENT");
-        cluster.fence(1, 2);
+        alter(Operations.brokerConfig(1, "cordoned.log.dirs", "*"));
+        alter(Operations.brokerConfig(2, "cordoned.log.dirs", "*"));
         assertThat(grow(Operations.partitions("orders", 2)).getError().getReason())
                 .isEqualTo("INVALID_REPLICATION_FACTOR");
         assertThat(topic().partitions()).hasSize(1);

@@ -176,6 +176,10 @@ class RepetitionTest {
                         .setUpdateFeatures(UpdateFeaturesRequest.newBuilder().setLevel(7))));
                 yield AdministrativeOperation.newBuilder().setAlterSecurity(AlterSecurityTest.creating(0, 1));
             }
+            case GROW_OFFSETS_TOPIC -> {
+                cluster.topic("__consumer_offsets", Map.of(), 1);
+                yield Operations.growOffsetsTopic();
+            }
             case OPERATION_NOT_SET -> throw new AssertionError("not an operation");
         };
     }

@@ -2,7 +2,6 @@ package io.flotilla.quorum.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
@@ -46,19 +45,6 @@ class TopicsTest {
         });
         assertThat(result.getTopic().getPartitionsCount()).isEqualTo(4);
         assertThat(result.getTopic().getId()).isEqualTo(Ids.bytes(topic.id()));
-    }
-
-    @Test
-    void moreReplicasThanBrokersInServiceAreRefusedWithBothNumbers() {
-        cluster.fence(3);
-
-        CreateTopicResult result = only(TestCluster.create(cluster.newTopic("orders")));
-
-        assertThat(result.getError().getReason()).isEqualTo(ErrorCode.INVALID_REPLICATION_FACTOR.name());
-        assertThat(result.getError().getMessage())
-                .contains("replication factor 3")
-                .contains("2 of 3 registered");
-        assertThat(cluster.image().topics().count()).isZero();
     }
 
     @Test

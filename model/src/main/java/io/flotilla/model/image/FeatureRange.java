@@ -32,6 +32,7 @@ public record FeatureRange(int min, int max) {
      * <ul>
      *   <li>Topics store all of Kafka's configs, with Kafka's ranges.
      *   <li>New partitions may have replicas on brokers that are out of service.
+     *   <li>The default replication factor does not count cordoned brokers, and the offsets topic grows to it.
      * </ul>
      */
     public static final int KAFKA_PARITY = 8;

@@ -26,6 +26,8 @@ public record MetadataImage(
         long nextProducerId,
         RequestsImage requests,
         SecurityImage security) {
+    private static final int DEFAULT_REPLICATION_FACTOR_MAX = 3;
+
     /** Nothing is known. */
     public static final MetadataImage EMPTY = new MetadataImage(
             "",
@@ -195,5 +197,35 @@ public record MetadataImage(
         return brokers.eligible().stream()
                 .filter(broker -> !brokerConfigs.cordons(broker.brokerId()))
                 .toList();
+    }
+
+    /** The registered brokers that are not cordoned, in service or not; in the order of their ids. */
+    public List<BrokerRegistration> uncordoned() {
+        return brokers.all().stream()
+                .filter(broker -> !brokerConfigs.cordons(broker.brokerId()))
+                .toList();
+    }
+
+    /** The replication factor that a configured value of 0 stands for. */
+    public int defaultReplicationFactor() {
+        int usable = featureLevel >= FeatureRange.KAFKA_PARITY
+                ? uncordoned().size()
+                : brokers.all().size();
+        return Math.min(DEFAULT_REPLICATION_FACTOR_MAX, usable);
+    }
+
+    /**
+     * How many replicas can be added to the partition now, on placeable brokers, without exceeding the default
+     * replication factor; 0 during a reassignment.
+     */
+    public int replicasToAdd(PartitionState partition) {
+        int missing = defaultReplicationFactor() - partition.replicas().size();
+        if (missing <= 0 || partition.plan().reassigns()) {
+            return 0;
+        }
+        return (int) placeable().stream()
+                .filter(broker -> partition.replica(broker.brokerId()).isEmpty())
+                .limit(missing)
+                .count();
     }
 }

@@ -405,7 +405,7 @@ public enum ServerKey {
             "offsets.topic.replication.factor",
             "0",
             ValueCheck.between(0, Short.MAX_VALUE),
-            "initial replication factor of __consumer_offsets; 0 means min(3, brokers)"),
+            "initial replication factor of __consumer_offsets; 0 means min(3, brokers), and grows as brokers join"),
     OFFSETS_RETENTION_MINUTES(
             "offsets.retention.minutes",
             "10080",

@@ -206,7 +206,7 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
         return Objects.requireNonNull(admin().describeTopics(List.of(name)).get(name));
     }
 
-    /** The first coordinator lookup creates __consumer_offsets, which fails once too few brokers are running. */
+    /** Creates __consumer_offsets with a coordinator lookup, and waits until all its replicas are in sync. */
     public void createOffsetsTopic() {
         try (Consumer consumer = new Consumer(config(Map.of("group.id", "flotilla-test-kit")))) {
             consumer.committed(Set.of(new TopicPartition(InternalTopics.CONSUMER_OFFSETS, 0)), READY);

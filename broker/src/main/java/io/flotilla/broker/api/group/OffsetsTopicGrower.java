@@ -1,0 +1,86 @@
+package io.flotilla.broker.api.group;
+
+import io.flotilla.broker.api.CallbackFuture;
+import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.metadata.MetadataChange;
+import io.flotilla.broker.metadata.MetadataListener;
+import io.flotilla.broker.peer.ControllerForwarder;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
+import io.flotilla.proto.internal.v1.AdministrativeResult;
+import io.flotilla.proto.internal.v1.GrowOffsetsTopicOperation;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the controller to add replicas to an offsets topic that was created before all brokers had registered. Brokers
+ * ask because the controller does not know offsets.topic.replication.factor. Owned by the metadata loop.
+ */
+public final class OffsetsTopicGrower implements MetadataListener {
+    private static final Logger LOG = LoggerFactory.getLogger(OffsetsTopicGrower.class);
+    private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final ControllerForwarder controller;
+    private final ControlLoop loop;
+    private final boolean enabled;
+    private MetadataImage image = MetadataImage.EMPTY;
+    private boolean pending;
+
+    /** @param replicationFactor offsets.topic.replication.factor; any value but 0 disables growth */
+    public OffsetsTopicGrower(ControllerForwarder controller, ControlLoop loop, int replicationFactor) {
+        this.controller = controller;
+        this.loop = loop;
+        this.enabled = replicationFactor == 0;
+    }
+
+    @Override
+    public void onChange(MetadataChange change) {
+        image = change.after();
+        maybeGrow();
+    }
+
+    private void maybeGrow() {
+        if (!enabled || pending || image.featureLevel() < FeatureRange.KAFKA_PARITY || !canGrow()) {
+            return;
+        }
+        pending = true;
+        AdministrativeOperation operation = AdministrativeOperation.newBuilder()
+                .setGrowOffsetsTopic(GrowOffsetsTopicOperation.getDefaultInstance())
+                .build();
+        controller
+                .administer(operation, CallContext.internal("group-coordinator"))
+                .whenComplete(this::onResponse);
+    }
+
+    private boolean canGrow() {
+        return image.topics().named(InternalTopics.CONSUMER_OFFSETS).stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .anyMatch(partition -> image.replicasToAdd(partition) > 0);
+    }
+
+    /** Any thread. */
+    private void onResponse(@Nullable AdministrativeResult result, @Nullable Throwable failure) {
+        if (failure != null) {
+            LOG.warn(
+                    "Failed to add replicas to {}, will retry: {}",
+                    InternalTopics.CONSUMER_OFFSETS,
+                    StatusErrors.ofFailure(CallbackFuture.cause(failure)));
+        } else if (result != null && result.getGrowOffsetsTopic().getPartitions() > 0) {
+            LOG.info(
+                    "Adding replicas to {} partitions of {} to reach the default replication factor",
+                    result.getGrowOffsetsTopic().getPartitions(),
+                    InternalTopics.CONSUMER_OFFSETS);
+        }
+        loop.after(failure == null ? RECHECK_NANOS : RETRY_NANOS, () -> {
+            pending = false;
+            maybeGrow();
+        });
+    }
+}
