@@ -101,6 +101,38 @@ class ClassicGroupsTest {
     }
 
     @Test
+    void aStaticMemberThatRestartsDuringARebalanceIsNotFencedByAFailover() {
+        join("old", "", "pod-0", "range");
+        sync("old", 1, "old");
+        join("b", "", null, "range");
+        assertThat(joined(join("new", "", "pod-0", "range")).generation().id()).isEqualTo(2);
+
+        story.failOver();
+
+        assertThat(staticHeartbeat("new", 2)).isEqualTo(ErrorCode.ILLEGAL_GENERATION);
+        assertThat(staticHeartbeat("old", 1)).isEqualTo(ErrorCode.FENCED_INSTANCE_ID);
+        assertThat(joined(join("", "new", "pod-0", "range")).generation().leader())
+                .isEqualTo("new");
+    }
+
+    @Test
+    void aStaticMemberThatWasRemovedAndJoinedAgainIsNotFencedByAFailover() {
+        stable("a");
+        join("old", "", "pod-0", "range");
+        join("a", "a", null, "range");
+        sync("a", 2, "a", "old");
+        story.take(story.core()
+                .leaveClassic(Story.GROUP, List.of(new MemberIdentity("", Optional.of("pod-0"))), story.now()));
+        long again = join("new", "", "pod-0", "range");
+        join("a", "a", null, "range");
+        assertThat(joined(again).generation().id()).isEqualTo(3);
+
+        story.failOver();
+
+        assertThat(staticHeartbeat("new", 3)).isEqualTo(ErrorCode.ILLEGAL_GENERATION);
+    }
+
+    @Test
     void theGroupUsesAProtocolThatAllSupport() {
         join("a", "", null, "sticky", "range");
         assertThat(error(join("c", "", null, "other"))).isEqualTo(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
@@ -203,6 +235,12 @@ class ClassicGroupsTest {
 
     private ErrorCode heartbeat(String id, int generation) {
         var member = new MemberIdentity(id, Optional.empty());
+        return Story.refusal(story.core().heartbeatClassic(Story.GROUP, member, generation, story.now()))
+                .code();
+    }
+
+    private ErrorCode staticHeartbeat(String id, int generation) {
+        var member = new MemberIdentity(id, Optional.of("pod-0"));
         return Story.refusal(story.core().heartbeatClassic(Story.GROUP, member, generation, story.now()))
                 .code();
     }

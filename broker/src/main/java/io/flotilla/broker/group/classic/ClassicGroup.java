@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One group of Kafka's classic protocol, with the transitions of Kafka's {@code ClassicGroup}. A generation is stored
  * only once it has an assignment or no members. A failover returns to the last stored one, and members of a later
- * generation then rejoin. One thread.
+ * generation then rejoin. It is rewritten when one of its static members gets a new id. One thread.
  */
 public final class ClassicGroup {
     private static final long NEVER = Long.MAX_VALUE;
@@ -26,6 +26,9 @@ public final class ClassicGroup {
     private final ClassicSettings settings;
     private final long initialDelayNanos;
     private final ClassicMembers members = new ClassicMembers();
+    /** What a failover would return to. */
+    private Generation stored;
+
     private ClassicState state;
     private String protocolType;
     private int generation;
@@ -42,6 +45,7 @@ public final class ClassicGroup {
     /** Resumes a stored generation. Each member has its session timeout to find the new coordinator. */
     public ClassicGroup(Generation stored, ClassicSettings settings, int initialDelayMs, long nowNanos) {
         this.settings = settings;
+        this.stored = stored;
         this.initialDelayNanos = TimeUnit.MILLISECONDS.toNanos(initialDelayMs);
         this.state = stored.members().isEmpty() ? ClassicState.EMPTY : ClassicState.STABLE;
         this.protocolType = stored.protocolType();
@@ -197,7 +201,7 @@ public final class ClassicGroup {
             rebalance(effects);
             return;
         }
-        effects.store(current());
+        store(current(), effects);
         // An older client must not learn that it leads: it would compute an assignment that the others never get.
         boolean skip = leads && join.canSkipAssignment();
         session.completeJoin(new Joined(session.id(), generation(skip ? leader : oldLeader, skip), skip), effects);
@@ -238,7 +242,7 @@ public final class ClassicGroup {
             protocol = "";
             leader = "";
             emptySinceMs = effects.wallMs();
-            effects.store(current());
+            store(current(), effects);
             return;
         }
         List<MemberSession> joined =
@@ -253,11 +257,35 @@ public final class ClassicGroup {
         generation++;
         state = ClassicState.COMPLETING_REBALANCE;
         protocol = members.selectProtocol();
+        storeStaticMemberIds(effects);
         for (MemberSession session : joined) {
             session.owesSync = true;
             session.completeJoin(
                     new Joined(session.id(), generation(leader, session.id().equals(leader)), false), effects);
         }
+    }
+
+    /**
+     * A restarted static member is about to learn its new id. With the old id still stored, the next coordinator would
+     * reject it with FENCED_INSTANCE_ID, which clients treat as fatal.
+     */
+    private void storeStaticMemberIds(ClassicEffects effects) {
+        List<ClassicMember> renamed = new ArrayList<>();
+        String storedLeader = stored.leader();
+        for (ClassicMember member : stored.members()) {
+            MemberSession successor = members.ofInstance(member.instanceId());
+            String id = successor == null ? member.id() : successor.id();
+            renamed.add(member.with(id, member.assignment()));
+            storedLeader = member.id().equals(stored.leader()) ? id : storedLeader;
+        }
+        if (!renamed.equals(stored.members())) {
+            store(stored.with(storedLeader, renamed), effects);
+        }
+    }
+
+    private void store(Generation next, ClassicEffects effects) {
+        stored = next;
+        effects.store(next);
     }
 
     /** Handles SyncGroup. The response goes to the effects, now or when the leader has sent the assignment. */
@@ -276,7 +304,7 @@ public final class ClassicGroup {
                 members.update(session, session.member.with(session.id(), assignment(sync, session)));
             }
             state = ClassicState.STABLE;
-            effects.store(current());
+            store(current(), effects);
             members.all().forEach(session -> session.completeSync(synced(session), effects));
         } else if (state == ClassicState.STABLE) {
             sender.completeSync(synced(sender), effects);
@@ -428,7 +456,7 @@ public final class ClassicGroup {
         return FlotillaError.notApplied(ErrorCode.UNKNOWN_MEMBER_ID, "the group has no such member; rejoin");
     }
 
-    private static FlotillaError fenced(String memberId) {
+    public static FlotillaError fenced(String memberId) {
         return FlotillaError.notApplied(
                 ErrorCode.FENCED_INSTANCE_ID, "another client has taken the group.instance.id of member " + memberId);
     }

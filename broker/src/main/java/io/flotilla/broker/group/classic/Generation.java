@@ -15,4 +15,8 @@ public record Generation(
     public Generation {
         members = List.copyOf(members);
     }
+
+    Generation with(String newLeader, List<ClassicMember> newMembers) {
+        return new Generation(protocolType, id, protocol, newLeader, newMembers, emptySinceMs);
+    }
 }
