@@ -314,6 +314,29 @@ final class CoordinatorShard implements LoopMember {
         submit(request, parked.park(requestId, reply));
     }
 
+    /**
+     * As {@link #submit}, for a classic Heartbeat. As in Kafka, it succeeds while the groups are loading: the member
+     * gets a full session afterwards. Leadership is still confirmed (R15), because an isolated leader never finishes
+     * loading.
+     */
+    void submitHeartbeat(BiFunction<GroupCore, EventTime, Decision<Nothing>> request, ResultCallback<Nothing> reply) {
+        submit(request, new ResultCallback<>() {
+            @Override
+            public void onResult(Nothing nothing) {
+                reply.onResult(nothing);
+            }
+
+            @Override
+            public void onFailure(FlotillaError error) {
+                if (error.code() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) {
+                    ConfirmedReply.of(reply, log, context.loop(), errors).onResult(Nothing.NOTHING);
+                } else {
+                    reply.onFailure(error);
+                }
+            }
+        });
+    }
+
     /** The metadata changed in a way that groups may care for. */
     void topicsChanged(GroupTopics now) {
         topics = now;

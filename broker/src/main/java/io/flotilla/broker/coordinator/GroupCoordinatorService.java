@@ -75,7 +75,8 @@ public final class GroupCoordinatorService implements MetadataListener {
 
     @Override
     public void onChange(MetadataChange change) {
-        boolean topicsMoved = TopicChanges.in(change);
+        boolean topicsMoved = TopicChanges.in(change)
+                || change.before().featureLevel() != change.after().featureLevel();
         boolean leadersMoved =
                 !OffsetsPartitions.topic(change.before()).equals(OffsetsPartitions.topic(change.after()));
         if (topicsMoved || leadersMoved) {
@@ -233,6 +234,12 @@ public final class GroupCoordinatorService implements MetadataListener {
             BiFunction<GroupCore, EventTime, Decision<Optional<ClassicResponse>>> request,
             ResultCallback<ClassicResponse> reply) {
         with(group, shard -> shard.submitParked(requestId, request, reply), reply::onFailure);
+    }
+
+    /** As {@link #submit}, for a classic Heartbeat, which also succeeds while the group is loading. */
+    public void submitHeartbeat(
+            String group, BiFunction<GroupCore, EventTime, Decision<Nothing>> request, ResultCallback<Nothing> reply) {
+        with(group, shard -> shard.submitHeartbeat(request, reply), reply::onFailure);
     }
 
     /** Has the group's core decide on a request, and replies once the decision is committed. */

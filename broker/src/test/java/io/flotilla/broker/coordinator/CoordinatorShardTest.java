@@ -3,6 +3,7 @@ package io.flotilla.broker.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.ShardStory.Member;
+import io.flotilla.broker.group.Decision;
 import io.flotilla.broker.group.FetchedOffset;
 import io.flotilla.broker.group.OffsetResult;
 import io.flotilla.model.error.ErrorCode;
@@ -43,6 +44,31 @@ class CoordinatorShardTest {
                 .as("nobody knows of the second commit, but the log has it")
                 .containsExactly(8L);
         assertCommitted(second);
+    }
+
+    @Test
+    void aClassicHeartbeatSucceedsDuringALoadAndIsCheckedAfterIt() {
+        story.begun().log.holdsCommits();
+        story.commits(8);
+        story.failsOver();
+
+        assertThat(story.classicHeartbeat().result()).isEqualTo(Decision.Nothing.NOTHING);
+
+        story.log.commits();
+        assertThat(story.settle().classicHeartbeat().error().code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+    }
+
+    @Test
+    void anIsolatedCoordinatorThatCannotFinishLoadingFailsClassicHeartbeats() {
+        story.begun().log.holdsCommits();
+        story.commits(8);
+        story.failsOver().log.isIsolated();
+
+        HeardReply<Decision.Nothing> heartbeat = story.classicHeartbeat();
+        story.log.isDeposed(FlotillaError.notApplied(ErrorCode.NOT_LEADER_OR_FOLLOWER, "isolated"));
+        story.settle();
+
+        assertThat(heartbeat.error().code()).isEqualTo(ErrorCode.NOT_COORDINATOR);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator;
 
+import io.flotilla.broker.group.Decision;
 import io.flotilla.broker.group.FetchedOffset;
 import io.flotilla.broker.group.GroupQuota;
 import io.flotilla.broker.group.GroupSettings;
@@ -12,6 +13,7 @@ import io.flotilla.broker.group.OffsetCommit;
 import io.flotilla.broker.group.OffsetResult;
 import io.flotilla.broker.group.Subscription;
 import io.flotilla.broker.group.assignor.UniformAssignor;
+import io.flotilla.broker.group.classic.MemberIdentity;
 import io.flotilla.broker.metadata.Cluster;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
@@ -131,6 +133,14 @@ final class ShardStory {
 
     ShardStory breaks(Member member) {
         return onLoop(() -> shard.disconnected(member.from()));
+    }
+
+    /** The classic Heartbeat of a member that the group does not have. */
+    HeardReply<Decision.Nothing> classicHeartbeat() {
+        HeardReply<Decision.Nothing> heard = new HeardReply<>();
+        var member = new MemberIdentity("unknown", Optional.empty());
+        onLoop(() -> shard.submitHeartbeat((core, now) -> core.heartbeatClassic(GROUP, member, 1, now), heard));
+        return heard;
     }
 
     // ---- offsets -------------------------------------------------------------------------------------------------
