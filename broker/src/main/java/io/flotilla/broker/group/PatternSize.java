@@ -9,6 +9,15 @@ import java.util.Deque;
  * Of use once.
  */
 final class PatternSize {
+    /**
+     * RE2/J recurses through the instructions that consume no input, and about 5,000 in a row overflow the stack. So
+     * operators, anchors and groups count as several parts.
+     */
+    private static final int OPERATOR_PARTS = 5;
+
+    private static final int ALTERNATIVE_PARTS = 3;
+    private static final int GROUP_PARTS = 3 * OPERATOR_PARTS;
+
     private final String regex;
     private final Deque<Long> outer = new ArrayDeque<>();
     private long outerSum;
@@ -44,7 +53,7 @@ final class PatternSize {
                 last = 0;
             }
             case ')' -> {
-                last = size + 1;
+                last = size + GROUP_PARTS;
                 long before = outer.isEmpty() ? 0 : outer.pop();
                 outerSum -= before;
                 size = before + last;
@@ -54,21 +63,28 @@ final class PatternSize {
                 atom();
             }
             case '\\' -> {
+                boolean anchor = at < regex.length() && "AbBz".indexOf(regex.charAt(at)) >= 0;
                 skipEscape();
-                atom();
+                add(anchor ? OPERATOR_PARTS : 1);
             }
             case '{' -> repeat();
             case '*', '+', '?' -> {
-                last++;
-                size++;
+                last += OPERATOR_PARTS;
+                size += OPERATOR_PARTS;
             }
+            case '^', '$' -> add(OPERATOR_PARTS);
+            case '|' -> add(ALTERNATIVE_PARTS);
             default -> atom();
         }
     }
 
     private void atom() {
-        last = 1;
-        size++;
+        add(1);
+    }
+
+    private void add(int parts) {
+        last = parts;
+        size += parts;
     }
 
     /** {@code {n}}, {@code {n,}} or {@code {n,m}}; anything else is a brace. */

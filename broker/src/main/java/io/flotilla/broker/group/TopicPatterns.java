@@ -40,7 +40,8 @@ final class TopicPatterns {
     static Optional<String> validate(String regex) {
         if (PatternSize.exceeds(regex, SIZE_MAX)) {
             return Optional.of("the regular expression '" + regex + "' has more than " + SIZE_MAX
-                    + " elements after expanding repetitions; use smaller repetition counts");
+                    + " elements after expanding repetitions, where an operator or a group counts as several;"
+                    + " use smaller repetition counts or a simpler pattern");
         }
         try {
             Pattern.compile(regex);
