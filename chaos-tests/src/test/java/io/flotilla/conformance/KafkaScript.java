@@ -33,6 +33,7 @@ public abstract class KafkaScript {
         List<KafkaScript> scripts = new ArrayList<>();
         scripts.add(new BasicScript());
         scripts.add(new ConfigsScript());
+        scripts.add(new GroupsScript());
         String only = System.getProperty("flotilla.kafka.script");
         scripts.removeIf(script -> only != null && !script.name.equals(only));
         return scripts;

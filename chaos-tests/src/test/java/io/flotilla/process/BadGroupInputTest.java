@@ -175,7 +175,7 @@ class BadGroupInputTest {
     @Test
     void anExpressionThatCannotBeIsRefusedAndTheNextOneIsNot() {
         try (Consumer consumer = new Consumer(config("patterns"))) {
-            for (String invalid : List.of("inp(uts", "inp[", "(?=inputs)inputs", "x".repeat(1_025))) {
+            for (String invalid : List.of("inp(uts", "inp[", "(?=inputs)inputs", "x".repeat(8_193))) {
                 consumer.subscribe(new SubscriptionPattern(invalid));
                 assertThat(codeOf(() -> consumer.poll(SOON)))
                         .as(invalid)

@@ -139,7 +139,7 @@ class GatewayConsumeTest {
 
     @Test
     void invalidSubscriptionsAreRejected() {
-        assertFails(subscribe("", "ten"), ErrorCode.INVALID_GROUP_ID, "1 to 249");
+        assertFails(subscribe("", "ten"), ErrorCode.INVALID_GROUP_ID, "1 to 1024");
         assertFails(subscribe("g", "ten").clearTopics(), ErrorCode.INVALID_REQUEST, "subscription is empty");
         assertFails(subscribe("g", "ten").addTopics("typo"), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "'typo'");
         assertFails(subscribe("g", "ten").setRegex("("), ErrorCode.INVALID_REGULAR_EXPRESSION, "(");

@@ -145,7 +145,7 @@ class KafkaWireTest {
 
     @Test
     void everyVersionOfTheOffsetApisWorks() throws IOException {
-        create("committed", Map.of());
+        Uuid id = create("committed", Map.of());
         CLUSTER.createOffsetsTopic();
         for (int version : versions(SupportedApi.FIND_COORDINATOR)) {
             var found =
@@ -153,13 +153,14 @@ class KafkaWireTest {
             assertThat(version >= 4 ? found.coordinators().get(0).nodeId() : found.nodeId())
                     .isEqualTo(1);
         }
-        Await.until("the coordinator has loaded", Duration.ofSeconds(60), () -> commit(0, 9) == Errors.NONE);
+        Await.until("the coordinator has loaded", Duration.ofSeconds(60), () -> commit(id, 0, 9) == Errors.NONE);
         for (int version : versions(SupportedApi.OFFSET_COMMIT)) {
-            assertThat(commit(version, version)).isEqualTo(Errors.NONE);
+            assertThat(commit(id, version, version)).isEqualTo(Errors.NONE);
         }
         for (int version : versions(SupportedApi.OFFSET_FETCH)) {
-            var found = kafka.call(
-                    KafkaRequests.committed("g", "committed", version), version, OffsetFetchResponseData.class);
+            var request = KafkaRequests.committed("g", "committed", version);
+            request.groups().forEach(group -> group.topics().get(0).setTopicId(id));
+            var found = kafka.call(request, version, OffsetFetchResponseData.class);
             assertThat(
                             version >= 8
                                     ? found.groups()
@@ -174,10 +175,11 @@ class KafkaWireTest {
         }
     }
 
-    private Errors commit(long offset, int version) {
+    private Errors commit(Uuid id, long offset, int version) {
+        var request = KafkaRequests.commit("g", "committed", offset);
+        request.topics().get(0).setTopicId(id);
         try {
-            var response =
-                    kafka.call(KafkaRequests.commit("g", "committed", offset), version, OffsetCommitResponseData.class);
+            var response = kafka.call(request, version, OffsetCommitResponseData.class);
             return Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -62,6 +62,7 @@ final class GroupEngine {
     static GroupSettings settings(Groups groups) {
         return new GroupSettings(
                 groups.sessions().timeoutMs(),
+                groups.sessions().kafkaTimeoutMs(),
                 groups.sessions().timeoutMsMin(),
                 groups.sessions().timeoutMsMax(),
                 groups.sessions().heartbeatMs(),

@@ -12,6 +12,7 @@ import io.flotilla.broker.group.classic.Generation;
 import io.flotilla.broker.group.classic.MemberIdentity;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -20,13 +21,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the classic groups of one offsets partition: their records, timers and share of the quota. One thread. */
 final class ClassicGroups {
-    /** Kafka Streams derives long client ids from the application id. */
-    private static final int NAME_BYTES_MAX = 1_024;
+    /** An empty group keeps its protocol type, which the quota does not count. */
+    private static final int PROTOCOL_TYPE_BYTES_MAX = 1_024;
 
     private final Groups groups;
     private final GroupSettings settings;
@@ -96,25 +96,16 @@ final class ClassicGroups {
                             + limits.sessionTimeoutMsMin() + " to group.max.session.timeout.ms="
                             + limits.sessionTimeoutMsMax()));
         }
-        int protocols = member.protocols().size();
-        if (join.protocolType().isEmpty() || protocols == 0 || protocols > ClassicSettings.PROTOCOLS_MAX) {
+        if (join.protocolType().isEmpty() || member.protocols().isEmpty()) {
             return Optional.of(FlotillaError.notApplied(
-                    ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
-                    "a member needs a protocol type and 1 to " + ClassicSettings.PROTOCOLS_MAX + " protocols, not "
-                            + protocols));
+                    ErrorCode.INCONSISTENT_GROUP_PROTOCOL, "a member needs a protocol type and at least one protocol"));
         }
-        return Stream.concat(
-                        Stream.of(
-                                join.protocolType(),
-                                member.client().id(),
-                                member.instanceId().orElse("")),
-                        member.protocols().stream().map(ClassicMember.Protocol::name))
-                .map(GroupRequestValidation::bytes)
-                .filter(bytes -> bytes > NAME_BYTES_MAX)
-                .findFirst()
-                .map(bytes -> FlotillaError.notApplied(
+        int bytes = GroupRequestValidation.bytes(join.protocolType());
+        return bytes <= PROTOCOL_TYPE_BYTES_MAX
+                ? Optional.empty()
+                : Optional.of(FlotillaError.notApplied(
                         ErrorCode.INVALID_REQUEST,
-                        "a client id, instance id or protocol has " + bytes + " bytes; use at most " + NAME_BYTES_MAX));
+                        "the protocol type has " + bytes + " bytes; use at most " + PROTOCOL_TYPE_BYTES_MAX));
     }
 
     Decision<Optional<ClassicResponse>> sync(String name, ClassicSync sync, long requestId, EventTime now) {
@@ -141,7 +132,10 @@ final class ClassicGroups {
     Decision<List<Optional<FlotillaError>>> leave(String name, List<MemberIdentity> members, EventTime now) {
         ClassicGroup classic = find(name);
         if (classic == null) {
-            return notFound(name);
+            return name.isEmpty()
+                    ? notFound(name)
+                    : DecisionBuilder.readOnly(
+                            Collections.nCopies(members.size(), Optional.of(ClassicGroup.unknownMember())));
         }
         var effects = new Effects(name, Effects.NO_REQUEST, new DecisionBuilder(groups), now);
         List<Optional<FlotillaError>> errors = classic.leave(members, effects);

@@ -9,6 +9,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.TopicImage;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,10 +29,11 @@ final class CommittedOffsets {
     static List<OffsetResult> commit(OffsetCommit commit, GroupContext context, DecisionBuilder builder, long nowMs) {
         Group group = context.groups().named(commit.group());
         List<OffsetResult> results = new ArrayList<>(commit.offsets().size());
-        for (OffsetCommit.Entry entry : commit.offsets()) {
+        for (OffsetCommit.Entry sent : commit.offsets()) {
+            OffsetCommit.Entry entry = commit.kafka() ? storable(sent, context) : sent;
             Optional<FlotillaError> defect = validate(entry, context)
-                    .or(() -> noOffset(entry))
-                    .or(() -> ownedByAnother(entry, commit.memberId(), group, context));
+                    .or(() -> commit.kafka() ? Optional.empty() : negative(entry))
+                    .or(() -> ownedByAnother(entry, commit, group, context));
             defect = defect.or(() -> overQuota(commit.group(), List.of(entry), context));
             if (defect.isEmpty()) {
                 put(commit.group(), entry, context, builder, nowMs);
@@ -41,12 +43,20 @@ final class CommittedOffsets {
         return results;
     }
 
+    /** An older coordinator would hand a negative offset to native clients, so until then it deletes the offset. */
+    private static OffsetCommit.Entry storable(OffsetCommit.Entry entry, GroupContext context) {
+        return entry.offset().orElse(0) < 0 && context.topics().featureLevel() < FeatureRange.KAFKA_PARITY
+                ? entry.withoutOffset()
+                : entry;
+    }
+
     /** Sets or takes away all offsets, or none. */
     static List<OffsetResult> reset(
             String group, List<OffsetCommit.Entry> entries, GroupContext context, DecisionBuilder builder, long nowMs) {
         List<OffsetResult> results = new ArrayList<>(entries.size());
         for (OffsetCommit.Entry entry : entries) {
-            results.add(new OffsetResult(entry.topic(), entry.partition(), validate(entry, context)));
+            results.add(new OffsetResult(
+                    entry.topic(), entry.partition(), validate(entry, context).or(() -> negative(entry))));
         }
         if (results.stream().anyMatch(result -> result.error().isPresent())) {
             FlotillaError spared = GroupRequestValidation.error(
@@ -102,16 +112,32 @@ final class CommittedOffsets {
         return context.groups().usage().checkOffsets(growthBytes);
     }
 
-    /** All committed offsets of topics that exist. */
+    /** All committed offsets of topics that exist. A negative one counts as none. */
     static List<FetchedOffset> all(@Nullable Group group, GroupContext context) {
-        return group == null ? List.of() : named(group, group.offsets().keySet(), context);
+        return withoutNegative(stored(group, Optional.empty(), context));
     }
 
-    /** Committed offsets of the partitions wanted. */
+    /** Committed offsets of the partitions wanted. A negative one counts as none. */
     static List<FetchedOffset> of(@Nullable Group group, List<NamedPartitions> wanted, GroupContext context) {
-        return group == null
-                ? List.of()
-                : named(group, context.topics().existing(wanted).all(), context);
+        return withoutNegative(stored(group, Optional.of(wanted), context));
+    }
+
+    /** @param wanted absent means all */
+    static List<FetchedOffset> stored(
+            @Nullable Group group, Optional<List<NamedPartitions>> wanted, GroupContext context) {
+        if (group == null) {
+            return List.of();
+        }
+        return named(
+                group,
+                wanted.isPresent()
+                        ? context.topics().existing(wanted.get()).all()
+                        : group.offsets().keySet(),
+                context);
+    }
+
+    private static List<FetchedOffset> withoutNegative(List<FetchedOffset> offsets) {
+        return offsets.stream().filter(offset -> offset.offset() >= 0).toList();
     }
 
     /** Takes away the offsets of a topic that is no more. */
@@ -169,33 +195,37 @@ final class CommittedOffsets {
                     "topic " + topic.name() + " has " + topic.partitions().size()
                             + " partitions; there is no partition " + entry.partition()));
         }
-        if (entry.offset().orElse(0) < 0 || entry.leaderEpoch().orElse(0) < 0) {
-            return Optional.of(GroupRequestValidation.error(
-                    INVALID_REQUEST,
-                    "the offset " + entry.offset().orElse(0) + " or the leader epoch "
-                            + entry.leaderEpoch().orElse(0) + " of " + topic.name() + "-" + entry.partition()
-                            + " is negative"));
-        }
-        int bytes = GroupRequestValidation.bytes(entry.metadata());
-        int bytesMax = context.settings().offsetMetadataBytesMax();
-        return bytes <= bytesMax
+        int chars = entry.metadata().length(); // Kafka also counts characters, despite the key's name
+        int charsMax = context.settings().offsetMetadataBytesMax();
+        return chars <= charsMax
                 ? Optional.empty()
                 : Optional.of(GroupRequestValidation.error(
                         OFFSET_METADATA_TOO_LARGE,
-                        "the metadata of " + topic.name() + "-" + entry.partition() + " has " + bytes
-                                + " bytes; at most " + bytesMax + " are allowed (offset.metadata.max.bytes)"));
+                        "the metadata of " + topic.name() + "-" + entry.partition() + " has " + chars
+                                + " characters; at most " + charsMax + " are allowed (offset.metadata.max.bytes)"));
     }
 
-    private static Optional<FlotillaError> noOffset(OffsetCommit.Entry entry) {
-        return entry.offset().isPresent()
+    private static Optional<FlotillaError> negative(OffsetCommit.Entry entry) {
+        return entry.offset().orElse(0) >= 0 && entry.leaderEpoch().orElse(0) >= 0
                 ? Optional.empty()
                 : Optional.of(GroupRequestValidation.error(
-                        INVALID_REQUEST, "a commit entry has no offset; use a reset to delete offsets"));
+                        INVALID_REQUEST,
+                        "the offset " + entry.offset().orElse(0) + " or the leader epoch "
+                                + entry.leaderEpoch().orElse(0) + " of " + entry.topic() + "-" + entry.partition()
+                                + " is negative"));
     }
 
-    /** A commit that was on its way while its partition was given up must not undo what the next owner commits. */
+    /**
+     * A commit that was on its way while its partition was given up must not undo what the next owner commits. Kafka
+     * does not check this in the member's current epoch, and its applications may commit every offset they have seen.
+     */
     private static Optional<FlotillaError> ownedByAnother(
-            OffsetCommit.Entry entry, String memberId, @Nullable Group group, GroupContext context) {
+            OffsetCommit.Entry entry, OffsetCommit commit, @Nullable Group group, GroupContext context) {
+        String memberId = commit.memberId();
+        StoredMember member = group == null ? null : group.member(memberId);
+        if (commit.kafka() && member != null && commit.memberEpoch() == member.epoch()) {
+            return Optional.empty();
+        }
         TopicImage topic = context.topics().find(entry.topic());
         return group != null
                         && topic != null

@@ -42,7 +42,7 @@ public record ConsumerHeartbeat(
     }
 
     /** The native join that is equivalent to this heartbeat. */
-    JoinParams asJoin(Optional<String> instanceId, Subscription subscription) {
+    JoinParams asJoin(Optional<String> instanceId, Subscription subscription, GroupSettings settings) {
         return new JoinParams(
                 group,
                 memberId,
@@ -51,7 +51,7 @@ public record ConsumerHeartbeat(
                 options.rack(),
                 subscription,
                 options.assignor(),
-                0,
+                settings.kafkaSessionTimeoutMs(),
                 options.rebalanceTimeoutMs(),
                 owned.orElse(List.of()),
                 new JoinParams.Peer(Session.POLL, options.clientId(), options.host()));

@@ -7,7 +7,7 @@ import java.util.OptionalInt;
  * A committed offset.
  *
  * @param topic its name
- * @param offset of the next record to read
+ * @param offset of the next record to read; negative only in {@link GroupCore#storedOffsets}
  * @param leaderEpoch of the last record that was read
  * @param commitTimeMs milliseconds since the Unix epoch
  */

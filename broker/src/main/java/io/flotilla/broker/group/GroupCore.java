@@ -9,6 +9,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.TopicId;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -203,10 +204,18 @@ public final class GroupCore {
         return classic.heartbeat(group, member, generation, now);
     }
 
-    /** Kafka's LeaveGroup; the result has each member's error. */
+    /** Kafka's LeaveGroup, with which an admin client removes members of any protocol. The result has their errors. */
     public Decision<List<Optional<FlotillaError>>> leaveClassic(
             String group, List<MemberIdentity> members, EventTime now) {
-        return classic.leave(group, members, now);
+        Group known = context.groups().named(group);
+        if (known == null || !known.hasMembers()) {
+            return classic.leave(group, members, now);
+        }
+        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        Membership membership = new Membership(context, builder, now);
+        List<Optional<FlotillaError>> errors = new ArrayList<>();
+        members.forEach(member -> errors.add(membership.remove(known, member)));
+        return builder.build(errors);
     }
 
     /**
@@ -249,9 +258,8 @@ public final class GroupCore {
      * cannot know). An entry is refused with UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, OFFSET_METADATA_TOO_LARGE or
      * INVALID_REQUEST.
      */
-    public Decision<List<OffsetResult>> commit(OffsetCommit sent, EventTime now) {
-        OffsetCommit commit = new PollingMembers(context, now).inCurrentEpoch(sent);
-        Optional<FlotillaError> refusal = GroupRequestValidation.group(commit.group())
+    public Decision<List<OffsetResult>> commit(OffsetCommit commit, EventTime now) {
+        Optional<FlotillaError> refusal = GroupRequestValidation.group(commit.group(), commit.kafka())
                 .or(() -> GroupRequestValidation.offsetCount(commit.offsets().size()))
                 .or(() ->
                         MemberValidation.validateCommit(commit, context.groups().named(commit.group()), now.nanos()))
@@ -265,7 +273,7 @@ public final class GroupCore {
 
     /**
      * Committed offsets of a group, in the order of topic ids and partitions; none for a group that does not exist.
-     * Refused with INVALID_GROUP_ID.
+     * Omits negative offsets. Refused with INVALID_GROUP_ID.
      *
      * @param wanted empty means all
      */
@@ -277,6 +285,15 @@ public final class GroupCore {
         Group known = context.groups().named(group);
         return DecisionBuilder.readOnly(
                 wanted.isEmpty() ? CommittedOffsets.all(known, context) : CommittedOffsets.of(known, wanted, context));
+    }
+
+    /**
+     * Kafka's OffsetFetch: as {@link #fetchOffsets}, but also returns negative offsets.
+     *
+     * @param wanted absent means all
+     */
+    public Decision<List<FetchedOffset>> storedOffsets(String group, Optional<List<NamedPartitions>> wanted) {
+        return DecisionBuilder.readOnly(CommittedOffsets.stored(context.groups().named(group), wanted, context));
     }
 
     /** As {@link #fetchOffsets}, and restarts the retention period of the named partitions' offsets. */

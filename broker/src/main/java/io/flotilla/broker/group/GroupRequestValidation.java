@@ -16,16 +16,27 @@ import java.util.stream.Collectors;
 
 /** The request checks that do not depend on group state. Each returns the violation, if any. Stateless. */
 public final class GroupRequestValidation {
-    private static final int GROUP_BYTES_MAX = 249;
-    private static final int MEMBER_ID_BYTES_MAX = 64;
-    private static final int NAME_BYTES_MAX = 249;
-    private static final int SUBSCRIBED_TOPICS_MAX = 2_000;
-    private static final int REGEX_BYTES_MAX = 1_024;
+    /** The group id is repeated in the record and the lag metrics of every offset. */
+    static final int GROUP_BYTES_MAX = 1_024;
+
+    /** The longest string of Kafka's protocol. The quota counts long ids. */
+    private static final int ID_BYTES_MAX = Short.MAX_VALUE;
+
+    /** A member is one record. */
+    private static final int SUBSCRIPTION_BYTES_MAX = 1 << 20;
+
+    private static final int REGEX_BYTES_MAX = 8_192;
 
     private GroupRequestValidation() {}
 
     public static Optional<FlotillaError> group(String group) {
-        return length("the group id", group, 1, GROUP_BYTES_MAX).map(defect -> error(INVALID_GROUP_ID, defect));
+        return group(group, false);
+    }
+
+    /** Kafka stores offsets under the empty group id, which was the default of its older clients. */
+    public static Optional<FlotillaError> group(String group, boolean mayBeEmpty) {
+        return length("the group id", group, mayBeEmpty ? 0 : 1, GROUP_BYTES_MAX)
+                .map(defect -> error(INVALID_GROUP_ID, defect));
     }
 
     static Optional<FlotillaError> join(JoinParams join, GroupContext context) {
@@ -35,11 +46,11 @@ public final class GroupRequestValidation {
     /** Checks a join except for its subscription. */
     static Optional<FlotillaError> member(JoinParams join, GroupContext context) {
         return group(join.group())
-                .or(() -> request(length("the member id", join.memberId(), 1, MEMBER_ID_BYTES_MAX)))
+                .or(() -> request(length("the member id", join.memberId(), 1, ID_BYTES_MAX)))
                 .or(() -> request(
-                        join.instanceId().flatMap(instance -> length("the instance id", instance, 1, NAME_BYTES_MAX))))
-                .or(() -> request(join.rack().flatMap(rack -> length("the rack", rack, 1, NAME_BYTES_MAX))))
-                .or(() -> request(length("the client id", join.peer().clientId(), 0, NAME_BYTES_MAX)))
+                        join.instanceId().flatMap(instance -> length("the instance id", instance, 1, ID_BYTES_MAX))))
+                .or(() -> request(join.rack().flatMap(rack -> length("the rack", rack, 1, ID_BYTES_MAX))))
+                .or(() -> request(length("the client id", join.peer().clientId(), 0, ID_BYTES_MAX)))
                 .or(() -> request(negative("member epoch", join.memberEpoch())))
                 .or(() -> request(negative("rebalance timeout", join.rebalanceTimeoutMs())))
                 .or(() -> sessionTimeout(join.sessionTimeoutMs(), context.settings()))
@@ -51,22 +62,25 @@ public final class GroupRequestValidation {
             return Optional.of(
                     error(INVALID_REQUEST, "the subscription is empty; name topics or give a regular expression"));
         }
-        return topics(subscription);
+        return size(subscription)
+                .or(() -> subscription.topics().stream()
+                        .flatMap(topic -> TopicName.defect(topic).stream())
+                        .findFirst()
+                        .map(defect -> error(INVALID_TOPIC_EXCEPTION, defect)));
     }
 
-    /** Checks a subscription that may be empty. */
-    static Optional<FlotillaError> topics(Subscription subscription) {
-        if (subscription.topics().size() > SUBSCRIBED_TOPICS_MAX) {
+    /** Checks the subscription of a Kafka consumer, which may be empty or name topics that cannot exist. */
+    static Optional<FlotillaError> size(Subscription subscription) {
+        long bytes = subscription.topics().stream()
+                .mapToLong(topic -> 1L + bytes(topic))
+                .sum();
+        if (bytes > SUBSCRIPTION_BYTES_MAX) {
             return Optional.of(error(
                     INVALID_REQUEST,
-                    "the subscription names " + subscription.topics().size() + " topics; at most "
-                            + SUBSCRIBED_TOPICS_MAX + " are allowed; use a regular expression to match more"));
+                    "the subscription has " + bytes + " bytes of topic names; at most " + SUBSCRIPTION_BYTES_MAX
+                            + " are allowed; use a regular expression to match more"));
         }
-        return subscription.topics().stream()
-                .flatMap(topic -> TopicName.defect(topic).stream())
-                .findFirst()
-                .map(defect -> error(INVALID_TOPIC_EXCEPTION, defect))
-                .or(() -> subscription.regex().flatMap(GroupRequestValidation::regex));
+        return subscription.regex().flatMap(GroupRequestValidation::regex);
     }
 
     static Optional<FlotillaError> offsetCount(int count) {

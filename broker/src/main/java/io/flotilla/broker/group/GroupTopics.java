@@ -46,6 +46,11 @@ public final class GroupTopics {
         return changes == other.changes;
     }
 
+    /** Decides which records the coordinator may write. */
+    int featureLevel() {
+        return image.featureLevel();
+    }
+
     /** Whether a topic of this id exists. */
     boolean has(TopicId id) {
         return image.topics().byId().containsKey(id);

@@ -14,8 +14,13 @@ import org.jspecify.annotations.Nullable;
  * rounded up. One thread.
  */
 final class GroupUsage {
-    /** A member with its session and ids of the maximum length. */
+    /** A member with its session and up to {@link #FREE_ID_CHARS} of ids. */
     static final int MEMBER_BYTES = 3_072;
+
+    private static final int FREE_ID_CHARS = 1_200;
+
+    /** The member, its target and its session may each hold a copy of the member id. */
+    private static final int MEMBER_ID_COPIES = 3;
 
     /** A subscribed partition: its entries in the target, the assignment, the owned set and the holder index. */
     static final int PARTITION_BYTES = 384;
@@ -84,7 +89,8 @@ final class GroupUsage {
         }
 
         private LongStream memberSizes() {
-            return group.members().values().stream().mapToLong(GroupUsage::bytes);
+            return group.members().entrySet().stream()
+                    .mapToLong(member -> bytes(group.name(), member.getKey(), member.getValue()));
         }
     }
 
@@ -101,15 +107,9 @@ final class GroupUsage {
         return quota.offsetBytes().check(growthBytes);
     }
 
-    /**
-     * Checks a join or a new subscription, and reserves the subscribed partitions if it fits.
-     *
-     * @param replaced the member's stored state; null for a new member
-     */
-    Optional<FlotillaError> admitMember(
-            String group, @Nullable StoredMember replaced, Subscription subscription, int partitions) {
-        int needed = Math.max(partitions, reserved.getOrDefault(group, 0));
-        return tryReserve(group, needed, bytes(subscription) - bytes(replaced));
+    /** Checks a join or a new subscription, and reserves the subscribed partitions if it fits. */
+    Optional<FlotillaError> admitMember(String group, long growthBytes, int partitions) {
+        return tryReserve(group, Math.max(partitions, reserved.getOrDefault(group, 0)), growthBytes);
     }
 
     Optional<FlotillaError> admitClassic(String group, long growthBytes) {
@@ -180,7 +180,8 @@ final class GroupUsage {
             allowances
                     .computeIfAbsent(group.name(), name -> new Allowance(group))
                     .update();
-            add(0, bytes(member.value()) - bytes(group.member(member.memberId())), 0);
+            String id = member.memberId();
+            add(0, bytes(group.name(), id, member.value()) - bytes(group.name(), id, group.member(id)), 0);
         } else if (change instanceof StateChange.Classic tombstone && tombstone.value() == null) {
             add(0, -classicUse(group.name()).bytes(), 0); // member ids that never joined
             classic.remove(group.name());
@@ -219,13 +220,20 @@ final class GroupUsage {
         return OFFSET_BYTES + (long) Character.BYTES * Math.max(0, metadata.length() - FREE_METADATA_CHARS);
     }
 
-    private static long bytes(@Nullable StoredMember member) {
-        return member == null ? 0 : bytes(member.config().subscription());
+    static long bytes(String group, String memberId, @Nullable StoredMember member) {
+        return member == null ? 0 : bytes(group, memberId, member.config());
     }
 
-    private static long bytes(Subscription subscription) {
-        long bytes = MEMBER_BYTES
-                + (long) Character.BYTES * subscription.regex().orElse("").length();
+    static long bytes(String group, String memberId, StoredMember.MemberConfig config) {
+        Subscription subscription = config.subscription();
+        int idChars = group.length()
+                + MEMBER_ID_COPIES * memberId.length()
+                + config.instanceId().orElse("").length()
+                + config.rack().orElse("").length()
+                + config.clientId().length();
+        long chars = Math.max(0L, idChars - FREE_ID_CHARS)
+                + subscription.regex().orElse("").length();
+        long bytes = MEMBER_BYTES + Character.BYTES * chars;
         for (String topic : subscription.topics()) {
             bytes += TOPIC_NAME_OVERHEAD_BYTES + topic.length();
         }

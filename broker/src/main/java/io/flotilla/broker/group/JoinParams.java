@@ -6,10 +6,10 @@ import java.util.Optional;
 /**
  * The parameters of a member that joins, or rejoins after its stream broke.
  *
- * @param group 1 to 249 bytes of UTF-8
- * @param memberId 1 to 64 bytes of UTF-8
+ * @param group 1 to 1,024 bytes of UTF-8
+ * @param memberId 1 to 32,767 bytes of UTF-8
  * @param memberEpoch 0 to join; otherwise the last epoch that the member received
- * @param instanceId makes the member static; 1 to 249 bytes of UTF-8
+ * @param instanceId makes the member static; 1 to 32,767 bytes of UTF-8
  * @param rack the member's rack
  * @param assignor empty for the default
  * @param sessionTimeoutMs 0 for the default

@@ -74,7 +74,9 @@ final class MemberValidation {
         if (member == null) {
             return Optional.of(unknownMember(commit.group(), commit.memberId()));
         }
-        if (commit.memberEpoch() == member.epoch()) {
+        // A commit can cross the heartbeat that raises its member's epoch, and Kafka's consumer does not retry it.
+        if (commit.memberEpoch() == member.epoch()
+                || (commit.kafka() && commit.memberEpoch() == member.previousEpoch())) {
             return Optional.empty();
         }
         return Optional.of(
@@ -89,6 +91,19 @@ final class MemberValidation {
                                 FENCED_MEMBER_EPOCH,
                                 "member " + commit.memberId() + " committed with epoch " + commit.memberEpoch()
                                         + ", ahead of its current epoch " + member.epoch() + "; rejoin with epoch 0"));
+    }
+
+    /** Checks a member that a request of the classic protocol names, in a group that is not classic. */
+    static Optional<FlotillaError> validateIdentity(MemberIdentity named, Group group) {
+        String memberId = named.instanceId().isPresent()
+                ? group.memberOfInstance(named.instanceId().get())
+                : named.memberId();
+        if (memberId == null || group.member(memberId) == null) {
+            return Optional.of(ClassicGroup.unknownMember());
+        }
+        return memberId.equals(named.memberId())
+                ? Optional.empty()
+                : Optional.of(ClassicGroup.fenced(named.memberId()));
     }
 
     static FlotillaError otherProtocol(String group) {

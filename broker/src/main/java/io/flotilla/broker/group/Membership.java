@@ -1,5 +1,6 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.classic.MemberIdentity;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.Objects;
@@ -26,7 +27,7 @@ final class Membership {
     Assignment handleJoin(JoinParams join) {
         String group = join.group();
         String memberId = join.memberId();
-        StoredMember.MemberConfig terms = terms(join);
+        StoredMember.MemberConfig terms = StoredMember.MemberConfig.of(join, context.settings());
         Group before = context.groups().named(group);
         StoredMember known = before == null ? null : before.member(memberId);
         String place = join.memberEpoch() > 0 ? null : MemberValidation.instanceOwner(join, before);
@@ -82,6 +83,19 @@ final class Membership {
         session.expireAt(deadlineAfter(member.config().sessionTimeoutMs()));
         context.sessions().schedule(session);
         Reconciliation.run(builder, group, context, now.nanos());
+    }
+
+    /** Removes a member that LeaveGroup names; a static one may be named by its instance id alone. */
+    Optional<FlotillaError> remove(Group group, MemberIdentity named) {
+        String memberId = named.memberId().isEmpty()
+                ? named.instanceId().map(group::memberOfInstance).orElse("")
+                : named.memberId();
+        Optional<FlotillaError> error =
+                MemberValidation.validateIdentity(new MemberIdentity(memberId, named.instanceId()), group);
+        if (error.isEmpty()) {
+            remove(group, memberId, MemberValidation.unknownMember(group.name(), memberId));
+        }
+        return error;
     }
 
     /** A dynamic member whose stream broke has a short time to come back, a static one as long as if it were silent. */
@@ -226,18 +240,6 @@ final class Membership {
 
     private static StoredMember member(Group group, Session session) {
         return Objects.requireNonNull(group.member(session.memberId()));
-    }
-
-    private StoredMember.MemberConfig terms(JoinParams join) {
-        GroupSettings settings = context.settings();
-        return new StoredMember.MemberConfig(
-                join.instanceId(),
-                join.rack(),
-                join.peer().clientId(),
-                join.subscription(),
-                join.assignor(),
-                join.sessionTimeoutMs() == 0 ? settings.sessionTimeoutMs() : join.sessionTimeoutMs(),
-                join.rebalanceTimeoutMs() == 0 ? GroupSettings.REBALANCE_TIMEOUT_MS : join.rebalanceTimeoutMs());
     }
 
     private static FlotillaError replaced(String memberId) {

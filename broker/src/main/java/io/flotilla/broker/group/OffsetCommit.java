@@ -11,12 +11,29 @@ import java.util.OptionalLong;
  * @param memberId empty from outside, which only a group without members takes
  * @param memberEpoch the epoch that the member was told last; of no meaning from outside
  * @param offsets 1 to 10,000
+ * @param kafka whether Kafka's rules apply, which also accept an empty group id, negative offsets, the member's
+ *     previous epoch and, in its current epoch, another member's partitions
  */
 public record OffsetCommit(
-        String group, String memberId, Optional<String> instanceId, int memberEpoch, List<Entry> offsets) {
-    /** Only classic members name their instance. */
+        String group,
+        String memberId,
+        Optional<String> instanceId,
+        int memberEpoch,
+        List<Entry> offsets,
+        boolean kafka) {
+    /** A commit of the native API. */
     public OffsetCommit(String group, String memberId, int memberEpoch, List<Entry> offsets) {
-        this(group, memberId, Optional.empty(), memberEpoch, offsets);
+        this(group, memberId, Optional.empty(), memberEpoch, offsets, false);
+    }
+
+    /** Kafka's OffsetCommit. */
+    public static OffsetCommit ofKafka(
+            String group, String memberId, Optional<String> instanceId, int memberEpoch, List<Entry> offsets) {
+        return new OffsetCommit(group, memberId, instanceId, memberEpoch, offsets, true);
+    }
+
+    public OffsetCommit withOffsets(List<Entry> others) {
+        return new OffsetCommit(group, memberId, instanceId, memberEpoch, others, kafka);
     }
 
     public OffsetCommit {
@@ -26,10 +43,14 @@ public record OffsetCommit(
     /**
      * The offset of one partition.
      *
-     * @param offset of the next record to read, 0 or more; absent takes the committed offset away, in a reset only
+     * @param offset of the next record to read; absent deletes the committed offset
      * @param leaderEpoch of the last record that was read
-     * @param metadata at most 4,096 bytes of UTF-8
+     * @param metadata at most offset.metadata.max.bytes characters
      */
     public record Entry(
-            NamedTopic topic, int partition, OptionalLong offset, OptionalInt leaderEpoch, String metadata) {}
+            NamedTopic topic, int partition, OptionalLong offset, OptionalInt leaderEpoch, String metadata) {
+        Entry withoutOffset() {
+            return new Entry(topic, partition, OptionalLong.empty(), leaderEpoch, metadata);
+        }
+    }
 }

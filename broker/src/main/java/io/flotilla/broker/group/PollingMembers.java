@@ -20,7 +20,8 @@ record PollingMembers(GroupContext context, EventTime now) {
 
     Decision<Assignment> heartbeat(ConsumerHeartbeat heartbeat) {
         if (heartbeat.memberEpoch() == ConsumerHeartbeat.JOIN) {
-            return join(heartbeat.asJoin(heartbeat.options().instanceId(), heartbeat.subscription(NO_TOPICS)));
+            return join(heartbeat.asJoin(
+                    heartbeat.options().instanceId(), heartbeat.subscription(NO_TOPICS), context.settings()));
         }
         Group group = context.groups().named(heartbeat.group());
         StoredMember member = group == null ? null : group.member(heartbeat.memberId());
@@ -34,8 +35,8 @@ record PollingMembers(GroupContext context, EventTime now) {
             return builder.build(new Assignment(heartbeat.memberEpoch(), List.of(), 0, 0, false));
         }
         Subscription subscription = heartbeat.subscription(member.config().subscription());
-        Optional<FlotillaError> error =
-                validate(heartbeat.asJoin(member.config().instanceId(), subscription), member, session);
+        Optional<FlotillaError> error = validate(
+                heartbeat.asJoin(member.config().instanceId(), subscription, context.settings()), member, session);
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
@@ -50,19 +51,6 @@ record PollingMembers(GroupContext context, EventTime now) {
         return builder.build(endPoll(session));
     }
 
-    /**
-     * A commit can cross the heartbeat that raises its member's epoch, and Kafka's consumer does not retry it. So the
-     * previous epoch is accepted; a partition that another member holds is still refused.
-     */
-    OffsetCommit inCurrentEpoch(OffsetCommit commit) {
-        Session session = context.sessions().of(commit.group(), commit.memberId());
-        Group group = context.groups().named(commit.group());
-        StoredMember member = group == null ? null : group.member(commit.memberId());
-        return session != null && session.polls() && member != null && commit.memberEpoch() == member.previousEpoch()
-                ? new OffsetCommit(commit.group(), commit.memberId(), member.epoch(), commit.offsets())
-                : commit;
-    }
-
     private Optional<FlotillaError> validate(JoinParams rejoin, StoredMember member, Session session) {
         if (session.hasLeft()) {
             return Optional.of(GroupRequestValidation.error(
@@ -71,13 +59,13 @@ record PollingMembers(GroupContext context, EventTime now) {
         return MemberValidation.validateJoin(rejoin, context, now.nanos())
                 .or(() -> rejoin.subscription().equals(member.config().subscription())
                         ? Optional.empty()
-                        : GroupRequestValidation.topics(rejoin.subscription()))
+                        : GroupRequestValidation.size(rejoin.subscription()))
                 .or(() -> Admission.subscription(rejoin.group(), rejoin.memberId(), rejoin.subscription(), context));
     }
 
     private Decision<Assignment> join(JoinParams join) {
         Optional<FlotillaError> error = GroupRequestValidation.member(join, context)
-                .or(() -> GroupRequestValidation.topics(join.subscription()))
+                .or(() -> GroupRequestValidation.size(join.subscription()))
                 .or(() -> MemberValidation.validateJoin(join, context, now.nanos()))
                 .or(() -> Admission.join(join, context));
         if (error.isPresent()) {

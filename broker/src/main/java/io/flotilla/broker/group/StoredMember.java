@@ -25,6 +25,17 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
             String assignor,
             int sessionTimeoutMs,
             int rebalanceTimeoutMs) {
+        static MemberConfig of(JoinParams join, GroupSettings settings) {
+            return new MemberConfig(
+                    join.instanceId(),
+                    join.rack(),
+                    join.peer().clientId(),
+                    join.subscription(),
+                    join.assignor(),
+                    join.sessionTimeoutMs() == 0 ? settings.sessionTimeoutMs() : join.sessionTimeoutMs(),
+                    join.rebalanceTimeoutMs() == 0 ? GroupSettings.REBALANCE_TIMEOUT_MS : join.rebalanceTimeoutMs());
+        }
+
         /** Whether a target made for these terms is one for the others too. */
         boolean assignsLike(MemberConfig other) {
             return subscription.equals(other.subscription)

@@ -1,6 +1,7 @@
 package io.flotilla.broker.group;
 
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
@@ -13,7 +14,7 @@ import java.util.UUID;
 
 /** The topics of a cluster that a test changes; every topic gets an id that no other had. */
 final class ClusterTopics {
-    private MetadataImage image = MetadataImage.EMPTY;
+    private MetadataImage image = MetadataImage.EMPTY.withFeatureLevel(FeatureRange.CURRENT.max());
     private GroupTopics view = GroupTopics.NONE;
     private int idsGiven;
 
@@ -32,6 +33,10 @@ final class ClusterTopics {
 
     ClusterTopics delete(String name) {
         return become(image.withTopics(image.topics().without(id(name))));
+    }
+
+    ClusterTopics atFeatureLevel(int level) {
+        return become(image.withFeatureLevel(level));
     }
 
     TopicId id(String name) {

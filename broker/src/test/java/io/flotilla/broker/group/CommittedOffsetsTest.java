@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.flotilla.broker.group.Decision.Accepted;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -97,6 +98,35 @@ class CommittedOffsetsTest {
                         "UNKNOWN_TOPIC_ID",
                         "OFFSET_METADATA_TOO_LARGE");
         assertThat(decision.records()).hasSize(1);
+    }
+
+    @Test
+    void aNegativeOffsetIsStoredForKafkaClientsAndIsNoOffsetForAllOthers() {
+        story.commitsAsKafka("", -1, offset("orders", 0, 5));
+
+        assertThat(codes(story.commitsAsKafka("", -1, offset("orders", 0, -2)))).containsExactly("");
+        story.failOver();
+
+        assertThat(stored()).extracting(FetchedOffset::offset).containsExactly(-2L);
+        assertThat(fetched()).isEmpty();
+        assertThat(story.described().offsets()).isEmpty();
+        assertThat(story.core().offsets().result())
+                .as("the source of lag metrics")
+                .isEqualTo(new Accepted<>(List.of()));
+        assertThat(story.core()
+                        .renewOffsets(GROUP, List.of(Story.partitions("orders", 0)), story.now())
+                        .result())
+                .isEqualTo(new Accepted<>(List.of()));
+    }
+
+    @Test
+    void aNegativeOffsetDeletesTheOffsetWhileOlderBrokersMayLoadTheGroup() {
+        story.topics.atFeatureLevel(FeatureRange.KAFKA_PARITY - 1);
+        story.topicsChanged().commitsAsKafka("", -1, offset("orders", 0, 5));
+
+        assertThat(codes(story.commitsAsKafka("", -1, offset("orders", 0, -2)))).containsExactly("");
+
+        assertThat(story.failOver().core().snapshot()).isEmpty();
     }
 
     @Test
@@ -206,6 +236,12 @@ class CommittedOffsetsTest {
     private List<FetchedOffset> fetched() {
         return ((Accepted<List<FetchedOffset>>)
                         story.core().fetchOffsets(GROUP, List.of()).result())
+                .value();
+    }
+
+    private List<FetchedOffset> stored() {
+        return ((Accepted<List<FetchedOffset>>)
+                        story.core().storedOffsets(GROUP, Optional.empty()).result())
                 .value();
     }
 

@@ -11,25 +11,27 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class GroupRequestValidationTest {
     private final Story story = begun();
 
     @Test
-    void aGroupsIdHas1To249Bytes() {
+    void aGroupsIdHas1To1024Bytes() {
         assertThat(hello("", "a", names("orders"), "", 0).code()).isEqualTo(ErrorCode.INVALID_GROUP_ID);
-        assertThat(hello("g".repeat(250), "a", names("orders"), "", 0).message())
-                .contains("250 bytes");
-        assertThat(refusal(story.core().fetchOffsets("ü".repeat(125), List.of()))
+        assertThat(hello("g".repeat(1_025), "a", names("orders"), "", 0).message())
+                .contains("1025 bytes");
+        assertThat(refusal(story.core().fetchOffsets("ü".repeat(513), List.of()))
                         .code())
                 .isEqualTo(ErrorCode.INVALID_GROUP_ID);
     }
 
     @Test
-    void aMembersIdHas1To64Bytes() {
+    void aMembersIdHas1To32767Bytes() {
         assertThat(hello("g", "", names("orders"), "", 0).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
-        assertThat(hello("g", "m".repeat(65), names("orders"), "", 0).message()).contains("65 bytes");
+        assertThat(hello("g", "m".repeat(32_768), names("orders"), "", 0).message())
+                .contains("32768 bytes");
     }
 
     @Test
@@ -47,11 +49,38 @@ class GroupRequestValidationTest {
                 .contains("10000 elements");
         assertThat(hello("g", "a", matching("(?:[]a]{99,}\\pL{2}){999}"), "", 0).code())
                 .isEqualTo(ErrorCode.INVALID_REGULAR_EXPRESSION);
-        assertThat(hello("g", "a", matching("a".repeat(1_025)), "", 0).message())
-                .contains("1025 bytes");
+        assertThat(hello("g", "a", matching("a".repeat(8_193)), "", 0).message())
+                .contains("8193 bytes");
         story.wants("m", story.joins("m", "orders"), matching("[a-z0-9]{8}(-[[:alnum:]]{4}){3}-\\w{12}|ord{1,2}ers{1}"))
                 .settle();
         assertThat(story.described().members().get(0).target()).hasSize(1);
+    }
+
+    @Test
+    void aPatternThatWouldOverflowTheStackIsRefused() {
+        for (String regex : List.of(
+                "(a?){1000}(a?){1000}",
+                "^".repeat(8_000),
+                "\\B{1000}".repeat(8),
+                "(".repeat(4_000) + ")".repeat(4_000))) {
+            assertThat(hello("g", "a", matching(regex), "", 0).message()).contains("10000 elements");
+        }
+
+        long stream = story.joins("m", "bills");
+        for (String regex : List.of("^".repeat(1_990), "()".repeat(660), "(a|".repeat(400) + ")*".repeat(400))) {
+            story.wants("m", stream, matching(regex + "|orders")).settle();
+            assertThat(story.described().members().get(0).target())
+                    .extracting(TopicPartitions::topic)
+                    .containsExactly("orders");
+        }
+    }
+
+    @Test
+    void aSubscriptionFitsInOneRecord() {
+        String[] topics =
+                IntStream.range(0, 5_000).mapToObj(i -> i + "t".repeat(240)).toArray(String[]::new);
+
+        assertThat(hello("g", "a", names(topics), "", 0).message()).contains("at most 1048576");
     }
 
     @Test

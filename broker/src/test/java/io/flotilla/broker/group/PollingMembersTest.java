@@ -2,6 +2,7 @@ package io.flotilla.broker.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.group.classic.MemberIdentity;
 import io.flotilla.model.error.ErrorCode;
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +43,7 @@ class PollingMembersTest {
         int epoch = ownsBills("a");
 
         story.joins("native", "orders");
-        story.settle().commits("a", epoch, Story.offset("bills", 0, 7));
+        story.settle().commitsAsKafka("a", epoch, Story.offset("bills", 0, 7));
 
         assertThat(story.committed("bills", 0)).isEqualTo(7);
     }
@@ -55,11 +56,53 @@ class PollingMembersTest {
 
         Assignment lost = accepted(poll("a", epoch, null));
 
-        story.commits("a", epoch, Story.offset("bills", 0, 7));
+        story.commitsAsKafka("a", epoch, Story.offset("bills", 0, 7));
 
         assertThat(story.committed("bills", 0)).isEqualTo(7);
         assertThat(lost.memberEpoch()).isGreaterThan(epoch);
         assertThat(accepted(poll("a", epoch, List.of(0, 1)))).isEqualTo(lost);
+    }
+
+    @Test
+    void aCommitOfThePreviousEpochDoesNotOverwriteTheNextOwnersOffset() {
+        int epoch = ownsBills("a");
+        int other = accepted(poll("b", 0, null)).memberEpoch();
+        story.settle();
+        int next =
+                accepted(poll("a", epoch, partitions(poll("a", epoch, null)))).memberEpoch();
+        int moved = partitions(poll("b", other, null)).get(0);
+
+        story.failOver()
+                .commitsAsKafka("a", epoch, Story.offset("bills", moved, 7), Story.offset("bills", 1 - moved, 7));
+        assertThat(story.committed("bills", moved)).isEqualTo(-1);
+        assertThat(story.committed("bills", 1 - moved)).isEqualTo(7);
+
+        story.commitsAsKafka("a", next, Story.offset("bills", moved, 8));
+        assertThat(story.committed("bills", moved)).as("as in Kafka").isEqualTo(8);
+    }
+
+    @Test
+    void anAdminClientRemovesANativeMemberAndItsStreamEnds() {
+        long stream = story.joins("native", "orders");
+
+        story.take(story.core()
+                .leaveClassic(Story.GROUP, List.of(new MemberIdentity("native", Optional.empty())), story.now()));
+
+        assertThat(story.ended.get(stream).code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+        assertThat(story.failOver().state()).isEqualTo(GroupState.EMPTY);
+    }
+
+    @Test
+    void longIdsCountAgainstTheQuota() {
+        GroupQuota quota = GroupQuota.of(10, 20_000, 1_000);
+        story.failOverTo(quota);
+
+        assertThat(Story.refusal(poll("m".repeat(5_000), 0, null)).code()).isEqualTo(ErrorCode.POLICY_VIOLATION);
+        accepted(poll("m".repeat(2_000), 0, null));
+        assertThat(quota.memberBytes().used()).isGreaterThan(12_000);
+
+        story.after(GroupSettings.KAFKA_SESSION_TIMEOUT_MS);
+        assertThat(quota.memberBytes().used()).isZero();
     }
 
     @Test
@@ -76,7 +119,7 @@ class PollingMembersTest {
     void aMemberExpiresAfterItsSessionTimeoutAndNoEarlier() {
         ownsBills("a");
 
-        assertThat(story.after(9_999).state()).isEqualTo(GroupState.STABLE);
+        assertThat(story.after(44_999).state()).isEqualTo(GroupState.STABLE);
         assertThat(story.after(1).state()).isEqualTo(GroupState.EMPTY);
     }
 

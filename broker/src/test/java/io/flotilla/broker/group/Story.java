@@ -48,6 +48,7 @@ final class Story {
         GroupSettings some = GroupSettings.defaults();
         return new GroupSettings(
                 some.sessionTimeoutMs(),
+                some.kafkaSessionTimeoutMs(),
                 some.sessionTimeoutMsMin(),
                 some.sessionTimeoutMsMax(),
                 some.heartbeatIntervalMs(),
@@ -246,6 +247,10 @@ final class Story {
 
     Decision<List<OffsetResult>> commits(String member, int epoch, OffsetCommit.Entry... entries) {
         return take(core.commit(new OffsetCommit(GROUP, member, epoch, List.of(entries)), now()));
+    }
+
+    Decision<List<OffsetResult>> commitsAsKafka(String member, int epoch, OffsetCommit.Entry... entries) {
+        return take(core.commit(OffsetCommit.ofKafka(GROUP, member, Optional.empty(), epoch, List.of(entries)), now()));
     }
 
     static OffsetCommit.Entry offset(String topic, int partition, long offset) {

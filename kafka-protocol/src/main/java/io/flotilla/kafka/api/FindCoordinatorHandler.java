@@ -17,7 +17,7 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Handles FindCoordinator.
  *
- * @param unsupported the error for any key type but groups
+ * @param unsupported the error for a transactional id
  */
 record FindCoordinatorHandler(KafkaContext context, Errors unsupported) {
     static final String NO_TRANSACTIONS = "Flotilla does not support transactions; unset transactional.id";
@@ -46,8 +46,9 @@ record FindCoordinatorHandler(KafkaContext context, Errors unsupported) {
     private CompletableFuture<List<Coordinator>> find(byte type, List<String> keys, CallContext caller) {
         if (type != GROUP) {
             String message = type == TRANSACTION ? NO_TRANSACTIONS : "Flotilla has no coordinator of type " + type;
+            Errors error = type == TRANSACTION ? unsupported : Errors.INVALID_REQUEST;
             return CompletableFuture.completedFuture(
-                    keys.stream().map(key -> failed(key, unsupported, message)).toList());
+                    keys.stream().map(key -> failed(key, error, message)).toList());
         }
         return Chunks.run(
                 keys,
@@ -57,6 +58,7 @@ record FindCoordinatorHandler(KafkaContext context, Errors unsupported) {
                                 FindCoordinatorsRequest.newBuilder()
                                         .addAllGroups(chunk)
                                         .build(),
+                                true,
                                 caller)
                         .handle((found, failure) -> failure == null
                                 ? found.getCoordinatorsList().stream()

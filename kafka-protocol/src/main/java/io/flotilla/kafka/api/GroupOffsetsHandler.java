@@ -1,5 +1,6 @@
 package io.flotilla.kafka.api;
 
+import io.flotilla.broker.group.FetchedOffset;
 import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.group.NamedPartitions;
 import io.flotilla.broker.group.NamedTopic;
@@ -8,13 +9,12 @@ import io.flotilla.broker.group.OffsetResult;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
-import io.flotilla.proto.v1.FetchOffsetsRequest;
-import io.flotilla.proto.v1.GroupPartitions;
-import io.flotilla.proto.v1.TopicRef;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -28,6 +28,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -55,6 +56,7 @@ record GroupOffsetsHandler(KafkaContext context) {
     private static final short MEMBER_EPOCH_VERSION = 9;
     private static final short GROUP_ERROR_VERSION = 2;
     private static final short BATCHED_VERSION = 8;
+    private static final short TOPIC_ID_VERSION = 10;
 
     CompletableFuture<OffsetCommitResponseData> commit(KafkaRequest request, CallContext caller) {
         OffsetCommitRequestData body = request.body(OffsetCommitRequestData.class);
@@ -62,13 +64,14 @@ record GroupOffsetsHandler(KafkaContext context) {
         List<OffsetCommit.Entry> offsets = new ArrayList<>();
         List<OffsetCommitResponsePartition> pending = new ArrayList<>();
         for (OffsetCommitRequestTopic topic : body.topics()) {
-            var results = new OffsetCommitResponseTopic().setName(topic.name());
+            var results = new OffsetCommitResponseTopic().setName(topic.name()).setTopicId(topic.topicId());
+            NamedTopic named = topic(topic.name(), topic.topicId(), request.version());
             response.topics().add(results);
             for (OffsetCommitRequestPartition partition : topic.partitions()) {
                 var result = new OffsetCommitResponsePartition().setPartitionIndex(partition.partitionIndex());
                 results.partitions().add(result);
                 pending.add(result);
-                offsets.add(offset(topic.name(), partition));
+                offsets.add(offset(named, partition));
             }
         }
         return Chunks.run(
@@ -83,10 +86,15 @@ record GroupOffsetsHandler(KafkaContext context) {
                 });
     }
 
-    private static OffsetCommit.Entry offset(String topic, OffsetCommitRequestPartition partition) {
+    /** From version 10 on, a request has topic ids and no names. */
+    private static NamedTopic topic(String name, Uuid id, short version) {
+        return new NamedTopic(name, version >= TOPIC_ID_VERSION ? Optional.of(TopicIds.of(id)) : Optional.empty());
+    }
+
+    private static OffsetCommit.Entry offset(NamedTopic topic, OffsetCommitRequestPartition partition) {
         int epoch = partition.committedLeaderEpoch();
         return new OffsetCommit.Entry(
-                new NamedTopic(topic, Optional.empty()),
+                topic,
                 partition.partitionIndex(),
                 OptionalLong.of(partition.committedOffset()),
                 epoch < 0 ? OptionalInt.empty() : OptionalInt.of(epoch),
@@ -95,7 +103,7 @@ record GroupOffsetsHandler(KafkaContext context) {
 
     private CompletionStage<List<Errors>> commit(
             OffsetCommitRequestData body, short version, List<OffsetCommit.Entry> offsets, CallContext caller) {
-        var commit = new OffsetCommit(
+        var commit = OffsetCommit.ofKafka(
                 body.groupId(),
                 body.generationIdOrMemberEpoch() < 0 ? "" : body.memberId(), // a consumer keeps its id after leaving
                 Optional.ofNullable(body.groupInstanceId()),
@@ -117,6 +125,7 @@ record GroupOffsetsHandler(KafkaContext context) {
         return switch (error.code()) {
             case STALE_MEMBER_EPOCH, FENCED_MEMBER_EPOCH ->
                 version >= MEMBER_EPOCH_VERSION ? Errors.STALE_MEMBER_EPOCH : Errors.ILLEGAL_GENERATION;
+            case UNKNOWN_TOPIC_ID -> Errors.UNKNOWN_TOPIC_ID;
             default -> KafkaErrors.ofCoordinator(error);
         };
     }
@@ -157,7 +166,9 @@ record GroupOffsetsHandler(KafkaContext context) {
         OffsetFetchRequestData body = request.body(OffsetFetchRequestData.class);
         if (request.version() >= BATCHED_VERSION) {
             Map<String, CompletableFuture<OffsetFetchResponseGroup>> groups = new LinkedHashMap<>();
-            body.groups().forEach(group -> groups.computeIfAbsent(group.groupId(), id -> fetch(group, caller)));
+            body.groups()
+                    .forEach(group ->
+                            groups.computeIfAbsent(group.groupId(), id -> fetch(group, request.version(), caller)));
             return CompletableFutures.allAsList(List.copyOf(groups.values()))
                     .thenApply(found -> new OffsetFetchResponseData().setGroups(found));
         }
@@ -169,61 +180,83 @@ record GroupOffsetsHandler(KafkaContext context) {
                             .setPartitionIndexes(topic.partitionIndexes()))
                     .toList());
         }
-        return fetch(group, caller).thenApply(found -> unbatched(found, request.version()));
+        return fetch(group, request.version(), caller).thenApply(found -> unbatched(found, request.version()));
     }
 
-    private CompletableFuture<OffsetFetchResponseGroup> fetch(OffsetFetchRequestGroup group, CallContext caller) {
-        FetchOffsetsRequest.Builder request = FetchOffsetsRequest.newBuilder().setGroup(group.groupId());
-        Map<String, SortedMap<Integer, OffsetFetchResponsePartitions>> topics = new TreeMap<>();
+    private CompletableFuture<OffsetFetchResponseGroup> fetch(
+            OffsetFetchRequestGroup group, short version, CallContext caller) {
+        var topics = new FetchedTopics();
+        List<NamedPartitions> wanted = new ArrayList<>();
         boolean all = group.topics() == null;
         for (OffsetFetchRequestTopics topic : all ? List.<OffsetFetchRequestTopics>of() : group.topics()) {
-            if (context.authorizer()
-                    .check(caller, AclOperation.DESCRIBE, Resource.topic(topic.name()))
-                    .isPresent()) {
-                topic.partitionIndexes()
-                        .forEach(partition -> entry(topics, topic.name(), partition)
-                                .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code()));
-                continue;
+            NamedTopic named = topic(topic.name(), topic.topicId(), version);
+            Errors error = fetchError(named, caller);
+            topic.partitionIndexes()
+                    .forEach(partition -> topics.entry(named, partition).setErrorCode(error.code()));
+            if (error == Errors.NONE) {
+                wanted.add(new NamedPartitions(named, topic.partitionIndexes()));
             }
-            request.addPartitions(GroupPartitions.newBuilder()
-                    .setTopic(TopicRef.newBuilder().setName(topic.name()))
-                    .addAllPartitions(topic.partitionIndexes()));
-            topic.partitionIndexes().forEach(partition -> entry(topics, topic.name(), partition));
         }
         return context.groups()
-                .fetchOffsets(request.build(), caller)
+                .kafka()
+                .fetchOffsets(group.groupId(), all ? Optional.empty() : Optional.of(wanted), caller)
                 .handle((found, failure) -> {
                     var response = new OffsetFetchResponseGroup().setGroupId(group.groupId());
                     if (failure != null) {
                         response.setErrorCode(KafkaErrors.ofOffsetFetch(KafkaErrors.of(failure))
                                 .code());
-                    } else if (all
-                            || request.getPartitionsCount() > 0) { // the native API takes an empty list to mean all
-                        found.getOffsetsList()
-                                .forEach(offset -> entry(
-                                                topics, offset.getTopic().getName(), offset.getPartition())
-                                        .setCommittedOffset(offset.getOffset())
-                                        .setCommittedLeaderEpoch(offset.hasLeaderEpoch() ? offset.getLeaderEpoch() : -1)
-                                        .setMetadata(offset.getMetadata()));
+                    } else {
+                        found.forEach(offset -> topics.add(offset, version));
                     }
-                    topics.forEach((name, partitions) -> response.topics()
-                            .add(new OffsetFetchResponseTopics()
-                                    .setName(name)
-                                    .setPartitions(List.copyOf(partitions.values()))));
-                    return response;
-                })
-                .toCompletableFuture();
+                    return response.setTopics(topics.toResponse());
+                });
     }
 
-    /** A partition's entry, at first without an offset. */
-    private static OffsetFetchResponsePartitions entry(
-            Map<String, SortedMap<Integer, OffsetFetchResponsePartitions>> topics, String topic, int partition) {
-        return topics.computeIfAbsent(topic, name -> new TreeMap<>())
-                .computeIfAbsent(
-                        partition,
-                        index -> new OffsetFetchResponsePartitions()
-                                .setPartitionIndex(index)
-                                .setCommittedOffset(-1));
+    /** As in Kafka, an unknown id is an error, and an unknown name is not. */
+    private Errors fetchError(NamedTopic topic, CallContext caller) {
+        Optional<String> name = topic.id().isEmpty()
+                ? Optional.of(topic.name())
+                : context.image().topics().withId(topic.id().get()).map(TopicImage::name);
+        if (name.isEmpty()) {
+            return Errors.UNKNOWN_TOPIC_ID;
+        }
+        return context.authorizer()
+                        .check(caller, AclOperation.DESCRIBE, Resource.topic(name.get()))
+                        .isPresent()
+                ? Errors.TOPIC_AUTHORIZATION_FAILED
+                : Errors.NONE;
+    }
+
+    /** The topics of one group's OffsetFetch response, named as the request's version names them. */
+    private static final class FetchedTopics {
+        private final Map<NamedTopic, SortedMap<Integer, OffsetFetchResponsePartitions>> topics = new LinkedHashMap<>();
+
+        /** A partition's entry, at first without an offset. */
+        OffsetFetchResponsePartitions entry(NamedTopic topic, int partition) {
+            return topics.computeIfAbsent(topic, absent -> new TreeMap<>())
+                    .computeIfAbsent(
+                            partition,
+                            index -> new OffsetFetchResponsePartitions()
+                                    .setPartitionIndex(index)
+                                    .setCommittedOffset(-1));
+        }
+
+        void add(FetchedOffset offset, short version) {
+            String name = version >= TOPIC_ID_VERSION ? "" : offset.topic();
+            entry(topic(name, TopicIds.toUuid(offset.id()), version), offset.partition())
+                    .setCommittedOffset(offset.offset())
+                    .setCommittedLeaderEpoch(offset.leaderEpoch().orElse(-1))
+                    .setMetadata(offset.metadata());
+        }
+
+        List<OffsetFetchResponseTopics> toResponse() {
+            List<OffsetFetchResponseTopics> response = new ArrayList<>();
+            topics.forEach((topic, partitions) -> response.add(new OffsetFetchResponseTopics()
+                    .setName(topic.name())
+                    .setTopicId(topic.id().map(TopicIds::toUuid).orElse(Uuid.ZERO_UUID))
+                    .setPartitions(List.copyOf(partitions.values()))));
+            return response;
+        }
     }
 
     /** Version 1 can report the group's error only on each partition. */

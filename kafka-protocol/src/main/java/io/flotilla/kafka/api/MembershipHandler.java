@@ -1,5 +1,6 @@
 package io.flotilla.kafka.api;
 
+import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.api.group.KafkaGroupApi;
 import io.flotilla.broker.group.Assignment;
@@ -51,6 +52,9 @@ record MembershipHandler(KafkaContext context, KafkaRequest request, CallContext
     private static final short SKIP_ASSIGNMENT_VERSION = 9;
     private static final short BATCHED_LEAVE_VERSION = 3;
 
+    /** A member id starts with the client's id, and must still fit a 16-bit length. */
+    private static final int MEMBER_ID_PREFIX_CHARS_MAX = 1_024;
+
     /** The failures of a working group, which need no warning. */
     private static final Set<ErrorCode> ROUTINE =
             EnumSet.of(ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION, ErrorCode.REBALANCE_IN_PROGRESS);
@@ -84,7 +88,8 @@ record MembershipHandler(KafkaContext context, KafkaRequest request, CallContext
         var join = new ClassicJoin(
                 body.protocolType(),
                 member,
-                member.instanceId().orElse(caller.clientId()) + "-" + UUID.randomUUID(),
+                Ascii.truncate(member.instanceId().orElse(caller.clientId()), MEMBER_ID_PREFIX_CHARS_MAX, "") + "-"
+                        + UUID.randomUUID(),
                 request.version() >= MEMBER_ID_REQUIRED_VERSION,
                 request.version() >= SKIP_ASSIGNMENT_VERSION);
         return explained(body.groupId(), api().join(body.groupId(), join, caller))

@@ -33,6 +33,7 @@ public record FeatureRange(int min, int max) {
      *   <li>Topics store all of Kafka's configs, with Kafka's ranges.
      *   <li>New partitions may have replicas on brokers that are out of service.
      *   <li>The default replication factor does not count cordoned brokers, and the offsets topic grows to it.
+     *   <li>The offsets topic holds negative offsets.
      * </ul>
      */
     public static final int KAFKA_PARITY = 8;

@@ -1,5 +1,6 @@
 package io.flotilla.server.config;
 
+import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.group.classic.ClassicSettings;
 import java.util.List;
 
@@ -28,7 +29,7 @@ public record Groups(
      * @param replicationFactor of the topic, likewise; 0 means min(3, brokers)
      * @param retentionMinutes for a group without members
      * @param retentionCheckIntervalMs how often that is looked at
-     * @param metadataBytesMax longest text of a commit, bytes of UTF-8
+     * @param metadataBytesMax longest text of a commit, characters
      */
     public record Offsets(
             int partitions,
@@ -38,7 +39,7 @@ public record Groups(
             int metadataBytesMax) {}
 
     /** When a silent member is one no more, and how often members speak, milliseconds. */
-    public record Sessions(int timeoutMs, int timeoutMsMin, int timeoutMsMax, int heartbeatMs) {}
+    public record Sessions(int timeoutMs, int kafkaTimeoutMs, int timeoutMsMin, int timeoutMsMax, int heartbeatMs) {}
 
     static Groups of(ServerProperties properties) {
         return new Groups(
@@ -50,6 +51,7 @@ public record Groups(
                         properties.number(ServerKey.OFFSET_METADATA_MAX_BYTES)),
                 new Sessions(
                         properties.number(ServerKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS),
+                        kafkaSessionTimeoutMs(properties),
                         properties.number(ServerKey.GROUP_CONSUMER_MIN_SESSION_TIMEOUT_MS),
                         properties.number(ServerKey.GROUP_CONSUMER_MAX_SESSION_TIMEOUT_MS),
                         properties.number(ServerKey.GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS)),
@@ -63,6 +65,15 @@ public record Groups(
                         properties.number(ServerKey.GROUP_MIN_SESSION_TIMEOUT_MS),
                         properties.number(ServerKey.GROUP_MAX_SESSION_TIMEOUT_MS),
                         properties.number(ServerKey.GROUP_MAX_SIZE)));
+    }
+
+    /** Kafka's consumer may need longer than the native default to find a new coordinator, or to restart. */
+    private static int kafkaSessionTimeoutMs(ServerProperties properties) {
+        return properties.isGiven(ServerKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS)
+                ? properties.number(ServerKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS)
+                : Math.min(
+                        GroupSettings.KAFKA_SESSION_TIMEOUT_MS,
+                        properties.number(ServerKey.GROUP_CONSUMER_MAX_SESSION_TIMEOUT_MS));
     }
 
     private static long heapBytes(ServerProperties properties, ServerKey key) {

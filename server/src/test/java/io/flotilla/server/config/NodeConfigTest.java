@@ -94,6 +94,15 @@ class NodeConfigTest {
     }
 
     @Test
+    void kafkaConsumersGetKafkasSessionTimeoutUnlessOneIsConfigured() throws ConfigException {
+        assertThat(config(Map.of()).groups().sessions().kafkaTimeoutMs()).isEqualTo(45_000);
+        for (String key : List.of("group.consumer.session.timeout.ms", "group.consumer.max.session.timeout.ms")) {
+            assertThat(config(Map.of(key, "20000")).groups().sessions().kafkaTimeoutMs())
+                    .isEqualTo(20_000);
+        }
+    }
+
+    @Test
     void sessionsOfMembersFitTogether() {
         assertThat(problems(Map.of("group.consumer.session.timeout.ms", "70000")))
                 .singleElement()

@@ -115,7 +115,7 @@ final class ClassicConsumer extends KafkaMember {
                 OptionalLong.of(0),
                 OptionalInt.empty(),
                 "");
-        var commit = new OffsetCommit(id.group(), memberId, instanceId, under.generation(), List.of(entry));
+        var commit = OffsetCommit.ofKafka(id.group(), memberId, instanceId, under.generation(), List.of(entry));
         boolean late = !under.equals(plan);
         long sentNanos = nowNanos();
         client.call(

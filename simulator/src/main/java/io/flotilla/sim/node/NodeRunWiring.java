@@ -232,6 +232,7 @@ public final class NodeRunWiring {
         int sessionMs = around.world().random("sessions of members").nextBoolean() ? 10_000 : 4_000;
         return new GroupSettings(
                 sessionMs,
+                sessionMs,
                 1_000,
                 60_000,
                 1_000,

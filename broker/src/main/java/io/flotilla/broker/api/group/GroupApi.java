@@ -9,6 +9,7 @@ import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.coordinator.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.OffsetsPartitions;
 import io.flotilla.broker.group.FetchedOffset;
+import io.flotilla.broker.group.GroupRequestValidation;
 import io.flotilla.broker.group.JoinParams;
 import io.flotilla.broker.group.NamedPartitions;
 import io.flotilla.broker.partition.context.BrokerEndpoints;
@@ -32,7 +33,6 @@ import io.flotilla.proto.v1.ListGroupsRequest;
 import io.flotilla.proto.v1.ListGroupsResponse;
 import io.flotilla.proto.v1.ResetOffsetsRequest;
 import io.flotilla.proto.v1.ResetOffsetsResponse;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +45,6 @@ import java.util.function.Predicate;
  * requests are forwarded. An invalid request may throw a FlotillaException. Thread-safe; never blocks.
  */
 public final class GroupApi {
-    private static final int GROUP_BYTES_MAX = 249;
 
     private final AtomicLong connectionIds = new AtomicLong();
     private final GroupCoordinatorService shards;
@@ -84,13 +83,20 @@ public final class GroupApi {
 
     public CompletionStage<FindCoordinatorsResponse> findCoordinators(
             FindCoordinatorsRequest request, CallContext caller) {
+        return findCoordinators(request, false, caller);
+    }
+
+    /** @param mayBeEmpty whether the empty group id is valid, as it is for Kafka's clients */
+    public CompletionStage<FindCoordinatorsResponse> findCoordinators(
+            FindCoordinatorsRequest request, boolean mayBeEmpty, CallContext caller) {
         GroupRequestRouter.checkCount(request.getGroupsCount());
         var groups = new AuthorizedItems<>(request.getGroupsList(), group -> authorizer.check(caller, DESCRIBE, group));
         return groups.run(
                         List.<GroupCoordinator>of(),
                         allowed -> topic.ensureExists()
-                                .thenApply(image ->
-                                        allowed.stream().map(this::coordinator).toList()))
+                                .thenApply(image -> allowed.stream()
+                                        .map(group -> coordinator(group, mayBeEmpty))
+                                        .toList()))
                 .thenApply(found -> FindCoordinatorsResponse.newBuilder()
                         .addAllCoordinators(groups.merge(
                                 found,
@@ -201,15 +207,12 @@ public final class GroupApi {
                                 topic.ensureExists().thenCompose(image -> queries.reset(request, caller)));
     }
 
-    private GroupCoordinator coordinator(String group) {
+    private GroupCoordinator coordinator(String group, boolean mayBeEmpty) {
         GroupCoordinator.Builder found =
                 GroupCoordinator.newBuilder().setGroup(group).setBrokerId(-1);
-        int bytes = group.getBytes(StandardCharsets.UTF_8).length;
-        if (bytes < 1 || bytes > GROUP_BYTES_MAX) {
-            return found.setError(Errors.toMessage(FlotillaError.notApplied(
-                            ErrorCode.INVALID_GROUP_ID,
-                            "a group id must have 1 to " + GROUP_BYTES_MAX + " bytes, not " + bytes)))
-                    .build();
+        Optional<FlotillaError> invalid = GroupRequestValidation.group(group, mayBeEmpty);
+        if (invalid.isPresent()) {
+            return found.setError(Errors.toMessage(invalid.get())).build();
         }
         return places.locate(group)
                 .filter(place -> place.state().hasLeader())

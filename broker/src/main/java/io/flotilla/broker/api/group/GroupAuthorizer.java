@@ -56,14 +56,8 @@ record GroupAuthorizer(Authorizer acls) {
             var offsets = new AuthorizedItems<>(commit.offsets(), offset -> check(caller, READ, offset.topic()));
             return offsets.run(
                             List.<OffsetResult>of(),
-                            allowed -> CallbackFuture.<List<OffsetResult>>of(reply -> shards.commit(
-                                    new OffsetCommit(
-                                            commit.group(),
-                                            commit.memberId(),
-                                            commit.instanceId(),
-                                            commit.memberEpoch(),
-                                            allowed),
-                                    reply)))
+                            allowed -> CallbackFuture.<List<OffsetResult>>of(
+                                    reply -> shards.commit(commit.withOffsets(allowed), reply)))
                     .thenApply(results -> offsets.merge(
                             results,
                             (offset, error) ->

@@ -13,6 +13,7 @@ import io.flotilla.broker.group.ConsumerHeartbeat;
 import io.flotilla.broker.group.Decision;
 import io.flotilla.broker.group.Decision.Nothing;
 import io.flotilla.broker.group.EventTime;
+import io.flotilla.broker.group.FetchedOffset;
 import io.flotilla.broker.group.GroupCore;
 import io.flotilla.broker.group.GroupDescription;
 import io.flotilla.broker.group.NamedPartitions;
@@ -96,7 +97,8 @@ public final class KafkaGroupApi {
                 caller,
                 READ,
                 group,
-                () -> submit(group, (core, now) -> core.heartbeatClassic(group, member, generation, now)));
+                () -> CallbackFuture.<Nothing>of(reply -> shards.submitHeartbeat(
+                        group, (core, now) -> core.heartbeatClassic(group, member, generation, now), reply)));
     }
 
     /** The result has each member's error. */
@@ -117,6 +119,21 @@ public final class KafkaGroupApi {
 
     public CompletableFuture<List<OffsetResult>> commit(OffsetCommit commit, CallContext caller) {
         return authorizer.commit(commit, caller, shards);
+    }
+
+    /**
+     * The offsets as they were committed, negative ones included. Omits the topics that the caller may not describe.
+     *
+     * @param wanted absent means all
+     */
+    public CompletableFuture<List<FetchedOffset>> fetchOffsets(
+            String group, Optional<List<NamedPartitions>> wanted, CallContext caller) {
+        return authorizer
+                .ifAllowed(
+                        caller, DESCRIBE, group, () -> submit(group, (core, now) -> core.storedOffsets(group, wanted)))
+                .thenApply(offsets -> offsets.stream()
+                        .filter(offset -> authorizer.acls().mayDescribeTopic(caller, offset.topic()))
+                        .toList());
     }
 
     /** Needs DELETE on the group, and READ on each topic. */

@@ -13,6 +13,4 @@ public record ClassicSettings(int sessionTimeoutMsMin, int sessionTimeoutMsMax, 
 
     /** The members and assignments of one group. They are one record, which must fit in a batch. */
     public static final int GROUP_BYTES_MAX = 8 << 20;
-
-    public static final int PROTOCOLS_MAX = 32;
 }

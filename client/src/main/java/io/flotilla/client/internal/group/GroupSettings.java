@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * What a member of a group is told.
  *
- * @param group 1 to 249 bytes of UTF-8
+ * @param group 1 to 1,024 bytes of UTF-8
  * @param place what makes the member prefer partitions, or keep them
  * @param autoCommitMs how often what was consumed is committed, milliseconds; empty for never
  * @param pollIntervalMsMax longest time between polls before the member leaves, milliseconds
