@@ -130,7 +130,9 @@ class RecordBrowser {
       }, TAIL_RENDER_MS);
     };
     events.onerror = (event) => {
-      if (event instanceof MessageEvent) this.fail(JSON.parse(event.data).error.message);
+      const error = event instanceof MessageEvent ? JSON.parse(event.data).error : undefined;
+      // A broker that stops sends LEADER_NOT_AVAILABLE; the EventSource then reconnects.
+      if (error && error.reason !== "LEADER_NOT_AVAILABLE") this.fail(error.message);
       else if (events.readyState === EventSource.CLOSED) this.fail("The broker refused the tail. Read shows the cause.");
       else fill(this.status, "Reconnecting…");
     };

@@ -325,8 +325,8 @@ public final class MemoryBudget {
     /** Memory for one request body. Its holder releases it, granted or not. */
     public final class Reservation {
         private final Connection connection;
-        private final int bytes;
         private final Runnable onGranted;
+        private int bytes;
         private volatile boolean granted;
 
         private Reservation(Connection connection, int bytes, Runnable onGranted) {
@@ -353,6 +353,25 @@ public final class MemoryBudget {
                 smallestWaitingBytes = Math.min(smallestWaitingBytes, bytes);
             }
             return granted;
+        }
+
+        /** Returns what a granted reservation holds beyond {@code newBytes}. */
+        public void shrink(long newBytes) {
+            synchronized (MemoryBudget.this) {
+                if (!granted || newBytes >= bytes) {
+                    return;
+                }
+                long freed = bytes - newBytes;
+                bytes = (int) newBytes;
+                if (overdraft == this) {
+                    overdraft = null;
+                    tryGrant(); // moves into the pool if it fits there now
+                } else {
+                    connection.reserved -= freed;
+                    reservedBytes -= freed;
+                }
+                grantWaiting(false);
+            }
         }
 
         /** Idempotent. */

@@ -65,6 +65,17 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void shrunkReservationsMakeRoomForWaitingOnes() {
+        List<MemoryBudget.Reservation> requests = largeRequests(5);
+        assertThat(budget.waitingRequests()).isEqualTo(2);
+        requests.subList(0, 3).forEach(request -> request.shrink(MIB));
+        assertThat(requests).allMatch(MemoryBudget.Reservation::isGranted);
+        assertThat(budget.usedBytes()).isEqualTo(33L * MIB);
+        requests.forEach(MemoryBudget.Reservation::release);
+        assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
     void aRequestStaysCountedAfterItsConnectionCloses() {
         MemoryBudget.Connection connection = connect("gone");
         MemoryBudget.Reservation request = reserve(connection, MIB);

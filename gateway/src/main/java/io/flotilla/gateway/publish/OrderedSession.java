@@ -89,11 +89,15 @@ final class OrderedSession implements PublishSession {
 
     @Override
     public long overheadBytes(PublishRequest request) {
-        long records = Math.min(request.getRecordsCount(), PublishValidator.RECORDS_MAX);
+        return overheadBytes(context, request.getTopic(), request.getRecordsCount());
+    }
+
+    static long overheadBytes(GatewayContext context, String name, long recordCount) {
+        long records = Math.min(recordCount, PublishValidator.RECORDS_MAX);
         long batches = context.image()
                 .get()
                 .topics()
-                .named(request.getTopic())
+                .named(name)
                 .map(topic -> Math.min(records, topic.partitions().size()))
                 .orElse(records);
         return (1 + batches) * BATCH_OVERHEAD_BYTES + records * RECORD_OVERHEAD_BYTES;

@@ -64,6 +64,11 @@ public final class PublishApi {
         return new OrderedSession(context, router, caller, sessions.getAndIncrement());
     }
 
+    /** {@link PublishSession#overheadBytes} of any request with at most this many records. */
+    public long overheadBytes(String topic, long records) {
+        return OrderedSession.overheadBytes(context, topic, records);
+    }
+
     /** The error that fails a unary call with this response: present if it describes the outcome of every record. */
     public static Optional<FlotillaError> callError(PublishResponse response) {
         boolean uniform = response.hasError()

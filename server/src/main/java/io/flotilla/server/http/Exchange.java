@@ -33,6 +33,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 
 /** One request and its response. Only the first response is sent. Any thread, unless a method says otherwise. */
 public final class Exchange {
@@ -45,13 +47,16 @@ public final class Exchange {
     private final AtomicLong unsentBytes = new AtomicLong();
     private final CompletableFuture<Boolean> finished = new CompletableFuture<>();
     private volatile MemoryBudget.@Nullable Account account;
+    private volatile boolean responseReserved;
     private volatile LongUnaryOperator meter = bytes -> 0;
     private volatile Runnable onDrained = () -> {};
+    private volatile Consumer<FlotillaError> onStreamFailure = error -> {};
 
     // Event loop only.
     private @Nullable RequestBody body;
     private boolean requestRead;
     private boolean keepAlive;
+    private boolean streaming;
     private boolean ended;
     private boolean fixedDeadline;
     private int pendingWrites;
@@ -110,7 +115,7 @@ public final class Exchange {
             if (!identity.equals(Identity.ANONYMOUS)) {
                 every(Identity.CHECK_INTERVAL_MS, () -> {
                     if (!identity.isValid()) {
-                        connection.close();
+                        failStream(FlotillaError.notApplied(ErrorCode.NETWORK_EXCEPTION, Identity.EXPIRED));
                     }
                 });
             }
@@ -139,7 +144,12 @@ public final class Exchange {
 
     /** Passes the complete body to {@code onRead}, or responds with an error. Only from the route's handler. */
     public void readBody(MemoryBudget budget, Consumer<RequestBody> onRead) {
-        body = new RequestBody(connection, this, request, connection.admit(budget), onRead);
+        readBody(budget, length -> 0, onRead);
+    }
+
+    /** @param overheadBytes for a body's length, the most memory that serving it takes in addition */
+    public void readBody(MemoryBudget budget, LongUnaryOperator overheadBytes, Consumer<RequestBody> onRead) {
+        body = new RequestBody(connection, this, request, connection.admit(budget), overheadBytes, onRead);
         if (requestRead) { // an empty body arrives with the headers, before a password is checked
             body.add(LastHttpContent.EMPTY_LAST_CONTENT);
         }
@@ -190,15 +200,21 @@ public final class Exchange {
         });
     }
 
-    /** Responds with the failure as JSON. */
+    /** Responds with the failure as JSON, or ends a stream with it. */
     public void fail(Throwable failure) {
         HttpException known = HttpException.of(failure);
         respond(known.status(), Json.CONTENT_TYPE, known.headers(), Json.error(known.error()));
+        failStream(known.error());
+    }
+
+    /** Ends a started stream with the error. Any other request runs to its end, so that it gets its response. */
+    public void failStream(FlotillaError error) {
+        onStreamFailure.accept(error);
     }
 
     public void respond(int status, String contentType, Map<String, String> headers, ByteString content) {
         if (responded.compareAndSet(false, true)) {
-            charge(content);
+            charge(content.size());
             connection.execute(() -> {
                 HttpResponse head = head(status, contentType);
                 headers.forEach(head.headers()::set);
@@ -210,30 +226,44 @@ public final class Exchange {
         }
     }
 
-    /** Starts a 200 response of unknown length; {@code onDrained} runs whenever all that was sent is written. */
-    public void startStream(String contentType, Runnable onDrained) {
+    /**
+     * Starts a 200 response of unknown length.
+     *
+     * @param onDrained runs whenever all that was sent is written
+     * @param onFailure may tell the client and end the stream
+     */
+    public void startStream(String contentType, Runnable onDrained, Consumer<FlotillaError> onFailure) {
+        this.onDrained = onDrained;
+        this.onStreamFailure = onFailure;
         if (responded.compareAndSet(false, true)) {
-            this.onDrained = onDrained;
             connection.execute(() -> {
                 HttpResponse head = head(200, contentType);
-                boolean chunked = !request.protocolVersion().equals(HttpVersion.HTTP_1_0);
+                head.headers().set("X-Accel-Buffering", "no"); // by default nginx forwards only full buffers
+                boolean chunked = !request.protocolVersion().equals(HttpVersion.HTTP_1_0) && !method().equals("HEAD");
                 HttpUtil.setTransferEncodingChunked(head, chunked);
                 keepAlive &= chunked;
+                streaming = true;
                 writeHead(head);
             });
         }
     }
 
     public void send(ByteString content) {
-        charge(content);
-        connection.execute(() -> {
-            writeContent(content);
-            connection.flush();
-        });
+        charge(content.size());
+        writeStream(() -> writeContent(content));
     }
 
     public void endStream() {
-        connection.execute(this::writeEnd);
+        writeStream(this::writeEnd);
+    }
+
+    private void writeStream(Runnable write) {
+        connection.execute(() -> {
+            if (streaming) { // not if another response came first
+                write.run();
+                connection.flush();
+            }
+        });
     }
 
     /** Whether the socket has taken all that was sent. */
@@ -241,13 +271,17 @@ public final class Exchange {
         return unsentBytes.get() == 0;
     }
 
-    private void charge(ByteString content) {
-        unsentBytes.addAndGet(content.size());
-        memory().charge(content.size());
+    private void charge(int bytes) {
+        unsentBytes.addAndGet(bytes);
+        memory().charge(bytes);
     }
 
     private CallMemory memory() {
-        return Objects.requireNonNullElse(account, CallMemory.UNCOUNTED);
+        return responseReserved ? CallMemory.UNCOUNTED : Objects.requireNonNullElse(account, CallMemory.UNCOUNTED);
+    }
+
+    void onResponseReserved() {
+        responseReserved = true;
     }
 
     @SuppressWarnings("JavaUtilDate") // Netty formats a Date as an HTTP date

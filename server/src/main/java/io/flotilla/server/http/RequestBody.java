@@ -12,16 +12,17 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
 
 /** Reads a request body once the memory budget has room for it. Event loop only, until it is handed over. */
 public final class RequestBody {
     private final HttpConnection connection;
     private final Exchange exchange;
     private final HttpRequest request;
-    private final MemoryBudget.Connection memory;
     private final Consumer<RequestBody> onRead;
     private final ByteString.Output bytes = ByteString.newOutput();
-    private MemoryBudget.Reservation reservation;
+    private final LongUnaryOperator overheadBytes;
+    private final MemoryBudget.Reservation reservation;
 
     /** Handed over or aborted. */
     private boolean done;
@@ -31,17 +32,18 @@ public final class RequestBody {
             Exchange exchange,
             HttpRequest request,
             MemoryBudget.Connection memory,
+            LongUnaryOperator overheadBytes,
             Consumer<RequestBody> onRead) {
         this.connection = connection;
         this.exchange = exchange;
         this.request = request;
-        this.memory = memory;
+        this.overheadBytes = overheadBytes;
         this.onRead = onRead;
         long length = HttpUtil.isTransferEncodingChunked(request)
                 ? HttpLimits.BODY_BYTES_MAX
                 : HttpUtil.getContentLength(request, 0L);
         checkLength(length);
-        this.reservation = memory.reserve((int) length, () -> connection.execute(this::read));
+        this.reservation = memory.reserve(memoryFor(length), () -> connection.execute(this::read));
         long waitMs = connection.limits.idleMs();
         connection.setTimeout(
                 waitMs,
@@ -95,21 +97,13 @@ public final class RequestBody {
         exchange.awaitClient(!done);
         if (done) {
             connection.clearTimeout();
-            if (HttpUtil.isTransferEncodingChunked(request)) {
-                shrinkReservation();
-            }
+            shrink(memoryFor(bytes.size())); // the length of a chunked body is known only now
             onRead.accept(this);
         }
     }
 
-    private void shrinkReservation() {
-        MemoryBudget.Reservation exact = memory.reserve(bytes.size(), () -> {});
-        if (exact.isGranted()) {
-            reservation.release();
-            reservation = exact;
-        } else {
-            exact.release();
-        }
+    private int memoryFor(long length) {
+        return Math.toIntExact(length + overheadBytes.applyAsLong(length));
     }
 
     private void fail(HttpException failure) {
@@ -130,6 +124,21 @@ public final class RequestBody {
         ByteString body = bytes.toByteString();
         bytes.reset();
         return body;
+    }
+
+    /** Returns the memory beyond {@code heldBytes} to the budget. Any thread. */
+    public void shrink(long heldBytes) {
+        reservation.shrink(heldBytes);
+    }
+
+    /**
+     * Replaces {@link #release}: keeps this much until the response is written. The response is then not charged, so
+     * the budget evicts the connection only if the client stops reading. Any thread.
+     */
+    public void keepForResponse(long responseBytes) {
+        shrink(responseBytes);
+        exchange.onResponseReserved();
+        exchange.onFinished(this::release);
     }
 
     /** Returns the memory to the budget. The receiver of the body must call it, even after a disconnect. Any thread. */

@@ -60,7 +60,7 @@ class HttpConnectionTest {
         });
         Route stream = new Route("GET", "/v1/stream", List.of(), (exchange, target, resource) -> {
             exchange.admit(budget);
-            exchange.startStream("text/plain", drained::release);
+            exchange.startStream("text/plain", drained::release, error -> exchange.endStream());
             streams.add(exchange);
         });
         List<Page> pages = List.of(

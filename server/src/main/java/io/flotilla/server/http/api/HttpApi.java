@@ -31,6 +31,7 @@ public final class HttpApi {
     private final boolean broker;
     private final Executor workers;
     private final Clock clock;
+    private final OpenExchanges open = new OpenExchanges();
     private volatile @Nullable Backend backend;
 
     /** @param workers parse and render JSON, so that the event loop stays free for health checks */
@@ -41,10 +42,13 @@ public final class HttpApi {
         this.clock = clock;
     }
 
-    /** Requests get 503 before this call, and after its result is closed. */
+    /** Requests get 503 before this call, and after its result is closed. Closing ends the open ones. */
     public AutoCloseable serve(Backend started) {
         backend = started;
-        return () -> backend = null;
+        return () -> {
+            backend = null;
+            open.drain();
+        };
     }
 
     public List<Route> routes() {
@@ -89,6 +93,7 @@ public final class HttpApi {
                 path,
                 parameters,
                 (exchange, target, resource) -> exchange.authenticate(caller -> {
+                    open.add(exchange); // before the check, so that a drain misses no request
                     Backend running = check(exchange);
                     CallMemory memory = exchange.admit(running.budget());
                     if (!method.equals("POST") && exchange.hasBody()) {

@@ -9,11 +9,16 @@ import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.server.http.HttpException;
 import io.flotilla.server.http.Json;
 import java.util.concurrent.CompletableFuture;
+import io.flotilla.gateway.publish.PublishValidator;
+import io.flotilla.server.http.RequestBody;
 
 /** Publishes records and creates producer tokens. */
 final class PublishRoutes {
-    /** The heap that a parsed record or header takes beyond its bytes. */
-    private static final int OBJECT_BYTES = 128;
+    /** The shortest record of a body, {@code {},}. */
+    private static final int RECORD_BYTES_MIN = 3;
+
+    /** About the JSON of one record's result. */
+    private static final int RESULT_BYTES = 96;
 
     private PublishRoutes() {}
 
@@ -25,30 +30,32 @@ final class PublishRoutes {
                     415,
                     "Content-Encoding " + HttpException.quote(coding) + " is not supported; send uncompressed JSON");
         }
+        // The request waits for all its memory before it is read. A charge after the append could evict the connection.
         call.exchange()
                 .readBody(
                         call.backend().budget(),
+                        length -> overheadBytes(call, Math.min(length / RECORD_BYTES_MIN, PublishValidator.RECORDS_MAX)),
                         body -> call.then(
                                 CompletableFuture.completedFuture(body)
-                                        .thenComposeAsync(
-                                                read -> send(
-                                                        call,
-                                                        PublishParser.parse(call.resource(), read.take(), base64)),
-                                                call.workers())
-                                        .whenComplete((response, failure) -> body.release()),
+                                        .thenComposeAsync(read -> send(call, read, base64), call.workers())
+                                        .whenComplete((response, failure) -> body.keepForResponse(
+                                                failure == null ? overheadBytes(call, response.getResultsCount()) : 0)),
                                 response -> respond(call, response)));
     }
 
-    private static CompletableFuture<PublishResponse> send(ApiCall call, PublishRequest request) {
-        long objects = request.getRecordsList().stream()
-                .mapToLong(record -> 1L + record.getHeadersCount())
-                .sum();
+    private static long overheadBytes(ApiCall call, long records) {
+        return call.backend().publish().overheadBytes(call.resource(), records) + records * RESULT_BYTES;
+    }
+
+    /** The parsed request does not outlive this call: the session keeps its records encoded. */
+    private static CompletableFuture<PublishResponse> send(ApiCall call, RequestBody body, boolean base64) {
+        PublishRequest request = PublishParser.parse(call.resource(), body.take(), base64);
+        body.shrink(request.getSerializedSize() + overheadBytes(call, request.getRecordsCount()));
         call.exchange()
                 .security()
                 .quotas()
                 .record(call.caller(), QuotaKey.Type.PRODUCER_BYTE_RATE, request.getSerializedSize());
         PublishSession session = call.backend().publish().open(call.caller());
-        call.memory().charge(objects * OBJECT_BYTES + session.overheadBytes(request));
         CompletableFuture<PublishResponse> response = session.publish(request);
         call.exchange().onFinished(session::cancel);
         return response;

@@ -21,6 +21,7 @@ final class RecordTail implements ResponseSink<ReadResponse> {
     private final boolean base64;
     private volatile Runnable onReady = () -> {};
     private boolean started;
+    private boolean ended;
 
     RecordTail(Exchange exchange, CallMemory memory, Cursor cursor, boolean base64) {
         this.exchange = exchange;
@@ -60,25 +61,35 @@ final class RecordTail implements ResponseSink<ReadResponse> {
 
     @Override
     public void complete() {
-        sendEvent("event: end", Json.object(json -> {}));
-        exchange.endStream();
+        end("event: end", Json.object(json -> {}));
     }
 
     @Override
     public synchronized void fail(FlotillaError error) {
         if (started) {
-            sendEvent("event: error", Json.error(error));
-            exchange.endStream();
+            end("event: error", Json.error(error));
         } else {
             exchange.fail(new HttpException(error));
         }
     }
 
-    private synchronized void sendEvent(String field, ByteString dataLine) {
+    private synchronized void end(String field, ByteString dataLine) {
+        if (!ended) {
+            ended = true;
+            sendEvent(field, dataLine);
+            exchange.endStream();
+        }
+    }
+
+    private synchronized void start() {
         if (!started) {
             started = true;
-            exchange.startStream("text/event-stream; charset=utf-8", () -> onReady.run());
+            exchange.startStream("text/event-stream; charset=utf-8", () -> onReady.run(), this::fail);
         }
+    }
+
+    private synchronized void sendEvent(String field, ByteString dataLine) {
+        start();
         exchange.send(
                 ByteString.copyFromUtf8(field + "\ndata: ").concat(dataLine).concat(ByteString.copyFromUtf8("\n")));
     }
