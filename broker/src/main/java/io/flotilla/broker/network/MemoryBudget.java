@@ -1,5 +1,6 @@
 package io.flotilla.broker.network;
 
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.time.Clock;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -26,6 +27,11 @@ public final class MemoryBudget {
 
     private static final int RESPONSE_ALLOWANCE_MAX = 2 << 20;
     private static final int READ_AHEAD_MAX = 8 << 20;
+
+    /** A single charge in this range is a response with one large record, which cannot be split. */
+    private static final int LARGE_RESPONSE_BYTES_MIN = 8 << 20;
+
+    private static final int LARGE_RESPONSE_BYTES_MAX = BatchLayout.MAX_UNCOMPRESSED_BYTES + (1 << 20);
 
     /** Replaces the stall timeout once the limit is exceeded and some connection has to be closed. */
     private static final long EXHAUSTED_STALL_NANOS = 1_000_000_000L;
@@ -55,6 +61,12 @@ public final class MemoryBudget {
     private long reservedBytes;
 
     private long chargedBytes;
+
+    /** Holds the one large response that may exceed the limit, so that every record is readable under any budget. */
+    private @Nullable Account largeResponse;
+
+    /** What is left of that response; at most the account's bytes. */
+    private long largeResponseBytes;
 
     /** Held by pools that bound themselves and belong to no connection. */
     private long pooledBytes;
@@ -155,7 +167,7 @@ public final class MemoryBudget {
     }
 
     private void enforceLimit() {
-        while (usedBytes() > limitBytes && chargedBytes > poolBytes) {
+        while (usedBytes() > limitBytes && chargedBytes - largeResponseBytes > poolBytes) {
             if (!evictOneStalledFor(EXHAUSTED_STALL_NANOS)) {
                 evictLargest();
             }
@@ -282,6 +294,12 @@ public final class MemoryBudget {
         public void charge(long amount) {
             synchronized (MemoryBudget.this) {
                 add(amount);
+                if (open
+                        && amount > Math.max(LARGE_RESPONSE_BYTES_MIN, largeResponseBytes)
+                        && amount <= LARGE_RESPONSE_BYTES_MAX) {
+                    largeResponse = this;
+                    largeResponseBytes = amount;
+                }
                 enforceLimit();
             }
         }
@@ -298,6 +316,9 @@ public final class MemoryBudget {
                 bytes += delta;
                 connection.charged += delta;
                 chargedBytes += delta;
+                if (largeResponse == this && delta < 0) {
+                    largeResponseBytes = Math.max(0, largeResponseBytes + delta);
+                }
             }
         }
 

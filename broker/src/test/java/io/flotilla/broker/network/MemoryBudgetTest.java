@@ -116,6 +116,19 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void oneResponseWithTheLargestRecordMayExceedTheLimit() {
+        budget.addPooled(64 * MIB);
+        unread("small", MIB);
+        MemoryBudget.Account large = unread("large", 64 * MIB);
+        assertThat(evicted).isEmpty();
+        assertThat(budget.makeRoom(MIB)).isFalse();
+
+        large.release(64 * MIB);
+        IntStream.range(0, 64).forEach(i -> large.charge(MIB));
+        assertThat(evicted).containsExactly("large");
+    }
+
+    @Test
     void memoryOfAnEvictedUploadGoesToTheNewestRequest() {
         MemoryBudget.Connection dead = connect("dead");
         MemoryBudget.Reservation upload = reserve(dead, 15 * MIB);

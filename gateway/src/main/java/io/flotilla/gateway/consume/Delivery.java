@@ -1,8 +1,10 @@
 package io.flotilla.gateway.consume;
 
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnknownFieldSet;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.record.RecordReader;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.ReadResponse;
 import java.util.ArrayList;
@@ -29,6 +31,7 @@ final class Delivery {
     private final List<ConsumedRecord> records = new ArrayList<>();
     private final List<Range> ranges = new ArrayList<>();
     private @Nullable Range last;
+    private @Nullable EncodedRecord encoded;
     private long bytes;
     private long retainedBytes;
     private boolean outOfMemory;
@@ -69,18 +72,46 @@ final class Delivery {
         if (bytes > 0 && bytes + size > targetBytes) {
             return false;
         }
-        if (size > messageBytesMax) {
-            throw Limits.tooLarge(
-                    "the record at offset " + record.getOffset() + " of " + partition.name, size, messageBytesMax);
-        }
-        if (records.isEmpty() && !budget.makeRoom(Math.max(size, targetBytes))) {
-            outOfMemory = true;
+        checkSize(partition, record, size);
+        if (records.isEmpty() && !makeRoom(size)) {
             return false;
         }
         records.add(record);
         bytes += size + (long) record.getHeadersCount() * HEADER_HEAP_BYTES;
         advance(partition, record.getOffset(), record.getOffset() + 1, epoch);
         return true;
+    }
+
+    /**
+     * Like {@link #add}, for a record that gets a response of its own as an {@link EncodedRecord}.
+     *
+     * @param fields lacks the headers of the current record of {@code stored}
+     */
+    boolean addEncoded(PartitionPosition partition, ConsumedRecord fields, RecordReader stored, int epoch) {
+        if (bytes > 0 || !makeRoom(stored.sizeBytes())) {
+            return false;
+        }
+        EncodedRecord record = EncodedRecord.of(fields, stored);
+        int size = CodedOutputStream.computeUInt32Size(ReadResponse.RECORDS_FIELD_NUMBER, record.sizeBytes())
+                + record.sizeBytes()
+                + PARTITION_OVERHEAD_BYTES;
+        checkSize(partition, fields, size);
+        encoded = record;
+        bytes += size;
+        advance(partition, fields.getOffset(), fields.getOffset() + 1, epoch);
+        return true;
+    }
+
+    private void checkSize(PartitionPosition partition, ConsumedRecord record, int size) {
+        if (size > messageBytesMax) {
+            throw Limits.tooLarge(
+                    "the record at offset " + record.getOffset() + " of " + partition.name, size, messageBytesMax);
+        }
+    }
+
+    private boolean makeRoom(int size) {
+        outOfMemory = !budget.makeRoom(Math.max(size, targetBytes));
+        return !outOfMemory;
     }
 
     /** Moves over offsets without records; returns false if that has to wait for a later response. */
@@ -111,7 +142,10 @@ final class Delivery {
     }
 
     boolean isFull() {
-        return records.size() == recordsMax || bytes >= targetBytes || retainedBytes > TARGET_BYTES_MAX;
+        return encoded != null
+                || records.size() == recordsMax
+                || bytes >= targetBytes
+                || retainedBytes > TARGET_BYTES_MAX;
     }
 
     /** Whether the node has no room for another response now. */
@@ -123,8 +157,18 @@ final class Delivery {
         return bytes;
     }
 
+    int recordCount() {
+        return encoded == null ? records.size() : 1;
+    }
+
+    /** Excludes {@link #encodedRecord}. */
     List<ConsumedRecord> records() {
         return records;
+    }
+
+    /** The unknown fields of the response; usually none. */
+    UnknownFieldSet encodedRecord() {
+        return encoded == null ? UnknownFieldSet.getDefaultInstance() : encoded.asRecordsField();
     }
 
     List<Range> ranges() {

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * are views of that memory. Confined to the loop.
  */
 final class FetchedBatches {
-    private static final int HEADERS_MAX = 100_000;
+    /** Headers that take more than this in the log are not decoded into objects. */
+    private static final int DECODED_HEADERS_BYTES_MAX = 256 << 10;
 
     private final PartitionPosition partition;
     private final FetchEvent.Region region;
@@ -106,8 +107,7 @@ final class FetchedBatches {
         }
         int epoch = current.leaderEpoch();
         while (reader != null && hasRecord && reader.offset() < partition.endOffset) {
-            if (reader.offset() >= partition.offset
-                    && (delivery.isFull() || !delivery.add(partition, record(reader), epoch))) {
+            if (reader.offset() >= partition.offset && (delivery.isFull() || !addRecord(reader, delivery, epoch))) {
                 return false;
             }
             hasRecord = reader.next();
@@ -120,14 +120,7 @@ final class FetchedBatches {
         return true;
     }
 
-    private ConsumedRecord record(RecordReader from) {
-        if (from.sizeBytes() > Limits.MESSAGE_BYTES_MAX || from.headerCount() > HEADERS_MAX) {
-            throw Limits.error(
-                    ErrorCode.MESSAGE_TOO_LARGE,
-                    "the record at offset " + from.offset() + " of " + partition.name + " has " + from.sizeBytes()
-                            + " bytes and " + from.headerCount() + " headers, the limits are "
-                            + Limits.MESSAGE_BYTES_MAX + " and " + HEADERS_MAX + "; use the Java client or LogService");
-        }
+    private boolean addRecord(RecordReader from, Delivery delivery, int epoch) {
         ConsumedRecord.Builder record = ConsumedRecord.newBuilder()
                 .setTopic(partition.name.topic())
                 .setPartition(partition.name.partition())
@@ -135,12 +128,15 @@ final class FetchedBatches {
                 .setTimestampMs(from.timestampMs());
         wrap(from.key(), record::setKey);
         wrap(from.value(), record::setValue);
+        if (from.sizeBytes() - record.getKey().size() - record.getValue().size() > DECODED_HEADERS_BYTES_MAX) {
+            return delivery.addEncoded(partition, record.build(), from, epoch);
+        }
         for (RecordHeader stored : from.headers()) {
             Header.Builder header = Header.newBuilder().setKey(stored.key());
             wrap(stored.value(), header::setValue);
             record.addHeaders(header);
         }
-        return record.build();
+        return delivery.add(partition, record.build(), epoch);
     }
 
     private static void wrap(@Nullable ByteBuffer bytes, Consumer<ByteString> field) {

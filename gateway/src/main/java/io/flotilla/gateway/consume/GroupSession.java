@@ -179,15 +179,16 @@ final class GroupSession extends AbstractSession<ConsumeResponse> implements Con
             return 0;
         }
         ConsumeResponse.Builder response = ConsumeResponse.newBuilder();
+        boolean hasRecords = false;
         if (room(current) > 0) {
             Delivery delivery =
                     current.feed().poll(room(current), current.settings().messageBytesMax());
+            hasRecords = delivery.recordCount() > 0;
             response.addAllRecords(delivery.records())
+                    .setUnknownFields(delivery.encodedRecord())
                     .setDeliveryId(current.window().add(delivery.ranges(), now));
         }
-        if (response.getRecordsCount() > 0
-                || current.committedDeliveryId() > sentCommittedId
-                || now - sentNanos >= KEEPALIVE_NANOS) {
+        if (hasRecords || current.committedDeliveryId() > sentCommittedId || now - sentNanos >= KEEPALIVE_NANOS) {
             send(current, response);
         }
         return sentNanos + KEEPALIVE_NANOS - now;

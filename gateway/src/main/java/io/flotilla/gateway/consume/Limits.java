@@ -1,6 +1,5 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -11,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 /** The checks that Read and Consume share. They throw FlotillaException. */
 final class Limits {
     static final int RESPONSE_RECORDS_MAX = 10_000;
-    static final int MESSAGE_BYTES_MAX = FetchTransport.MESSAGE_BYTES_MAX;
 
     /** For the first request, topic and offset lookups, joining and commits. */
     static final long TIMEOUT_MS = 30_000;
@@ -22,8 +20,7 @@ final class Limits {
     private Limits() {}
 
     static int messageBytes(int requested) {
-        return Math.min(
-                MESSAGE_BYTES_MAX, inRange("max_message_bytes", requested, 1 << 10, Integer.MAX_VALUE, 4 << 20));
+        return inRange("max_message_bytes", requested, 1 << 10, Integer.MAX_VALUE, 4 << 20);
     }
 
     static int inRange(String field, int value, int min, int max, int whenZero) {
@@ -52,11 +49,8 @@ final class Limits {
     static FlotillaException tooLarge(String what, int bytes, int messageBytesMax) {
         return error(
                 ErrorCode.MESSAGE_TOO_LARGE,
-                what + " needs a response of " + bytes + " bytes, "
-                        + (bytes > MESSAGE_BYTES_MAX
-                                ? "the limit is " + MESSAGE_BYTES_MAX + "; use the Java client or LogService"
-                                : "max_message_bytes is " + messageBytesMax
-                                        + "; raise it and the client's receive limit"));
+                what + " needs a response of " + bytes + " bytes, max_message_bytes is " + messageBytesMax
+                        + "; raise it and the client's receive limit");
     }
 
     static FlotillaException error(ErrorCode code, String message) {

@@ -209,7 +209,8 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
         if (delivery.ranges().isEmpty()) {
             return;
         }
-        ReadResponse.Builder response = ReadResponse.newBuilder().addAllRecords(delivery.records());
+        ReadResponse.Builder response =
+                ReadResponse.newBuilder().addAllRecords(delivery.records()).setUnknownFields(delivery.encodedRecord());
         for (Delivery.Range range : delivery.ranges()) {
             response.putNextOffsets(range.partition.name.partition(), range.end);
             atEarliest.remove(range.partition);
@@ -217,7 +218,7 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
                 unfinished.remove(range.partition);
             }
         }
-        recordsLeft -= delivery.records().size();
+        recordsLeft -= delivery.recordCount();
         sink.send(response.build());
     }
 

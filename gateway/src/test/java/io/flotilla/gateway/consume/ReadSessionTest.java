@@ -16,6 +16,7 @@ import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -112,16 +113,34 @@ class ReadSessionTest {
     }
 
     @Test
-    void aRecordWithTooManyHeadersIsNotDecoded() {
-        List<RecordHeader> headers = Collections.nCopies(100_001, new RecordHeader("", null));
+    void aRecordWithManyHeadersIsDeliveredWithoutDecodingThem() throws Exception {
+        List<RecordHeader> headers = new ArrayList<>(Collections.nCopies(200_000, new RecordHeader("", null)));
+        headers.add(new RecordHeader("é", ByteBuffer.allocate(0)));
         leader.append(
                 0,
                 new RecordBatchBuilder(Codec.ZSTD, 0)
-                        .add(1, null, null, headers)
+                        .add(1, null, null)
+                        .add(2, new byte[1], null, headers)
+                        .add(3, null, null)
+                        .add(4, null, null)
                         .build());
-        assertThat(gateway.read(toEnd(), ALWAYS_READY).status)
+        var sink = gateway.read(toEnd().setMaxRecords(3), ALWAYS_READY);
+        assertThat(offsets(sink)).containsExactly(0L, 2L);
+
+        List<ConsumedRecord> received = new ArrayList<>();
+        for (ReadResponse response : sink.responses) {
+            received.addAll(ReadResponse.parseFrom(response.toByteString()).getRecordsList());
+        }
+        assertThat(received).extracting(ConsumedRecord::getTimestampMs).containsExactly(1L, 2L, 3L);
+        assertThat(received.get(1).getHeadersCount()).isEqualTo(200_001);
+        assertThat(received.get(1).getHeaders(200_000))
+                .isEqualTo(Header.newBuilder()
+                        .setKey("é")
+                        .setValue(ByteString.EMPTY)
+                        .build());
+        assertThat(gateway.read(toEnd().setMaxMessageBytes(400_000), ALWAYS_READY).status)
                 .startsWith("MESSAGE_TOO_LARGE")
-                .contains("100001 headers");
+                .contains("offset 1 of orders-0", "max_message_bytes is 400000");
     }
 
     @Test

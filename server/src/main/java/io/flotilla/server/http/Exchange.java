@@ -1,11 +1,14 @@
 package io.flotilla.server.http;
 
+import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.network.CallMemory;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.security.Identity;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpResponse;
@@ -21,6 +24,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.Date;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -33,8 +37,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
-import io.flotilla.model.error.ErrorCode;
-import io.flotilla.model.error.FlotillaError;
 
 /** One request and its response. Only the first response is sent. Any thread, unless a method says otherwise. */
 public final class Exchange {
@@ -253,6 +255,22 @@ public final class Exchange {
         writeStream(() -> writeContent(content));
     }
 
+    /**
+     * Sends content that is too large to render at once. The event loop takes the pieces as the client reads them.
+     *
+     * @param heldBytes the memory behind the iterator, which is charged and metered in place of the pieces
+     */
+    public void send(Iterator<ByteString> pieces, int heldBytes) {
+        charge(heldBytes);
+        writeStream(() -> {
+            if (hasContent()) {
+                connection.write(Iterators.transform(
+                        pieces, piece -> new HttpConnection.Write(content(piece), this::restartWriteTimeout)));
+                write(content(ByteString.EMPTY), () -> onWritten(heldBytes));
+            }
+        });
+    }
+
     public void endStream() {
         writeStream(this::writeEnd);
     }
@@ -306,19 +324,21 @@ public final class Exchange {
         write(head, () -> {});
     }
 
+    private boolean hasContent() {
+        return !ended && !method().equals("HEAD");
+    }
+
     private void writeContent(ByteString content) {
-        if (ended || method().equals("HEAD")) {
-            return;
-        }
-        int size = content.size();
+        int size = hasContent() ? content.size() : 0;
         for (int start = 0; start < size; start += WRITE_BYTES_MAX) {
             int end = Math.min(size, start + WRITE_BYTES_MAX);
-            ByteBuffer[] slice =
-                    content.substring(start, end).asReadOnlyByteBufferList().toArray(ByteBuffer[]::new);
-            write(
-                    new DefaultHttpContent(Unpooled.wrappedBuffer(slice)),
-                    end == size ? () -> onWritten(size) : () -> {});
+            write(content(content.substring(start, end)), end == size ? () -> onWritten(size) : () -> {});
         }
+    }
+
+    private static HttpContent content(ByteString bytes) {
+        return new DefaultHttpContent(
+                Unpooled.wrappedBuffer(bytes.asReadOnlyByteBufferList().toArray(ByteBuffer[]::new)));
     }
 
     private void onWritten(int bytes) {

@@ -1,5 +1,6 @@
 package io.flotilla.server.http;
 
+import com.google.common.collect.Iterators;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.model.time.Clock;
@@ -14,6 +15,7 @@ import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.Iterator;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.Future;
@@ -39,7 +41,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final Semaphore apiConnections;
 
     /** Netty copies what it is given to direct memory, so a response waits here until the socket has room. */
-    private final Queue<Write> writes = new ArrayDeque<>();
+    private final Queue<Iterator<Write>> writes = new ArrayDeque<>();
 
     /** Set by the first API request, together with a permit of apiConnections. */
     private MemoryBudget.@Nullable Connection memory;
@@ -47,7 +49,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private @Nullable Exchange exchange;
     private @Nullable Future<?> timeout;
 
-    private record Write(HttpObject part, Runnable onWritten) {}
+    record Write(HttpObject part, Runnable onWritten) {}
 
     HttpConnection(
             SocketChannel channel,
@@ -125,12 +127,21 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     /** Queues a part of the response for the next {@link #flush}. */
     void write(HttpObject part, Runnable onWritten) {
-        writes.add(new Write(part, onWritten));
+        write(Iterators.singletonIterator(new Write(part, onWritten)));
+    }
+
+    /** Queues parts that are produced only when the socket has room for them. */
+    void write(Iterator<Write> parts) {
+        writes.add(parts);
     }
 
     void flush() {
         while (channel.isWritable() && !writes.isEmpty()) {
-            Write next = writes.remove();
+            if (!writes.element().hasNext()) {
+                writes.remove();
+                continue;
+            }
+            Write next = writes.element().next();
             channel.write(next.part())
                     .addListener(result -> execute(result.isSuccess() ? next.onWritten() : this::close));
         }

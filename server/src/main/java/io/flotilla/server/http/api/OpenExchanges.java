@@ -35,7 +35,7 @@ final class OpenExchanges {
         if (!Uninterruptibles.awaitUninterruptibly(finished, COMPLETION_TIMEOUT)) {
             var failure = new HttpException(FlotillaError.unknown(ErrorCode.LEADER_NOT_AVAILABLE, STOPPING));
             open.forEach(exchange -> exchange.fail(failure));
-            Uninterruptibles.awaitUninterruptibly(finished, WRITE_TIMEOUT);
+            var unused = Uninterruptibles.awaitUninterruptibly(finished, WRITE_TIMEOUT);
         }
     }
 }

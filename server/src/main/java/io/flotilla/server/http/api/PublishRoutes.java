@@ -1,6 +1,7 @@
 package io.flotilla.server.http.api;
 
 import io.flotilla.gateway.publish.PublishSession;
+import io.flotilla.gateway.publish.PublishValidator;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.CreateProducerTokenRequest;
@@ -8,9 +9,8 @@ import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.server.http.HttpException;
 import io.flotilla.server.http.Json;
-import java.util.concurrent.CompletableFuture;
-import io.flotilla.gateway.publish.PublishValidator;
 import io.flotilla.server.http.RequestBody;
+import java.util.concurrent.CompletableFuture;
 
 /** Publishes records and creates producer tokens. */
 final class PublishRoutes {
@@ -34,7 +34,8 @@ final class PublishRoutes {
         call.exchange()
                 .readBody(
                         call.backend().budget(),
-                        length -> overheadBytes(call, Math.min(length / RECORD_BYTES_MIN, PublishValidator.RECORDS_MAX)),
+                        length ->
+                                overheadBytes(call, Math.min(length / RECORD_BYTES_MIN, PublishValidator.RECORDS_MAX)),
                         body -> call.then(
                                 CompletableFuture.completedFuture(body)
                                         .thenComposeAsync(read -> send(call, read, base64), call.workers())

@@ -26,9 +26,6 @@ final class ReadRoute {
     private static final long PAGE_TIMEOUT_MS = 5_000;
     private static final long KEEP_ALIVE_MS = 10_000;
 
-    /** Above the largest batch, so that such a record can be read. */
-    private static final int RECORD_BYTES_MAX = 17 << 20;
-
     private static final int CURSOR_BYTES_PER_PARTITION = 80;
     private static final Pattern ACCEPTS_EVENTS =
             Pattern.compile("(?i)text/event-stream(?!\\s*;\\s*q=0(\\.0*)?\\s*(,|$))");
@@ -103,7 +100,7 @@ final class ReadRoute {
                 .setPosition(latest ? Position.POSITION_LATEST : Position.POSITION_EARLIEST)
                 .setStopAtEnd(!tail)
                 .setMaxRecords(tail ? 0 : PAGE_RECORDS_DEFAULT)
-                .setMaxMessageBytes(RECORD_BYTES_MAX);
+                .setMaxMessageBytes(Integer.MAX_VALUE);
         call.number("partition", 0, Integer.MAX_VALUE).ifPresent(partition -> request.setPartition((int) partition));
         call.number("offset", 0, Long.MAX_VALUE).ifPresent(request::setOffset);
         call.number("timestamp_ms", 0, Long.MAX_VALUE).ifPresent(request::setTimestampMs);

@@ -23,10 +23,7 @@ final class RecordJson {
     static ByteString encode(List<ConsumedRecord> records, boolean base64) {
         return Json.values(json -> {
             for (ConsumedRecord record : records) {
-                json.writeStartObject();
-                json.writeNumberField("partition", record.getPartition());
-                json.writeNumberField("offset", record.getOffset());
-                json.writeNumberField("timestamp_ms", record.getTimestampMs());
+                writeStart(json, record);
                 writeBytes(json, "key", record.hasKey() ? record.getKey() : null, base64);
                 writeBytes(json, "value", record.hasValue() ? record.getValue() : null, base64);
                 json.writeArrayFieldStart("headers");
@@ -42,6 +39,13 @@ final class RecordJson {
         });
     }
 
+    static void writeStart(JsonGenerator json, ConsumedRecord record) throws IOException {
+        json.writeStartObject();
+        json.writeNumberField("partition", record.getPartition());
+        json.writeNumberField("offset", record.getOffset());
+        json.writeNumberField("timestamp_ms", record.getTimestampMs());
+    }
+
     private static void writeBytes(JsonGenerator json, String field, @Nullable ByteString bytes, boolean base64)
             throws IOException {
         if (bytes == null) {
@@ -55,7 +59,7 @@ final class RecordJson {
         }
     }
 
-    private static boolean isText(ByteString bytes) {
+    static boolean isText(ByteString bytes) {
         return bytes.isValidUtf8()
                 && (bytes.size() <= ESCAPED_BYTES_MAX
                         || IntStream.range(0, bytes.size())

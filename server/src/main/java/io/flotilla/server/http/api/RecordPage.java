@@ -9,6 +9,7 @@ import io.flotilla.server.http.Exchange;
 import io.flotilla.server.http.HttpException;
 import io.flotilla.server.http.Json;
 import java.util.Map;
+import java.util.Optional;
 
 /** Collects a read into one JSON response. Thread-safe. */
 final class RecordPage implements ResponseSink<ReadResponse> {
@@ -43,6 +44,12 @@ final class RecordPage implements ResponseSink<ReadResponse> {
         if (done) {
             return;
         }
+        cursor.advance(response.getNextOffsetsMap());
+        Optional<LargeRecordJson> large = LargeRecordJson.of(response, base64);
+        if (large.isPresent()) {
+            respondEndingWith(large.get());
+            return;
+        }
         ByteString more = RecordJson.encode(response.getRecordsList(), base64);
         if (!records.isEmpty() && !more.isEmpty()) {
             more = COMMA.concat(more);
@@ -50,7 +57,6 @@ final class RecordPage implements ResponseSink<ReadResponse> {
         memory.charge(more.size());
         records = records.concat(more);
         remainingRecords -= response.getRecordsCount();
-        cursor.advance(response.getNextOffsetsMap());
         if (records.size() >= FULL_BYTES) {
             respond(false);
         }
@@ -78,16 +84,29 @@ final class RecordPage implements ResponseSink<ReadResponse> {
     }
 
     private void respond(boolean atEnd) {
+        exchange.respond(200, Json.CONTENT_TYPE, Map.of(), takeStart().concat(end(atEnd)));
+    }
+
+    private void respondEndingWith(LargeRecordJson record) {
+        ByteString separator = records.isEmpty() ? ByteString.EMPTY : COMMA;
+        exchange.startStream(Json.CONTENT_TYPE, () -> {}, pageIsComplete -> {});
+        exchange.send(takeStart().concat(separator));
+        record.sendTo(exchange);
+        exchange.send(end(false));
+        exchange.endStream();
+    }
+
+    /** Ends the page, and returns it up to its last collected record. */
+    private ByteString takeStart() {
         done = true;
-        ByteString end =
-                ByteString.copyFromUtf8("],\"cursor\":\"" + cursor.encode() + "\",\"at_end\":" + atEnd + "}\n");
         memory.release(records.size());
-        exchange.respond(
-                200,
-                Json.CONTENT_TYPE,
-                Map.of(),
-                RecordJson.START.concat(records).concat(end));
+        ByteString start = RecordJson.START.concat(records);
         records = ByteString.EMPTY;
+        return start;
+    }
+
+    private ByteString end(boolean atEnd) {
+        return ByteString.copyFromUtf8("],\"cursor\":\"" + cursor.encode() + "\",\"at_end\":" + atEnd + "}\n");
     }
 
     @Override

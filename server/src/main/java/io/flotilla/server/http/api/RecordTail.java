@@ -9,6 +9,7 @@ import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.server.http.Exchange;
 import io.flotilla.server.http.HttpException;
 import io.flotilla.server.http.Json;
+import java.util.Optional;
 
 /**
  * Sends a read as server-sent events. An event holds a batch of records rather than one, because its id is a cursor
@@ -43,11 +44,16 @@ final class RecordTail implements ResponseSink<ReadResponse> {
     @Override
     public void send(ReadResponse response) {
         cursor.advance(response.getNextOffsetsMap());
-        sendEvent(
-                "id: " + cursor.encode(),
-                RecordJson.START
-                        .concat(RecordJson.encode(response.getRecordsList(), base64))
-                        .concat(ByteString.copyFromUtf8("]}\n")));
+        Optional<LargeRecordJson> large = LargeRecordJson.of(response, base64);
+        if (large.isPresent()) {
+            sendEvent("id: " + cursor.encode(), large.get());
+        } else {
+            sendEvent(
+                    "id: " + cursor.encode(),
+                    RecordJson.START
+                            .concat(RecordJson.encode(response.getRecordsList(), base64))
+                            .concat(ByteString.copyFromUtf8("]}\n")));
+        }
     }
 
     /** Sends a comment, or fails a read that has not started yet. */
@@ -86,6 +92,13 @@ final class RecordTail implements ResponseSink<ReadResponse> {
             started = true;
             exchange.startStream("text/event-stream; charset=utf-8", () -> onReady.run(), this::fail);
         }
+    }
+
+    private synchronized void sendEvent(String field, LargeRecordJson record) {
+        start();
+        exchange.send(ByteString.copyFromUtf8(field + "\ndata: ").concat(RecordJson.START));
+        record.sendTo(exchange);
+        exchange.send(ByteString.copyFromUtf8("]}\n\n"));
     }
 
     private synchronized void sendEvent(String field, ByteString dataLine) {

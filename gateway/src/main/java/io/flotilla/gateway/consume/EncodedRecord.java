@@ -1,0 +1,176 @@
+package io.flotilla.gateway.consume;
+
+import com.google.common.collect.AbstractIterator;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
+import io.flotilla.model.record.RecordReader;
+import io.flotilla.proto.v1.ConsumedRecord;
+import io.flotilla.proto.v1.Header;
+import io.flotilla.proto.v1.ReadResponse;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A serialized {@link ConsumedRecord}, for a record whose headers would exhaust the heap as objects: 64 MiB hold 32
+ * million. A response carries it as an unknown field with the number of {@code records}, so it is an ordinary record on
+ * the wire. Immutable.
+ */
+public final class EncodedRecord {
+    /** ConsumeResponse has the same number. */
+    private static final int RECORDS_FIELD = ReadResponse.RECORDS_FIELD_NUMBER;
+
+    private static final int HEADERS_FIELD = ConsumedRecord.HEADERS_FIELD_NUMBER;
+
+    /** One array, with the headers last. */
+    private final ByteString bytes;
+
+    /** A header as views of the record. The key is valid UTF-8. */
+    public record HeaderBytes(ByteString key, @Nullable ByteString value) {
+        private int serializedSize() {
+            return (key.isEmpty() ? 0 : CodedOutputStream.computeBytesSize(Header.KEY_FIELD_NUMBER, key))
+                    + (value == null ? 0 : CodedOutputStream.computeBytesSize(Header.VALUE_FIELD_NUMBER, value));
+        }
+
+        private void writeTo(CodedOutputStream output) {
+            try {
+                output.writeTag(HEADERS_FIELD, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+                output.writeUInt32NoTag(serializedSize());
+                if (!key.isEmpty()) {
+                    output.writeBytes(Header.KEY_FIELD_NUMBER, key);
+                }
+                if (value != null) {
+                    output.writeBytes(Header.VALUE_FIELD_NUMBER, value);
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    private EncodedRecord(ByteString bytes) {
+        this.bytes = bytes;
+    }
+
+    /** Copies the record, so that it does not keep its batch alive. */
+    public static EncodedRecord of(ConsumedRecord record) {
+        return new EncodedRecord(record.toByteString());
+    }
+
+    /** Copies the fields, and the headers of the reader's current record. */
+    static EncodedRecord of(ConsumedRecord fields, RecordReader stored) {
+        int[] size = {fields.getSerializedSize()};
+        forEachHeader(stored, header -> {
+            int length = header.serializedSize();
+            size[0] += CodedOutputStream.computeUInt32Size(HEADERS_FIELD, length) + length;
+        });
+        byte[] array = new byte[size[0]];
+        CodedOutputStream output = CodedOutputStream.newInstance(array);
+        try {
+            fields.writeTo(output);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        forEachHeader(stored, header -> header.writeTo(output));
+        return new EncodedRecord(UnsafeByteOperations.unsafeWrap(array));
+    }
+
+    private static void forEachHeader(RecordReader stored, Consumer<HeaderBytes> action) {
+        stored.forEachHeader((key, value) -> action.accept(
+                new HeaderBytes(utf8(key), value == null ? null : UnsafeByteOperations.unsafeWrap(value))));
+    }
+
+    /** Protobuf parsers reject a response with a malformed string. */
+    private static ByteString utf8(ByteBuffer key) {
+        ByteString text = UnsafeByteOperations.unsafeWrap(key);
+        return text.isValidUtf8() ? text : ByteString.copyFromUtf8(text.toStringUtf8());
+    }
+
+    UnknownFieldSet asRecordsField() {
+        return UnknownFieldSet.newBuilder()
+                .addField(
+                        RECORDS_FIELD,
+                        UnknownFieldSet.Field.newBuilder()
+                                .addLengthDelimited(bytes)
+                                .build())
+                .build();
+    }
+
+    /** The encoded record of a response that has not been serialized; it is the response's only record. */
+    public static Optional<EncodedRecord> in(ReadResponse response) {
+        return response.getUnknownFields().getField(RECORDS_FIELD).getLengthDelimitedList().stream()
+                .findFirst()
+                .map(EncodedRecord::new);
+    }
+
+    public int sizeBytes() {
+        return bytes.size();
+    }
+
+    /** The record without its headers. */
+    public ConsumedRecord fields() {
+        try {
+            return ConsumedRecord.parseFrom(viewOf(bytes.substring(0, headersStart())));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Decodes one header at a time. */
+    public Iterator<HeaderBytes> headers() {
+        CodedInputStream input = viewOf(bytes.substring(headersStart()));
+        return new AbstractIterator<>() {
+            @Override
+            protected @Nullable HeaderBytes computeNext() {
+                try {
+                    return input.readTag() == 0 ? endOfData() : readHeader(viewOf(input.readBytes()));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+        };
+    }
+
+    private static HeaderBytes readHeader(CodedInputStream input) throws IOException {
+        ByteString key = ByteString.EMPTY;
+        ByteString value = null;
+        for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
+            if (WireFormat.getTagFieldNumber(tag) == Header.KEY_FIELD_NUMBER) {
+                key = input.readBytes();
+            } else {
+                value = input.readBytes();
+            }
+        }
+        return new HeaderBytes(key, value);
+    }
+
+    private int headersStart() {
+        CodedInputStream input = bytes.newCodedInput();
+        try {
+            while (true) {
+                int position = input.getTotalBytesRead();
+                int tag = input.readTag();
+                if (tag == 0 || WireFormat.getTagFieldNumber(tag) == HEADERS_FIELD) {
+                    return position;
+                }
+                input.skipField(tag);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static CodedInputStream viewOf(ByteString message) {
+        CodedInputStream input = message.newCodedInput();
+        input.enableAliasing(true);
+        return input;
+    }
+}
