@@ -16,6 +16,7 @@ import io.flotilla.model.record.CorruptBatchException;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.TopicRef;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntFunction;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -35,6 +36,7 @@ final class FetchedPartition {
 
     final PartitionData response;
 
+    private final Map.Entry<TopicRef, Integer> key;
     private final FetchRequest.Builder request;
     private final int bytesMax;
     private final short version;
@@ -49,6 +51,7 @@ final class FetchedPartition {
     private boolean onlyEmptyBatches;
 
     FetchedPartition(TopicRef topic, FetchPartition partition, short version) {
+        this.key = Map.entry(topic, partition.partition());
         this.version = version;
         this.bytesMax = Math.max(1, partition.partitionMaxBytes());
         this.request = FetchRequest.newBuilder()
@@ -63,10 +66,14 @@ final class FetchedPartition {
                 new PartitionData().setPartitionIndex(partition.partition()).setHighWatermark(-1);
     }
 
+    Map.Entry<TopicRef, Integer> key() {
+        return key;
+    }
+
     /** Forgets the last result, and asks for what is available now. */
-    FetchRequest poll(int responseBytesMax) {
+    FetchRequest poll(int shareBytes) {
         response.setErrorCode(Errors.NONE.code()).setRecords(MemoryRecords.EMPTY);
-        return request.setMaxBytes(Math.min(bytesMax, responseBytesMax)).build();
+        return request.setMaxBytes(Math.min(bytesMax, shareBytes)).build();
     }
 
     /** Waits for a batch beyond those that were available. */
@@ -109,11 +116,13 @@ final class FetchedPartition {
     /**
      * Reads and converts the available batches that fit, and returns their size. Blocks.
      *
+     * @param shareBytes limits all batches but the first
      * @param atLeastOne whether to take the first batch even if it exceeds the limits (KIP-74)
      */
-    int convert(IntFunction<FetchConverter> converters, int responseBytesLeft, boolean atLeastOne) {
+    int convert(IntFunction<FetchConverter> converters, int shareBytes, int responseBytesLeft, boolean atLeastOne) {
         LogSlice stored = Objects.requireNonNull(slice);
-        int limit = Math.min(bytesMax, responseBytesLeft);
+        int limit = Math.min(bytesMax, shareBytes);
+        int firstBatchLimit = atLeastOne ? Integer.MAX_VALUE : Math.min(bytesMax, responseBytesLeft);
         FetchConverter converter = converters.apply(Math.min(limit, stored.length()));
         int records = 0;
         long offset = stored.baseOffset();
@@ -121,7 +130,7 @@ final class FetchedPartition {
             ByteBuffer bytes = read(stored);
             for (int position = 0; position < bytes.limit(); ) {
                 BatchView batch = checkedBatch(stored, bytes, position, offset);
-                if (converter.sizeBytes() + converter.estimate(batch) > limit && !(atLeastOne && position == 0)) {
+                if (converter.sizeBytes() + converter.estimate(batch) > (position == 0 ? firstBatchLimit : limit)) {
                     break;
                 }
                 converter.add(batch);

@@ -33,6 +33,7 @@ public final class KafkaApis {
     private final ScheduledExecutorService loop;
     private final ProduceHandler produce;
     private final FetchApi fetch;
+    private final FetchRotation rotation = new FetchRotation();
 
     /** Clients that are not Kafka's own send another name, or none. */
     private boolean javaClient;
@@ -49,7 +50,7 @@ public final class KafkaApis {
     public PendingResponse handle(KafkaRequest request, CallContext caller) {
         return switch (request.api()) {
             case PRODUCE -> produce.handle(request, caller);
-            case FETCH -> PendingResponse.of(new PendingFetch(context, fetch, loop, request, caller).start());
+            case FETCH -> PendingResponse.of(new PendingFetch(context, fetch, rotation, loop, request, caller).start());
             case LIST_OFFSETS -> PendingResponse.of(new LogOffsetsHandler(context).listOffsets(request, caller));
             case OFFSET_FOR_LEADER_EPOCH ->
                 PendingResponse.of(new LogOffsetsHandler(context).epochEnds(request, caller));

@@ -3,13 +3,14 @@ package io.flotilla.kafka.api;
 import io.flotilla.broker.api.data.FetchApi;
 import io.flotilla.broker.partition.request.Cancellation;
 import io.flotilla.broker.partition.request.FetchResult;
+import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.kafka.record.FetchConverter;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.wire.Ids;
+import io.flotilla.model.security.QuotaKey;
 import io.flotilla.proto.v1.TopicRef;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -22,6 +23,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -42,6 +44,7 @@ final class PendingFetch {
 
     private final KafkaContext context;
     private final FetchApi api;
+    private final FetchRotation rotation;
     private final ScheduledExecutorService loop;
     private final FetchRequestData body;
     private final short version;
@@ -57,11 +60,13 @@ final class PendingFetch {
     PendingFetch(
             KafkaContext context,
             FetchApi api,
+            FetchRotation rotation,
             ScheduledExecutorService loop,
             KafkaRequest request,
             CallContext caller) {
         this.context = context;
         this.api = api;
+        this.rotation = rotation;
         this.loop = loop;
         this.body = request.body(FetchRequestData.class);
         this.version = request.version();
@@ -82,13 +87,11 @@ final class PendingFetch {
             var results = new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
             response.responses().add(results);
             TopicRef reference = version >= TOPIC_ID_VERSION
-                    ? TopicRef.newBuilder()
-                            .setId(Ids.bytes(TopicIds.of(topic.topicId())))
-                            .build()
+                    ? TopicIds.reference(topic.topicId())
                     : TopicRef.newBuilder().setName(topic.topic()).build();
             for (FetchPartition wanted : topic.partitions()) {
-                if (seen.add(Map.entry(reference, wanted.partition()))) {
-                    var partition = new FetchedPartition(reference, wanted, version);
+                var partition = new FetchedPartition(reference, wanted, version);
+                if (seen.add(partition.key())) {
                     results.partitions().add(partition.response);
                     partitions.add(partition);
                 }
@@ -100,31 +103,46 @@ final class PendingFetch {
     }
 
     private void poll() {
+        // One second of the quota, so that a response causes only a short pause.
+        long quotaBytes = context.security()
+                .quotas()
+                .find(caller, QuotaKey.Type.CONSUMER_BYTE_RATE)
+                .map(ClientQuotas.Quota::limit)
+                .orElse(Long.MAX_VALUE);
+        int bytesMax = (int) Math.max(
+                1,
+                Math.min(quotaBytes, Math.min(body.maxBytes(), context.budget().responseAllowance())));
+        poll(bytesMax, bytesMax);
+    }
+
+    private void poll(int bytesMax, int partitionBytesMax) {
         if (result.isDone()) {
             return;
         }
-        int bytesMax = Math.max(1, Math.min(body.maxBytes(), context.budget().responseAllowance()));
         var remaining = new AtomicInteger(partitions.size() + 1);
         Runnable onPolled = () -> {
             if (remaining.decrementAndGet() == 0) {
-                continueOn(loop, () -> onPolled(bytesMax));
+                continueOn(loop, () -> onPolled(bytesMax, partitionBytesMax));
             }
         };
         long nowNanos = context.nowNanos();
         for (FetchedPartition partition : partitions) {
-            api.fetch(partition.poll(bytesMax), caller, nowNanos, new Poll(partition, onPolled));
+            api.fetch(partition.poll(partitionBytesMax), caller, nowNanos, new Poll(partition, onPolled));
         }
         onPolled.run();
     }
 
-    private void onPolled(int bytesMax) {
+    private void onPolled(int bytesMax, int partitionBytesMax) {
         long availableBytes =
                 partitions.stream().mapToLong(FetchedPartition::availableBytes).sum();
         long waitMs = body.maxWaitMs() - TimeUnit.NANOSECONDS.toMillis(context.nowNanos() - arrivedNanos);
         if (result.isDone()) {
             release();
+        } else if (context.security().quotas().delayNanos(caller, QuotaKey.Type.CONSUMER_BYTE_RATE) > 0) {
+            release(); // muting alone would not slow a client that reconnects
+            respond();
         } else if (waitMs > 0
-                && availableBytes < body.minBytes()
+                && availableBytes < Math.min(body.minBytes(), bytesMax)
                 && !partitions.isEmpty()
                 && partitions.stream().noneMatch(FetchedPartition::isComplete)) {
             release();
@@ -132,6 +150,10 @@ final class PendingFetch {
         } else if (availableBytes == 0) {
             release();
             respond();
+        } else if (isCapped(bytesMax) && partitionBytesMax == bytesMax && shareBytes(bytesMax) < bytesMax) {
+            int shareBytes = shareBytes(bytesMax);
+            release(); // slices are read whole, so get smaller ones
+            poll(bytesMax, shareBytes);
         } else if (context.budget().makeRoom(expectedBytes(bytesMax))) {
             continueOn(context.data().readers(), () -> convert(bytesMax));
         } else {
@@ -139,6 +161,28 @@ final class PendingFetch {
             var unused =
                     loop.schedule(() -> continueOn(Runnable::run, this::poll), MEMORY_RETRY_MS, TimeUnit.MILLISECONDS);
         }
+    }
+
+    /** A client expects its own limit to be filled in request order (KIP-74), but knows nothing of the broker's. */
+    private boolean isCapped(int bytesMax) {
+        return bytesMax < body.maxBytes();
+    }
+
+    /** The largest size per partition at which all available batches fit; {@code bytesMax} if they already do. */
+    private int shareBytes(int bytesMax) {
+        int[] sizes = partitions.stream()
+                .mapToInt(FetchedPartition::availableBytes)
+                .sorted()
+                .toArray();
+        int left = bytesMax;
+        for (int i = 0; i < sizes.length; i++) {
+            int share = left / (sizes.length - i);
+            if (sizes[i] > share) {
+                return Math.max(1, share);
+            }
+            left -= sizes[i];
+        }
+        return bytesMax;
     }
 
     /** The first batch may exceed the limit. */
@@ -159,24 +203,11 @@ final class PendingFetch {
         }
     }
 
-    /** Partitions get the response in request order; clients rotate that order. */
     private void convert(int bytesMax) {
-        int bytes = 0;
-        long readBytes = 0;
-        for (FetchedPartition partition : partitions) {
-            int left = bytesMax - bytes;
-            int available = partition.availableBytes();
-            // A slice is read whole and gets a buffer, even if little or none of it turns out to fit.
-            boolean worthReading = left >= Math.min(available, bytesMax / 4) && readBytes + available <= 2L * bytesMax;
-            if (available > 0 && (bytes == 0 || worthReading)) {
-                readBytes += available;
-                bytes += partition.convert(
-                        expected ->
-                                new FetchConverter(context.settings().recompress(), version >= ZSTD_VERSION, expected),
-                        left,
-                        bytes == 0);
-            }
-        }
+        List<FetchedPartition> ready = partitions.stream()
+                .filter(partition -> partition.availableBytes() > 0)
+                .toList();
+        int bytes = fill(isCapped(bytesMax) ? rotation.leastRecentlyServedFirst(ready) : ready, bytesMax);
         release();
         boolean skipped = false;
         for (FetchedPartition partition : partitions) {
@@ -188,6 +219,36 @@ final class PendingFetch {
             context.data().events().onSent(bytes);
             respond();
         }
+    }
+
+    /** Converts batches of these partitions in order, and returns their size. */
+    private int fill(List<FetchedPartition> ready, int bytesMax) {
+        IntFunction<FetchConverter> converters =
+                expected -> new FetchConverter(context.settings().recompress(), version >= ZSTD_VERSION, expected);
+        List<FetchedPartition> served = new ArrayList<>();
+        int bytes = 0;
+        long readBytes = 0;
+        long unreadBytes =
+                ready.stream().mapToLong(FetchedPartition::availableBytes).sum();
+        for (FetchedPartition partition : ready) {
+            int left = bytesMax - bytes;
+            int available = partition.availableBytes();
+            // Decompression makes the slices outgrow the response; each is then cut in proportion.
+            int share = isCapped(bytesMax) ? (int) ((long) left * available / unreadBytes) : left;
+            unreadBytes -= available;
+            // A slice is read whole and gets a buffer, even if little or none of it turns out to fit.
+            boolean worthReading = left >= Math.min(available, bytesMax / 4) && readBytes + available <= 2L * bytesMax;
+            if (bytes == 0 || worthReading) {
+                readBytes += available;
+                int converted = partition.convert(converters, share, left, bytes == 0);
+                if (converted > 0) {
+                    served.add(partition);
+                }
+                bytes += converted;
+            }
+        }
+        rotation.onServed(served);
+        return bytes;
     }
 
     private void respond() {

@@ -1,6 +1,8 @@
 package io.flotilla.kafka.protocol;
 
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.v1.TopicRef;
 import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 
@@ -10,6 +12,10 @@ public final class TopicIds {
 
     public static TopicId of(Uuid id) {
         return new TopicId(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()));
+    }
+
+    public static TopicRef reference(Uuid id) {
+        return TopicRef.newBuilder().setId(Ids.bytes(of(id))).build();
     }
 
     public static Uuid toUuid(TopicId id) {
