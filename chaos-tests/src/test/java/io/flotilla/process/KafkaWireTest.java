@@ -93,7 +93,9 @@ class KafkaWireTest {
         Uuid id = create("versions", Map.of());
         int written = 0;
         for (int version : versions(SupportedApi.PRODUCE)) {
-            assertThat(produce("versions", RECORD, version).baseOffset()).isEqualTo(written++);
+            var response =
+                    kafka.call(KafkaRequests.produce("versions", id, RECORD), version, ProduceResponseData.class);
+            assertThat(partition(response).baseOffset()).isEqualTo(written++);
         }
         for (int version : versions(SupportedApi.FETCH)) {
             assertThat(records(fetch(KafkaRequests.fetch("versions", id, 0), version)))

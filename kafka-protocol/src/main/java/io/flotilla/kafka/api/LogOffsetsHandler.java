@@ -16,7 +16,9 @@ import io.flotilla.proto.v1.OffsetsForLeaderEpochResponse;
 import io.flotilla.proto.v1.TopicRef;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -36,27 +38,34 @@ record LogOffsetsHandler(KafkaContext context) {
     private static final long LATEST = -1;
     private static final long EARLIEST = -2;
     private static final long MAX_TIMESTAMP = -3;
+    private static final long EARLIEST_LOCAL = -4;
+    private static final long LATEST_TIERED = -5;
+    private static final long EARLIEST_PENDING_UPLOAD = -6;
+
+    /** The version that introduced each special timestamp. */
+    private static final Map<Long, Integer> FIRST_VERSIONS = Map.of(
+            LATEST, 1, EARLIEST, 1, MAX_TIMESTAMP, 7, EARLIEST_LOCAL, 8, LATEST_TIERED, 9, EARLIEST_PENDING_UPLOAD, 11);
 
     private static final short LEADER_EPOCH_VERSION = 4;
     private static final short OFFSET_NOT_AVAILABLE_VERSION = 5;
-    private static final short MAX_TIMESTAMP_VERSION = 7;
 
     CompletableFuture<ListOffsetsResponseData> listOffsets(KafkaRequest request, CallContext caller) {
         short version = request.version();
         var response = new ListOffsetsResponseData();
         List<ListOffsetsQuery> queries = new ArrayList<>();
-        List<ListOffsetsPartitionResponse> pending = new ArrayList<>();
+        List<Consumer<ListOffsetsResult>> pending = new ArrayList<>();
         for (ListOffsetsTopic topic : request.body(ListOffsetsRequestData.class).topics()) {
             var results = new ListOffsetsTopicResponse().setName(topic.name());
             response.topics().add(results);
             for (ListOffsetsPartition partition : topic.partitions()) {
                 var result = new ListOffsetsPartitionResponse().setPartitionIndex(partition.partitionIndex());
                 results.partitions().add(result);
-                if (partition.timestamp() < (version >= MAX_TIMESTAMP_VERSION ? MAX_TIMESTAMP : EARLIEST)) {
+                long timestamp = partition.timestamp();
+                if (timestamp < 0 && version < FIRST_VERSIONS.getOrDefault(timestamp, Integer.MAX_VALUE)) {
                     result.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
                 } else {
                     queries.add(query(topic.name(), partition));
-                    pending.add(result);
+                    pending.add(found -> fill(result, found, timestamp, version));
                 }
             }
         }
@@ -72,7 +81,7 @@ record LogOffsetsHandler(KafkaContext context) {
                                 .thenApply(ListOffsetsResponse::getResultsList))
                 .thenApply(found -> {
                     for (int i = 0; i < found.size(); i++) {
-                        fill(pending.get(i), found.get(i), version);
+                        pending.get(i).accept(found.get(i));
                     }
                     return response;
                 });
@@ -88,7 +97,7 @@ record LogOffsetsHandler(KafkaContext context) {
         long timestamp = partition.timestamp();
         if (timestamp == LATEST) {
             query.setSpec(OffsetSpec.OFFSET_SPEC_LATEST);
-        } else if (timestamp == EARLIEST) {
+        } else if (timestamp == EARLIEST || timestamp == EARLIEST_LOCAL || isTiered(timestamp)) {
             query.setSpec(OffsetSpec.OFFSET_SPEC_EARLIEST);
         } else if (timestamp == MAX_TIMESTAMP) {
             query.setSpec(OffsetSpec.OFFSET_SPEC_MAX_TIMESTAMP);
@@ -98,10 +107,16 @@ record LogOffsetsHandler(KafkaContext context) {
         return query.build();
     }
 
-    private static void fill(ListOffsetsPartitionResponse result, ListOffsetsResult found, short version) {
+    /** Without tiered storage there is no such offset, but the caller and the leader are still checked. */
+    private static boolean isTiered(long timestamp) {
+        return timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD;
+    }
+
+    private static void fill(
+            ListOffsetsPartitionResponse result, ListOffsetsResult found, long timestamp, short version) {
         if (found.hasError()) {
             result.setErrorCode(code(found.getError(), version >= OFFSET_NOT_AVAILABLE_VERSION));
-        } else if (found.getOffset() >= 0) {
+        } else if (found.getOffset() >= 0 && !isTiered(timestamp)) {
             result.setOffset(found.getOffset())
                     .setTimestamp(found.getTimestampMs())
                     .setLeaderEpoch(version >= LEADER_EPOCH_VERSION ? found.getRecordLeaderEpoch() : -1);

@@ -5,9 +5,11 @@ import io.flotilla.broker.network.CallMemory;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
 import io.flotilla.broker.partition.request.AppendResult;
+import io.flotilla.broker.partition.request.RecordRules;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.kafka.record.ProduceConverter;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -42,6 +44,7 @@ final class ProduceHandler {
 
     private static final short ZSTD_VERSION = 7;
     private static final short LEADER_HINT_VERSION = 10;
+    private static final short TOPIC_ID_VERSION = 13;
 
     private static final FlotillaError RETRY_IN_ORDER = FlotillaError.notApplied(
             ErrorCode.OVERLOADED, "the previous batch of this producer failed; retry both in order");
@@ -61,11 +64,15 @@ final class ProduceHandler {
         ProduceRequestData body = request.body(ProduceRequestData.class);
         List<Append> appends = new ArrayList<>();
         var response = new ProduceResponseData();
+        var invalidRecords = new InvalidRecords();
         for (TopicProduceData topic : body.topicData()) {
-            var results = new TopicProduceResponse().setName(topic.name());
+            var results = new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
+            TopicRef reference = request.version() >= TOPIC_ID_VERSION
+                    ? TopicIds.reference(topic.topicId())
+                    : TopicRef.newBuilder().setName(topic.name()).build();
             response.responses().add(results);
             for (PartitionProduceData partition : topic.partitionData()) {
-                var append = new Append(topic.name(), partition, request.version(), caller);
+                var append = new Append(reference, partition, request.version(), caller, invalidRecords);
                 results.partitionResponses().add(append.result);
                 appends.add(append);
             }
@@ -127,10 +134,6 @@ final class ProduceHandler {
     }
 
     private static Acks acks(ProduceRequestData body) {
-        if (body.transactionalId() != null) {
-            throw FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, FindCoordinatorHandler.NO_TRANSACTIONS)
-                    .exception();
-        }
         return switch (body.acks()) {
             case -1 -> Acks.ACKS_ALL;
             case 0, 1 -> Acks.ACKS_LEADER; // ACKS_NONE would report no failure
@@ -139,6 +142,11 @@ final class ProduceHandler {
                                 ErrorCode.INVALID_REQUIRED_ACKS, "acks is " + body.acks() + "; use 0, 1 or -1")
                         .exception();
         };
+    }
+
+    /** In Kafka the timeout limits only the wait for followers. Returns 0 for the default. */
+    private static int timeoutMs(ProduceRequestData body) {
+        return body.acks() == -1 ? Math.max(0, Math.min(body.timeoutMs(), ProduceApi.TIMEOUT_MS_MAX)) : 0;
     }
 
     private static boolean isGap(FlotillaError error) {
@@ -150,6 +158,7 @@ final class ProduceHandler {
         private final TopicRef topic;
         private final short version;
         private final CallContext caller;
+        private final InvalidRecords invalidRecords;
         private final int receivedBytes;
         private final long arrivedNanos = context.nowNanos();
         private final PartitionProduceResponse result;
@@ -164,8 +173,17 @@ final class ProduceHandler {
         private boolean hasAppendTime;
         private ProducePipeline.@Nullable Batch pipelined;
 
-        Append(String topic, PartitionProduceData partition, short version, CallContext caller) {
-            this.topic = TopicRef.newBuilder().setName(topic).build();
+        /** While set, the converted batch is kept, to find the records that break them. */
+        private @Nullable RecordRules brokenRules;
+
+        Append(
+                TopicRef topic,
+                PartitionProduceData partition,
+                short version,
+                CallContext caller,
+                InvalidRecords invalidRecords) {
+            this.topic = topic;
+            this.invalidRecords = invalidRecords;
             this.version = version;
             this.caller = caller;
             this.records = partition.records() instanceof MemoryRecords sent ? sent.buffer() : ByteBuffer.allocate(0);
@@ -178,7 +196,7 @@ final class ProduceHandler {
             ProduceRequest.Builder request = ProduceRequest.newBuilder()
                     .setTopic(topic)
                     .setPartition(result.index())
-                    .setTimeoutMs(Math.max(0, Math.min(body.timeoutMs(), ProduceApi.TIMEOUT_MS_MAX)));
+                    .setTimeoutMs(timeoutMs(body));
             ByteBuffer batch;
             try {
                 request.setAcks(acks(body));
@@ -206,7 +224,18 @@ final class ProduceHandler {
         }
 
         @Override
+        public void onInvalidRecords(RecordRules rules) {
+            brokenRules = rules;
+        }
+
+        @Override
         public void onConsumed() {
+            if (brokenRules == null) {
+                release();
+            }
+        }
+
+        private void release() {
             if (converted != null) {
                 hasAppendTime = BatchView.at(converted, 0).hasAppendTimestamps(); // the leader stamps it in place
                 converted = null;
@@ -239,7 +268,20 @@ final class ProduceHandler {
                                 .setLeaderId(leader.brokerId())
                                 .setLeaderEpoch(leader.leaderEpoch()));
             }
-            finish();
+            if (brokenRules != null && converted != null) {
+                finishWithRecordErrors(BatchView.at(converted, 0), brokenRules);
+            } else {
+                finish();
+            }
+        }
+
+        private void finishWithRecordErrors(BatchView batch, RecordRules rules) {
+            var unused = CompletableFuture.completedFuture(batch)
+                    .thenAcceptAsync(rejected -> invalidRecords.list(rejected, rules, result), context.converters())
+                    .whenComplete((ignored, failure) -> {
+                        release();
+                        finish();
+                    });
         }
 
         private void finish() {

@@ -6,9 +6,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The Kafka APIs and versions that a broker serves. */
 public enum SupportedApi {
-    PRODUCE(ApiKeys.PRODUCE, 3, 11),
-    FETCH(ApiKeys.FETCH, 4, 16),
-    LIST_OFFSETS(ApiKeys.LIST_OFFSETS, 1, 7),
+    PRODUCE(ApiKeys.PRODUCE, 3, 13),
+    FETCH(ApiKeys.FETCH, 4, 18),
+    LIST_OFFSETS(ApiKeys.LIST_OFFSETS, 1, 11),
     METADATA(ApiKeys.METADATA, 0, 12),
     OFFSET_COMMIT(ApiKeys.OFFSET_COMMIT, 2, 10),
     OFFSET_FETCH(ApiKeys.OFFSET_FETCH, 1, 10),

@@ -15,7 +15,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -86,9 +85,6 @@ public final class ProduceConverter {
         }
         if (batch.isTransactional() || batch.isControlBatch()) {
             throw error(ErrorCode.INVALID_RECORD, "Flotilla does not support transactional or control batches");
-        }
-        if (batch.timestampType() == TimestampType.LOG_APPEND_TIME) {
-            throw error(ErrorCode.INVALID_TIMESTAMP, "only the broker may set the timestamp type LogAppendTime");
         }
         long offsets = batch.lastOffset() - batch.baseOffset() + 1;
         if (offsets < 1 || batch.countOrNull() != offsets) {
