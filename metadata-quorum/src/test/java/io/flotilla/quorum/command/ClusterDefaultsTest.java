@@ -85,7 +85,7 @@ class ClusterDefaultsTest {
         setDefault("message.max.bytes", "2048");
 
         assertThat(cluster.topicImage(topic).configs()).containsEntry(MIN_ISR, "3");
-        assertThat(settings(topic).maxMessageBytes()).isEqualTo(1 << 20);
+        assertThat(settings(topic).maxMessageBytes()).isEqualTo(1_048_588);
         cluster.refused(ErrorCode.UNSUPPORTED_VERSION, publish(Map.of(MIN_ISR, "1")));
     }
 

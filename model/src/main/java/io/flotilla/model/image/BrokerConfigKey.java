@@ -26,7 +26,7 @@ public enum BrokerConfigKey {
     NUM_PARTITIONS("num.partitions", "1", Scope.ALL, ValidValues.ints(1, 10_000)),
     DEFAULT_REPLICATION_FACTOR("default.replication.factor", "0", Scope.ALL, ValidValues.ints(0, Short.MAX_VALUE)),
     MIN_INSYNC_REPLICAS("min.insync.replicas", "2", Scope.ALL, ValidValues.ints(1, Short.MAX_VALUE)),
-    MESSAGE_MAX_BYTES("message.max.bytes", "1048576", Scope.ALL, ValidValues.ints(1024, 16 << 20)),
+    MESSAGE_MAX_BYTES("message.max.bytes", "1048588", Scope.ALL, ValidValues.ints(1024, 16 << 20)),
     UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", "false", Scope.ALL, ValidValues.BOOLEAN),
     /** Named as in KIP-578. Replayed commands are decided against the default: changing it needs a feature level. */
     MAX_BROKER_PARTITIONS("max.broker.partitions", "15000", Scope.ALL, ValidValues.ints(1, Integer.MAX_VALUE));

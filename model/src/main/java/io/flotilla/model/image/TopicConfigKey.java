@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 public enum TopicConfigKey {
     DURABILITY("durability", Durability.SYNCED.configValue(), oneOf("synced", "replicated")),
     MIN_INSYNC_REPLICAS("min.insync.replicas", "2", intsFrom(1)),
-    MAX_MESSAGE_BYTES("max.message.bytes", "1048576", ints(0, 16 << 20)),
+    MAX_MESSAGE_BYTES("max.message.bytes", "1048588", ints(0, 16 << 20)),
     UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", "false", BOOLEAN),
     MESSAGE_TIMESTAMP_TYPE("message.timestamp.type", "CreateTime", oneOf("CreateTime", "LogAppendTime")),
     SEGMENT_BYTES("segment.bytes", "134217728", intsFrom(1 << 20)),

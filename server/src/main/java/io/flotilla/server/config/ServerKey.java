@@ -349,7 +349,7 @@ public enum ServerKey {
             ValueCheck.between(1_000, Integer.MAX_VALUE),
             "minimum time an idle producer's state is kept for deduplication; must exceed every "
                     + "producer's delivery.timeout.ms"),
-    MESSAGE_MAX_BYTES("message.max.bytes", "1048576", ValueCheck.between(1024, 16 << 20), "maximum record batch size"),
+    MESSAGE_MAX_BYTES("message.max.bytes", "1048588", ValueCheck.between(1024, 16 << 20), "maximum record batch size"),
     UNCLEAN_LEADER_ELECTION_ENABLE(
             "unclean.leader.election.enable",
             "false",
