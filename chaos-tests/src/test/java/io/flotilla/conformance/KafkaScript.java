@@ -34,6 +34,7 @@ public abstract class KafkaScript {
         scripts.add(new BasicScript());
         scripts.add(new ConfigsScript());
         scripts.add(new GroupsScript());
+        scripts.add(new ProduceScript());
         String only = System.getProperty("flotilla.kafka.script");
         scripts.removeIf(script -> only != null && !script.name.equals(only));
         return scripts;
