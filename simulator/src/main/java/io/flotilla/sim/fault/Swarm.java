@@ -56,7 +56,7 @@ public final class Swarm {
             new Aside(new LostFeed(), "lost feeds", 4, 12_000),
             new Aside(new LateRequests(), "late requests", 3, 15_000),
             new Aside(new LostCoordinator(), "lost coordinators", 3, 20_000),
-            new Aside(new LateAnswer(), "late answers", 3, 10_000),
+            new Aside(new LateResponse(), "late answers", 3, 10_000),
             new Aside(new MovedReplicas(), "moved replicas", 3, 12_000),
             new Aside(new ElectedPreferred(), "preferred leaders", 3, 8_000),
             new Aside(new SpoiledCut(), "spoiled cuts", 4, 15_000),

@@ -82,6 +82,21 @@ public final class Wire {
         matching(open -> open.joins(one, other)).forEach(connection -> connection.reset("connection reset"));
     }
 
+    /**
+     * Withholds responses on the open connections from one host to another. New connections are not affected.
+     *
+     * @return releases the responses; further calls do nothing
+     */
+    public Runnable holdResponses(int client, int server) {
+        List<WireConnection> held =
+                matching(open -> open.client().node() == client && open.server().node() == server);
+        held.forEach(WireConnection::holdResponses);
+        return () -> {
+            held.forEach(WireConnection::releaseResponses);
+            held.clear();
+        };
+    }
+
     private List<WireConnection> matching(Predicate<WireConnection> wanted) {
         List<WireConnection> found = new ArrayList<>(connections);
         found.removeIf(wanted.negate());

@@ -45,6 +45,9 @@ final class WireConnection {
         private long stalledSinceNanos = -1;
         private boolean moving;
 
+        /** How many faults withhold this direction's packets. */
+        private int holds;
+
         Way(OsProcess from, OsProcess to) {
             this.from = from;
             this.to = to;
@@ -69,7 +72,9 @@ final class WireConnection {
             World world = wire.world();
             long now = world.nowNanos();
             while (!broken && !packets.isEmpty() && packets.peek().atNanos() <= now) {
-                if (!wire.links().isOpen(from.node(), to.node()) || wire.links().drops(client.node(), server.node())) {
+                if (holds > 0
+                        || !wire.links().isOpen(from.node(), to.node())
+                        || wire.links().drops(client.node(), server.node())) {
                     stall(now);
                     return;
                 }
@@ -93,6 +98,15 @@ final class WireConnection {
             moving = true;
             wire.world().at(RETRY_NANOS, this::move);
         }
+    }
+
+    /** Withholds what the server sends until {@link #releaseResponses}, as a lost TCP segment does. */
+    void holdResponses() {
+        toClient.holds++;
+    }
+
+    void releaseResponses() {
+        toClient.holds--;
     }
 
     OsProcess client() {

@@ -1,0 +1,141 @@
+package io.flotilla.sim.fault;
+
+import io.flotilla.broker.isr.LeaderState;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.sim.check.ReplicaView;
+import io.flotilla.sim.node.Node;
+import io.flotilla.sim.rpc.Wire;
+import io.flotilla.sim.world.World;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/**
+ * A fetch response is delayed, and its leader dies. The response arrives after the follower has fetched from the next
+ * leader, which never had those records and has appended others at their offsets (R10, KAFKA-18723).
+ */
+final class LateResponse implements Fault {
+    static final String KIND = "answer-late";
+
+    private static final long POLL_NANOS = 2 * World.MS;
+
+    /** Below the time after which a follower closes the stream to a silent leader. */
+    private static final long TIMEOUT_NANOS = 1_800 * World.MS;
+
+    /** @param next the replica that the controller will elect */
+    private record Roles(PartitionId partition, Node leader, Node next, Node follower) {}
+
+    @Override
+    public String kind() {
+        return KIND;
+    }
+
+    @Override
+    public boolean strike(Site site) {
+        site.anyOf(candidates(site)).ifPresent(roles -> new Sequence(site, roles).start());
+        return false; // it counts when the response arrives
+    }
+
+    /** The failover must be quick, so the active controller neither dies nor has its probes of the leader delayed. */
+    private static List<Roles> candidates(Site site) {
+        int controller = site.around().metadata().log().leader();
+        List<Roles> candidates = new ArrayList<>();
+        for (PartitionId partition : site.partitions()) {
+            PartitionState state = site.image().topics().partition(partition).orElseThrow();
+            List<Node> isr = new ArrayList<>(site.nodes());
+            isr.removeIf(node -> !node.running() || !state.isr().contains(node.id()));
+            isr.sort(Comparator.comparingInt(node ->
+                    node.id() == state.leader() ? -1 : state.replicaIds().indexOf(node.id())));
+            if (isr.size() >= 3
+                    && isr.get(0).id() == state.leader()
+                    && state.leader() != controller
+                    && isr.get(2).id() != controller) {
+                candidates.add(new Roles(partition, isr.get(0), isr.get(1), isr.get(2)));
+            }
+        }
+        return candidates;
+    }
+
+    /** The steps of one injection. Every hold ends by itself, so a step that times out undoes nothing. */
+    private static final class Sequence {
+        private final Site site;
+        private final World world;
+        private final Wire wire;
+        private final Roles roles;
+        private long deadlineNanos;
+
+        Sequence(Site site, Roles roles) {
+            this.site = site;
+            this.world = site.around().world();
+            this.wire = site.around().network().wire();
+            this.roles = roles;
+        }
+
+        void start() {
+            deadlineNanos = world.nowNanos() + TIMEOUT_NANOS;
+            await(
+                    () -> end(roles.next()) == end(roles.leader()) && end(roles.follower()) == end(roles.leader()),
+                    this::delay);
+        }
+
+        private void delay() {
+            deadlineNanos = world.nowNanos() + TIMEOUT_NANOS;
+            hold(roles.next(), roles.leader());
+            Runnable deliver = hold(roles.follower(), roles.leader());
+            await(
+                    () -> end(roles.leader()) > end(roles.follower()),
+                    () -> world.at(POLL_NANOS, () -> killLeader(deliver)));
+        }
+
+        private void killLeader(Runnable deliver) {
+            roles.leader().kill();
+            wire.reset(roles.next().id(), roles.leader().id());
+            site.healAfter(site.between(2_000, 6_000), roles.leader()::start);
+            await(() -> nextLeads(leader -> leader.reportedBy(roles.follower().id()) >= 0), () -> overtake(deliver));
+        }
+
+        /** The next leader's records reach the follower after the delayed response. */
+        private void overtake(Runnable deliver) {
+            hold(roles.follower(), roles.next());
+            await(() -> nextLeads(leader -> leader.logEnd() > leader.epochStart()), () -> {
+                site.struck(KIND);
+                deliver.run();
+            });
+        }
+
+        private Runnable hold(Node client, Node server) {
+            Runnable release = wire.holdResponses(client.id(), server.id());
+            site.healAfter(TIMEOUT_NANOS, release);
+            return release;
+        }
+
+        private void await(BooleanSupplier condition, Runnable then) {
+            if (site.isHealed() || world.nowNanos() > deadlineNanos) {
+                return;
+            }
+            if (condition.getAsBoolean()) {
+                then.run();
+            } else {
+                world.at(POLL_NANOS, () -> await(condition, then));
+            }
+        }
+
+        private boolean nextLeads(Predicate<LeaderState> condition) {
+            return roles.next()
+                    .replica(roles.partition())
+                    .flatMap(ReplicaView::leadership)
+                    .filter(condition)
+                    .isPresent();
+        }
+
+        private long end(Node node) {
+            return node.replica(roles.partition())
+                    .flatMap(ReplicaView::status)
+                    .map(status -> status.logEnd())
+                    .orElse(-1L);
+        }
+    }
+}
