@@ -1,7 +1,6 @@
 package io.flotilla.house;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import java.nio.file.Path;
@@ -51,6 +50,10 @@ class ArchitectureTest {
             "io.flotilla.client.internal.group",
             "io.flotilla.client.internal.routing",
             "io.flotilla.client.internal.rpc",
+            "io.flotilla.gateway.publish",
+            "io.flotilla.gateway.consume",
+            "io.flotilla.kafka.api",
+            "io.flotilla.kafka.rpc",
             "io.flotilla.server",
             "io.flotilla.server.http",
             "io.flotilla.server.metrics",
@@ -64,12 +67,9 @@ class ArchitectureTest {
                 .containsAll(House.sourcePackages());
     }
 
-    /** Arms itself with the two processes: before they are wired, packages are still being born. */
     @Test
     void everyExpectedPackageHasClasses() {
-        List<String> packages = House.packagesOf(CLASSES);
-        assumeTrue(packages.contains("io.flotilla.server") && packages.contains("io.flotilla.cli"));
-        assertThat(packages).containsAll(EXPECTED);
+        assertThat(House.packagesOf(CLASSES)).containsAll(EXPECTED);
     }
 
     @Test

@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,8 +26,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Generated stubs alone are a client, and the schema alone reads the disk. */
 @Tag("process")
 class StockStubTest {
-    private static final Path PROTOC =
-            Path.of(System.getProperty("user.home"), ".m2/repository/com/google/protobuf/protoc");
+    private static final Path PROTOC = Path.of(
+            System.getProperty("maven.repo.local", System.getProperty("user.home") + "/.m2/repository"),
+            "com/google/protobuf/protoc");
     private static final Path SCHEMA = Path.of("..", "proto", "src", "main", "proto");
 
     private static final Duration SERVED = Duration.ofSeconds(10);
@@ -123,15 +123,13 @@ class StockStubTest {
     }
 
     private static Path protoc() throws IOException {
-        Assumptions.assumeTrue(Files.isDirectory(PROTOC), "the build fetched no protoc");
         try (Stream<Path> files = Files.walk(PROTOC)) {
             Path original = files.filter(file -> file.toString().endsWith(".exe"))
                     .findFirst()
-                    .orElse(null);
-            Assumptions.assumeTrue(original != null, "the build fetched no protoc");
+                    .orElseThrow(() -> new AssertionError("the build fetched no protoc into " + PROTOC));
             Path runnable = CLUSTER.folder().resolve("protoc");
             Files.copy(original, runnable);
-            Assumptions.assumeTrue(runnable.toFile().setExecutable(true), "protoc cannot be made executable");
+            assertThat(runnable.toFile().setExecutable(true)).isTrue();
             return runnable;
         }
     }
