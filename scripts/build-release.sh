@@ -1,8 +1,11 @@
 #!/usr/bin/env bash
-# Compiles the last release from git history, for check-compatibility.sh and the rolling-upgrade scenario. Run it after a build.
+# Compiles a release from git history, for check-compatibility.sh and the upgrade tests. Run it after a build.
 #
-# Usage: build-release.sh [--image]
+# Usage: build-release.sh [--image] [COMMIT]
+#        build-release.sh --list
 #
+#   COMMIT    the release (default: the last)
+#   --list    print the commits of all releases, oldest first
 #   --image   also build its container image, flotilla:release
 #
 # The result is cached in target/compatibility, and its directory is printed. It uses this build's third-party libraries.
@@ -10,24 +13,28 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-release=c89dc943ae0d0f229878b40fe3aedb92caad2f3a
-old=$FLOTILLA_ROOT/target/compatibility/${release:0:7}
+releases=(c89dc943ae0d0f229878b40fe3aedb92caad2f3a fc2caed7ef73b779c80787a5d3e24b30a91502e3)
+release=${releases[-1]}
 
 image=false
 for argument in "$@"; do
   case "$argument" in
     --image) image=true ;;
     -h | --help) usage_of "$0"; exit 0 ;;
-    *) die "unknown option '$argument'; see --help" ;;
+    --list) printf '%s\n' "${releases[@]}"; exit 0 ;;
+    -*) die "unknown option '$argument'; see --help" ;;
+    *) release=$(printf '%s\n' "${releases[@]}" | grep -m 1 "^$argument") || die "'$argument' is not a release; see --list" ;;
   esac
 done
+old=$FLOTILLA_ROOT/target/compatibility/${release:0:7}
 
 # Maven only generates the stubs; plain javac compiles the rest, without the release's static checks.
 compile() {
-  local modules=(model client metadata-quorum broker server cli)
+  local modules
   cd "$FLOTILLA_ROOT"
   git cat-file -e "$release^{commit}" 2>/dev/null ||
     die "release ${release:0:7} is not in the git history here; use a full clone, or run: git fetch --unshallow"
+  mapfile -t modules < <(git ls-tree --name-only "$release" model client metadata-quorum broker gateway kafka-protocol server cli)
   ensure_tools
   say "compiling release ${release:0:7}"
   rm -rf "$old"

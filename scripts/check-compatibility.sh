@@ -1,21 +1,18 @@
 #!/usr/bin/env bash
-# Checks the schema (buf breaking) and the Java client API (japicmp) against the last release. Run it after a build.
+# Checks the schema (buf breaking) and the APIs of the Java client and the test kit (japicmp) against every release.
+# Run it after a build.
 #
 # Usage: check-compatibility.sh
 #
-# The release is compiled from git history on the first run and cached in target/compatibility. Exits with 1 and lists the
+# A release is compiled from git history on the first run and cached in target/compatibility. Exits with 1 and lists the
 # incompatible changes if there are any. Stored data is checked by the process test ReleasedDataTest.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-japicmp_version=0.27.0 javassist_version=3.30.2-GA
+japicmp_version=0.27.0 javassist_version=3.30.2-GA hamcrest_version=2.1 opentest4j_version=1.3.0
 
-case "${1:-}" in
-  '') ;;
-  -h | --help) usage_of "$0"; exit 0 ;;
-  *) die "unknown option '$1'; see --help" ;;
-esac
+no_options "$@"
 
 cd "$FLOTILLA_ROOT"
 tools=$FLOTILLA_ROOT/target/compatibility
@@ -48,34 +45,66 @@ check_schema() {
   "$buf" breaking proto --against "$old/proto"
 }
 
+# compare_api OLD_JARS NEW_JARS TYPES MORE_JARS: the types are joined by semicolons.
 # Not --only-incompatible: it hides source-only breaks, such as a new abstract method, from the exit code too.
-check_client() {
-  local new classpath=$tools/japicmp-$japicmp_version.jar:$tools/javassist-$javassist_version.jar:$libraries
-  new=$(printf '%s\n' "$FLOTILLA_LIB"/flotilla-{client,model,proto}-*.jar | paste -sd: -)
-  "$(java_command)" -XX:TieredStopAtLevel=1 -cp "$classpath" japicmp.JApiCmp --old "$old_client" --new "${new//:/;}" \
-    --old-classpath "$old_client:$libraries" --new-classpath "$new:$libraries" \
-    --include "$(paste -sd';' "$old/api-types")" --only-modified \
+compare_api() {
+  local classpath=$tools/japicmp-$japicmp_version.jar:$tools/javassist-$javassist_version.jar:$libraries
+  "$(java_command)" -XX:TieredStopAtLevel=1 -cp "$classpath" japicmp.JApiCmp --old "${1//:/;}" --new "${2//:/;}" \
+    --old-classpath "$1:$4" --new-classpath "$2:$4" --include "$3" --only-modified \
     --error-on-binary-incompatibility --error-on-source-incompatibility >"$tools/japicmp.log" 2>&1 ||
     { cat "$tools/japicmp.log" && false; }
 }
+
+check_client() {
+  compare_api "$old_client" "$(printf '%s\n' "$FLOTILLA_LIB"/flotilla-{client,model,proto}-*.jar | paste -sd: -)" \
+    "$(paste -sd';' "$old/api-types")" "$libraries"
+}
+
+# compile_test_kit ROOT LIB JAR: the distribution holds neither the test kit nor JUnit.
+compile_test_kit() {
+  rm -rf "$tools/classes"
+  find "$1/test-kit/src/main/java" -name '*.java' -print0 | xargs -0 "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 \
+    --release 17 -encoding UTF-8 -proc:none -Xlint:none -nowarn -d "$tools/classes" -cp "$2/*:$test_libraries" &&
+    "$JAVA_HOME/bin/jar" -cf "$3" -C "$tools/classes" .
+}
+
+check_test_kit() {
+  git cat-file -e "$release:test-kit" 2>/dev/null || return 0 # the first release had none
+  git archive "$release" test-kit/src/main | tar -x -C "$old" &&
+    compile_test_kit "$old" "$old/lib" "$old/test-kit.jar" &&
+    compile_test_kit "$FLOTILLA_ROOT" "$FLOTILLA_LIB" "$tools/test-kit.jar" &&
+    compare_api "$old/test-kit.jar" "$tools/test-kit.jar" io.flotilla.testkit.FlotillaCluster "$old_client:$libraries:$test_libraries"
+}
+
+# pom_version NAME: the property NAME.version of the parent pom.
+pom_version() { sed -n "s#.*<$1\.version>\(.*\)</.*#\1#p" pom.xml; }
 
 require_build
 ensure_tools
 mkdir -p "$tools"
 libraries=$(find "$FLOTILLA_LIB/" -name '*.jar' ! -name 'flotilla-*' | paste -sd: -)
-old=$("$FLOTILLA_SCRIPTS/build-release.sh")
-old_client=$old/lib/flotilla-client.jar
-if [ ! -f "$old/api-types" ]; then
-  api_types >"$old/api-types.tmp"
-  mv "$old/api-types.tmp" "$old/api-types"
-fi
 [ -f "$buf" ] || maven -Pchecks -pl proto dependency:copy@fetch-buf
 chmod +x "$buf"
 fetch_jar com.github.siom79.japicmp japicmp "$japicmp_version"
 fetch_jar org.javassist javassist "$javassist_version"
+fetch_jar org.junit.jupiter junit-jupiter-api "$(pom_version junit)"
+fetch_jar org.awaitility awaitility "$(pom_version awaitility)"
+fetch_jar org.hamcrest hamcrest "$hamcrest_version"
+fetch_jar org.opentest4j opentest4j "$opentest4j_version"
+test_libraries=$(printf '%s\n' "$tools"/{junit-jupiter-api,awaitility,hamcrest,opentest4j}-*.jar | paste -sd: -)
 
-failed=''
-check_schema || failed='the schema'
-check_client || failed="${failed:+$failed and }the client API"
-[ -z "$failed" ] || die "$failed failed the check against release ${old##*/}; add to an API, never rename or remove"
-say "the schema and $(wc -l <"$old/api-types") types of the client API are compatible with release ${old##*/}"
+releases=$("$FLOTILLA_SCRIPTS/build-release.sh" --list)
+for release in $releases; do
+  old=$("$FLOTILLA_SCRIPTS/build-release.sh" "$release")
+  old_client=$old/lib/flotilla-client.jar
+  if [ ! -f "$old/api-types" ]; then
+    api_types >"$old/api-types.tmp"
+    mv "$old/api-types.tmp" "$old/api-types"
+  fi
+  failed=''
+  check_schema || failed='the schema'
+  check_client || failed="${failed:+$failed and }the client API"
+  check_test_kit || failed="${failed:+$failed and }the test kit"
+  [ -z "$failed" ] || die "$failed failed the check against release ${old##*/}; add to an API, never rename or remove"
+  say "the schema and $(wc -l <"$old/api-types") types of the client API are compatible with release ${old##*/}"
+done

@@ -8,6 +8,7 @@ import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.security.AclFilter;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.FreePorts;
@@ -25,6 +26,7 @@ final class ReleasedData implements AutoCloseable {
     static final String ARCHIVE = "data.tar.gz";
     static final String CONTENT = "content.txt";
     static final String CONFIGS = "configs.txt";
+    static final String SECURITY = "security.txt";
     static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final NodeProcess node;
@@ -49,6 +51,8 @@ final class ReleasedData implements AutoCloseable {
         properties.put("log.cleaner.backoff.ms", Integer.toString(Integer.MAX_VALUE));
         properties.put("offsets.retention.minutes", Integer.toString(Integer.MAX_VALUE));
         properties.put("offsets.topic.num.partitions", "2");
+        properties.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+        properties.put("super.users", "User:ANONYMOUS");
         properties.putAll(overrides);
         node = new NodeProcess(home, properties);
         node.start();
@@ -88,11 +92,11 @@ final class ReleasedData implements AutoCloseable {
                 .toList();
     }
 
-    /** Sends one record to the topic "idempotent" as producer 0, the first id that the release allocates. */
-    ProduceResponse produceSequence(int sequence) {
+    /** Sends one record to the topic "idempotent" as the first producer id that the release allocates. */
+    ProduceResponse produceSequence(long producerId, int sequence) {
         try (var stub = new StubClient(endpoint)) {
             var batch = StubClient.batch(List.of("sequence " + sequence))
-                    .setProducerId(0)
+                    .setProducerId(producerId)
                     .setProducerEpoch(0)
                     .setBaseSequence(sequence);
             var response = stub.produce(StubClient.request("idempotent", batch));
@@ -107,6 +111,15 @@ final class ReleasedData implements AutoCloseable {
                 .flatMap(topic -> admin.describeConfigs(ConfigResource.topic(topic)).stream()
                         .map(entry -> topic + " " + entry.key() + "=" + entry.value()))
                 .toList();
+    }
+
+    /** Every ACL, SCRAM user and quota. */
+    List<String> security() {
+        var lines = new ArrayList<String>();
+        admin.security().describeAcls(AclFilter.ANY).forEach(acl -> lines.add("acl " + acl));
+        admin.security().describeUsers().forEach((user, iterations) -> lines.add("user " + user + " " + iterations));
+        admin.security().describeQuotas().forEach((key, limit) -> lines.add("quota " + key + " " + limit));
+        return lines;
     }
 
     /** Every topic, record and committed offset. */

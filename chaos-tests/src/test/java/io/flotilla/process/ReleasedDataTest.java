@@ -16,33 +16,39 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** This build on a data directory that a release wrote and left by kill -9; see {@link ReleasedDataWriter}. */
 @Tag("process")
 @Tag("smoke")
 class ReleasedDataTest {
-    private static final Path FIXTURE = Path.of("src", "test", "resources", "released", "c89dc94");
+    private static final Path FIXTURES = Path.of("src", "test", "resources", "released");
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path home;
 
-    @Test
-    void releasedDataOpensWholeTakesWritesAndSurvivesAFeatureUpgrade() throws IOException {
-        ReleasedData.tar("-xzf", FIXTURE.resolve(ReleasedData.ARCHIVE).toString(), "-C", home.toString());
-        var configs = Files.readAllLines(FIXTURE.resolve(ReleasedData.CONFIGS));
+    @ParameterizedTest
+    @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1"})
+    void releasedDataOpensWholeTakesWritesAndSurvivesAFeatureUpgrade(String release, int level, long producerId)
+            throws IOException {
+        Path fixture = FIXTURES.resolve(release);
+        List<String> security = level < 7 ? List.of() : Files.readAllLines(fixture.resolve(ReleasedData.SECURITY));
+        ReleasedData.tar("-xzf", fixture.resolve(ReleasedData.ARCHIVE).toString(), "-C", home.toString());
+        var configs = Files.readAllLines(fixture.resolve(ReleasedData.CONFIGS));
         try (var data = new ReleasedData(home, Map.of())) {
             data.awaitReady();
             assertThat(data.content())
-                    .containsExactlyElementsOf(Files.readAllLines(FIXTURE.resolve(ReleasedData.CONTENT)));
+                    .containsExactlyElementsOf(Files.readAllLines(fixture.resolve(ReleasedData.CONTENT)));
             assertThat(data.configs()).containsAll(configs);
             assertThat(data.admin().describeConfigs(ConfigResource.allBrokers()))
                     .anyMatch(entry -> entry.key().equals("message.max.bytes")
                             && entry.value().equals("3145728"));
-            assertThat(data.admin().describeFeatures().level()).isEqualTo(2);
-            assertProducerContinuesAt(data, 2);
+            assertThat(data.admin().describeFeatures().level()).isEqualTo(level);
+            assertThat(data.security()).isEqualTo(security);
+            assertProducerContinuesAt(data, producerId, 2);
             assertEveryTopicTakesAWrite(data);
             assertGroupResumes(data);
 
@@ -61,7 +67,8 @@ class ReleasedDataTest {
 
             assertThat(data.content()).containsExactlyElementsOf(content);
             assertThat(data.configs()).containsAll(configs);
-            assertProducerContinuesAt(data, 3);
+            assertThat(data.security()).isEqualTo(security);
+            assertProducerContinuesAt(data, producerId, 3);
             assertEveryTopicTakesAWrite(data);
             // Expected after kill -9: "trimmed" has one replica and acknowledges without an fsync.
             assertThat(data.node().output().lines().filter(line -> line.contains(" ERROR ")))
@@ -69,11 +76,11 @@ class ReleasedDataTest {
         }
     }
 
-    private static void assertProducerContinuesAt(ReleasedData data, int sequence) {
+    private static void assertProducerContinuesAt(ReleasedData data, long producerId, int sequence) {
         for (int sent = 0; sent < sequence; sent++) {
-            assertThat(data.produceSequence(sent).getDuplicate()).isTrue();
+            assertThat(data.produceSequence(producerId, sent).getDuplicate()).isTrue();
         }
-        assertThat(data.produceSequence(sequence).getDuplicate()).isFalse();
+        assertThat(data.produceSequence(producerId, sequence).getDuplicate()).isFalse();
     }
 
     /** A producer id that was allocated twice would have its record dropped as a duplicate. */

@@ -3,6 +3,7 @@ package io.flotilla.process;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.Futures;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
@@ -15,14 +16,25 @@ import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicResult;
 import io.flotilla.model.record.RecordHeader;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.QuotaKey;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.security.ResourcePattern;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * Writes the fixture of {@link ReleasedDataTest} with a release's node and client; the command is in
@@ -31,6 +43,7 @@ import java.util.stream.IntStream;
  */
 public final class ReleasedDataWriter {
     private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
+    private static final long FIRST_PRODUCER_ID = 1;
     private static final long BASE_TIMESTAMP_MS = 1_700_000_000_000L;
 
     private ReleasedDataWriter() {}
@@ -57,13 +70,29 @@ public final class ReleasedDataWriter {
         try (var data = new ReleasedData(home, Map.of("message.max.bytes", "4096"))) {
             data.awaitReady();
             afterSnapshot(data);
-            try (var member = new Consumer(data.config(
-                    Map.of("group.id", "live", "auto.offset.reset", "earliest", "enable.auto.commit", "false")))) {
+            try (var member = new Consumer(data.config(Map.of(
+                            "group.id", "live", "auto.offset.reset", "earliest", "enable.auto.commit", "false")));
+                    var classic = new KafkaConsumer<>(
+                            new HashMap<String, Object>(data.config(Map.of(
+                                    "group.id",
+                                    "classic",
+                                    "auto.offset.reset",
+                                    "earliest",
+                                    "enable.auto.commit",
+                                    "false",
+                                    "request.timeout.ms",
+                                    "2000"))),
+                            new StringDeserializer(),
+                            new StringDeserializer())) {
                 member.subscribe(List.of("codecs"));
                 assertThat(member.poll(ReleasedData.TIMEOUT)).isNotEmpty();
+                classic.subscribe(List.of("kafka"));
+                assertThat(classic.poll(ReleasedData.TIMEOUT)).hasSize(CODECS.size());
+                classic.commitSync();
                 member.commitSync(Map.of(new TopicPartition("codecs", 0), new OffsetAndMetadata(17)));
                 Files.write(fixture.resolve(ReleasedData.CONTENT), data.content());
                 Files.write(fixture.resolve(ReleasedData.CONFIGS), data.configs());
+                Files.write(fixture.resolve(ReleasedData.SECURITY), data.security());
                 data.node().kill();
             }
         }
@@ -85,7 +114,8 @@ public final class ReleasedDataWriter {
             produce(data, "trimmed", "none", 3 * i);
         }
         produce(data, "recreated", "none", 0);
-        data.produceSequence(0);
+        data.produceSequence(FIRST_PRODUCER_ID, 0);
+        secure(data, "alice");
         commit(data, "assigned", new TopicPartition("codecs", 0), 4);
         commit(data, "deleted", new TopicPartition("codecs", 0), 1);
         Await.until(
@@ -110,9 +140,33 @@ public final class ReleasedDataWriter {
         produce(data, "recreated", "none", 100);
         produce(data, "file-default", "zstd", 0);
         admin.deleteRecords(Map.of(new TopicPartition("trimmed", 0), 10L));
-        data.produceSequence(1);
+        data.produceSequence(FIRST_PRODUCER_ID, 1);
+        secure(data, "bob");
+        create(data, "kafka", Map.of());
+        CODECS.forEach(codec -> produceAsKafka(data, codec));
         commit(data, "assigned", new TopicPartition("compacted", 0), 9);
         assertThat(admin.groups().deleteConsumerGroups(List.of("deleted"))).allMatch(OperationResult::succeeded);
+    }
+
+    private static void secure(ReleasedData data, String user) {
+        var security = data.admin().security();
+        security.setPassword(user, user + "-secret", 4096);
+        security.createAcls(List.of(new Acl(
+                new ResourcePattern(Resource.Type.TOPIC, false, "codecs"),
+                Acl.USER + user,
+                Acl.ANY_HOST,
+                AclOperation.READ,
+                true)));
+        security.alterQuotas(
+                Map.of(new QuotaKey(user, "", QuotaKey.Type.PRODUCER_BYTE_RATE), OptionalLong.of(1 << 20)));
+    }
+
+    private static void produceAsKafka(ReleasedData data, String codec) {
+        var config = new HashMap<String, Object>(data.config(Map.of("compression.type", codec)));
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            Futures.getUnchecked(producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>(
+                    "kafka", 0, BASE_TIMESTAMP_MS, codec, codec.repeat(40))));
+        }
     }
 
     private static void create(ReleasedData data, String topic, Map<String, String> configs) {

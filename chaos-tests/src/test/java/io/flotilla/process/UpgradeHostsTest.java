@@ -25,7 +25,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Upgrades the released version on three ssh hosts, under load from its own clients. */
+/**
+ * Upgrades the first release on three ssh hosts, under load from its own clients; rolling-upgrade starts on the last.
+ */
 @Tag("process")
 class UpgradeHostsTest {
     @RegisterExtension
@@ -89,7 +91,7 @@ class UpgradeHostsTest {
     }
 
     private static Path release() throws Exception {
-        Shell.Run built = Shell.run(Map.of(), "'" + Shell.SCRIPTS.resolve("build-release.sh") + "'");
+        Shell.Run built = Shell.run(Map.of(), "'" + Shell.SCRIPTS.resolve("build-release.sh") + "' c89dc94");
         assertThat(built.code()).as(built.output()).isZero();
         return Path.of(built.output().lines().reduce((first, last) -> last).orElseThrow());
     }
