@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Lints and type-checks the web console and drives it in Chromium, then runs the files in monitoring/ in Prometheus.
 #
-# Usage: check-console.sh
+# Usage: check-console.sh [--lint]
+#
+#   --lint   only lint and type-check, which needs no build
 #
 # Run it after a build. It needs Node.js 20.11 or later, and installs Chromium and Prometheus as root on Debian.
 # Screenshots are in target/console.
@@ -9,15 +11,19 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
+lint_only=false
+if [ "${1:-}" = --lint ]; then lint_only=true; shift; fi
 no_options "$@"
-require_build
 command -v npm >/dev/null || die "npm not found; install Node.js 20.11 or later"
-command -v chromium >/dev/null || ensure_debian_packages chromium
-command -v prometheus >/dev/null || ensure_debian_packages prometheus
 
 cd "$FLOTILLA_ROOT"
 tests=chaos-tests/src/test/console
 npm ci --silent --prefix "$tests"
 "$tests/node_modules/.bin/eslint" --config "$tests/eslint.config.js" --max-warnings 0 server/src/main/resources/console "$tests"/*.js
 "$tests/node_modules/.bin/tsc" --project "$tests"
+if $lint_only; then exit 0; fi
+
+require_build
+command -v chromium >/dev/null || ensure_debian_packages chromium
+command -v prometheus >/dev/null || ensure_debian_packages prometheus
 node --test --test-concurrency=1 --test-reporter=spec "$tests"/*.test.js

@@ -1,14 +1,17 @@
 #!/usr/bin/env bash
-# Runs the static checks, the unit tests, a few multi-process smoke tests and the compatibility checks, then prints what it
-# left out and one line of counts. This needs neither root nor a container engine. Only as root on Debian does it install
-# missing tools.
+# Runs the static checks, the unit tests, a few multi-process smoke tests and the compatibility checks, then prints the time
+# of each step, what it left out and one line of counts. This needs neither root nor a container engine. Only as root on
+# Debian does it install missing tools.
 #
-# Usage: test.sh [--all | --fast] [--no-containers] [--minutes M] [--seeds N] [--mutants] [--kafka] [--packages] [--jdk DIR]
+# Usage: test.sh [--all | --share [N] [--list] | --fast] [--no-containers] [--minutes M] [--seeds N] [--mutants] [--kafka]
+#                [--packages] [--jdk DIR]
 #
 # The full suite adds the slow Raft tests, all multi-process tests, the examples, the web console, the container tests and the simulator.
 # It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
 #
-#   --all            what CI runs: the full suite with --seeds 240, and three mutants
+#   --all            everything: the full suite with every scenario and mutant, 240 seeds, --kafka, --packages and the quickstart
+#   --share [N]      what CI runs: the essential checks, and share N of the rest of --all (1 to 6; default: from the commit hash)
+#   --list           with --share, print what the share holds and run nothing
 #   --fast           leave out the smoke tests; overrides the options that select the full suite
 #   --no-containers  the full suite without the image and the chaos scenarios
 #   --minutes M      the full suite, with M minutes of faults per selected chaos scenario (default 0.1: one fault)
@@ -22,11 +25,19 @@
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=scripts/shares.sh
+. "$FLOTILLA_SCRIPTS/shares.sh"
 
-all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false kafka=false with_packages=false
+share='' list=false all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false kafka=false with_packages=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --all) all=true full=true; shift ;;
+    --share)
+      full=true
+      if [[ ${2:--} == -* ]]; then share=$(share_of_commit); else share=$2; shift; fi
+      shift
+      ;;
+    --list) list=true; shift ;;
     --fast) fast=true; shift ;;
     --no-containers) full=true containers=false; shift ;;
     --minutes) full=true minutes=${2:?--minutes needs a number}; shift 2 ;;
@@ -44,20 +55,45 @@ while [ $# -gt 0 ]; do
   esac
 done
 
-if $fast; then all=false full=false; fi
+if $fast; then all=false full=false share=''; fi
 $full || containers=false
-if $all; then
-  seeds=${seeds:-240}
-else
-  seeds=${seeds:-20}
+console=$full first_seed=1 scenarios='' selected_mutants=()
+if [ -n "$share" ]; then
+  ! $all || die "--all and --share exclude each other"
+  if ! [[ $share =~ ^[1-9]$ ]] || [ "$share" -gt "$SHARES" ]; then die "--share $share: must be a number, 1 to $SHARES"; fi
+  plan=$(list_share "$share")
+  if $list; then say "$plan"; exit 0; fi
+  kafka=true seeds=${seeds:-$((240 / SHARES))} first_seed=$((240 * (share - 1) / SHARES + 1))
+  scenarios=$(sed -n 's/^scenario //p' <<<"$plan" | paste -sd, -)
+  mapfile -t selected_mutants < <(sed -n 's/^mutant //p' <<<"$plan")
+  grep -qx 'check console' <<<"$plan" || console=false
+  if $containers && grep -qx 'check packages' <<<"$plan"; then with_packages=true; fi
+elif $list; then
+  die "--list needs --share"
+elif $all; then
+  kafka=true seeds=${seeds:-240} scenarios=all
+  if $containers; then with_packages=true; fi
+  mapfile -t selected_mutants < <(all_mutants)
 fi
+seeds=${seeds:-20}
 [[ $minutes =~ ^[0-9]+(\.[0-9]+)?$ ]] || die "--minutes $minutes: must be a number, 0.1 to 10"
 [[ $seeds =~ ^[1-9][0-9]*$ ]] || die "--seeds $seeds: must be a number, 1 or more"
 
 cd "$FLOTILLA_ROOT"
 log=target/test.log checked=target/checked
-# The simulator catches each of these within a few seeds.
-quick_mutants=(report-before-sync serve-the-uncommitted forget-producers-on-recovery)
+held=true timings=()
+
+# step NAME COMMAND...: runs the command unless an earlier step has failed, and records its time.
+step() {
+  local name=$1 started=$SECONDS result=''
+  shift
+  $held || { timings+=("      -  $name: not run"); return 0; }
+  say "$name"
+  "$@" || held=false result=': FAILED'
+  timings+=("$(printf '%5d s  %s' $((SECONDS - started)) "$name$result")")
+}
+
+logged() { "$@" 2>&1 | tee -a "$log"; }
 
 lint_scripts() {
   local scripts=(scripts/*.sh scripts/flotilla docker/*.sh examples/*/*.sh .ci/run chaos-tests/src/test/resources/hosts/*.sh
@@ -67,7 +103,6 @@ lint_scripts() {
     say "scripts: NOT CHECKED, shellcheck is missing"
     return 0
   fi
-  say "scripts"
   shellcheck --external-sources "${scripts[@]}"
 }
 
@@ -104,7 +139,7 @@ progress() {
 
 # count ATTRIBUTE REPORT: a number in the head of a report of surefire.
 count() {
-  sed -n "/<testsuite /{s/.* $1=\"\([0-9]*\)\".*/\1/p;q}" "$2"
+  sed -n "/<testsuite /{s/.* $1=\"\([0-9]*\)[.\"].*/\1/p;q}" "$2"
 }
 
 # Adds up the reports of all modules; fails when a test failed or when there was none.
@@ -121,6 +156,17 @@ summary() {
   [ "$tests" -gt 0 ] && [ "$failures" = 0 ] && [ "$errors" = 0 ]
 }
 
+report_times() {
+  local report
+  say "slowest test classes:"
+  for report in */target/surefire-reports/TEST-*.xml; do
+    [ ! -f "$report" ] || printf '%5d s  %s\n' "$(count time "$report")" "$(basename "${report#*/TEST-io.flotilla.}" .xml)"
+  done | sort -rn | awk 'NR <= 20'
+  say "steps:"
+  printf '%s\n' "${timings[@]}"
+  printf '%5d s  total\n' "$SECONDS"
+}
+
 report_left_out() {
   command -v shellcheck >/dev/null || say "left out: shellcheck, which is not installed"
   if $fast; then say "left out: multi-process smoke tests"; fi
@@ -128,8 +174,9 @@ report_left_out() {
   $with_packages || say "left out: packages"
   grep '^left out: ' "$log" || true
   $containers || say "left out: container tests"
-  $all || $mutants || say "left out: mutants"
-  if ! $all || ! $containers; then say "to run what CI runs: scripts/test.sh --all"; fi
+  [ ${#selected_mutants[@]} -gt 0 ] || $mutants || say "left out: mutants"
+  [ -z "$share" ] || say "left out: the other $((SHARES - 1)) shares of the long suites"
+  if ! $all || ! $containers; then say "to run everything: scripts/test.sh --all"; fi
 }
 
 # Maven skips classes that are up to date, even if they were compiled without Error Prone.
@@ -156,68 +203,73 @@ fetch_kafka() {
     "${get[@]}" dependency:copy -Dartifact=org.apache.kafka:kafka-clients:3.9.1 -DoutputDirectory="$PWD/target/kafka/old"
 }
 
+install_tools() {
+  local packages=(shellcheck)
+  if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
+    # All at once, and before anything that goes on in the background: apt works for one at a time.
+    if $full; then packages+=(kcat python3-kafka); fi
+    if $containers; then packages+=(debootstrap debian-archive-keyring e2fsprogs iptables xfsprogs); fi
+    (ensure_debian_packages "${packages[@]}") || say "could not install ${packages[*]}"
+  fi
+  $full || return 0
+  ensure_host_tools
+  fetch_kafka || die "could not download Kafka's jars"
+}
+
+start_engine() {
+  (ensure_engine) || die "the container scenarios need a container engine; skip them with --no-containers"
+  command -v docker-compose >/dev/null || docker compose version >/dev/null 2>&1 || (ensure_debian_packages docker-compose) || return
+  # Mostly downloads, so it goes on beside the build; the scenarios wait for it.
+  scripts/build-image.sh --base-only >target/base-image.log 2>&1 &
+}
+
+check_format() {
+  maven -q spotless:check || { say "run: mvn spotless:apply" && false; }
+}
+
+build_and_test() {
+  local status=0 excluded=$PWD/target/other-shares.txt options=(-DskipProcessTests="$fast" -Dflotilla.kafka.ecosystem="$kafka")
+  $full || options+=('-Dtest.excluded.tags=process,chaos,slow' -Dtest.process.tags=smoke)
+  if $containers; then options+=(-DskipChaosTests=false -Dflotilla.chaos.minutes="$minutes"); fi
+  [ -z "$scenarios" ] || options+=(-Dflotilla.chaos.scenarios="$scenarios")
+  if [ -n "$share" ]; then
+    # The file replaces Surefire's default, which excludes nested classes.
+    { say '**/*$*'; long_classes | grep -vxFf <(sed -n 's/^class //p' <<<"$plan"); } >"$excluded"
+    options+=(-Dsurefire.excludesFile="$excluded")
+  fi
+  remove_unchecked_classes
+  # The format has its own step; in its place in the build it would come after the slowest tests. Modules that do not
+  # need each other are built and tested at once; the processes and containers come after all of them, alone.
+  maven -T 2 -Dspotless.check.skip=true "${options[@]}" verify || status=1
+  touch "$checked"
+  return $status
+}
+
 ensure_tools
-if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-  # All at once, and before anything that goes on in the background: apt works for one at a time.
-  packages=(shellcheck)
-  if $full; then packages+=(kcat python3-kafka); fi
-  if $containers; then packages+=(debootstrap debian-archive-keyring e2fsprogs iptables xfsprogs); fi
-  (ensure_debian_packages "${packages[@]}") || say "could not install ${packages[*]}"
-fi
-if $full; then ensure_host_tools; fi
 mkdir -p "${log%/*}"
 : >"$log"
 rm -rf ./*/target/surefire-reports
-say "JDK $(java_major): $(java_command)"
-if $full; then
-  say "examples"
-  scripts/check-examples.sh 2>&1 | tee -a "$log" || die "the examples failed their checks"
-  say "Kafka's tools and its 3.9 client"
-  fetch_kafka || die "could not download Kafka's jars"
+say "JDK $(java_major): $(java_command); the whole output is in $log"
+if [ -n "$share" ]; then
+  say "share $share of $SHARES: $seeds simulator seeds from $first_seed, and"
+  sed -E 's#^class .*/(.*)\.java#class \1#; s/^/    /' <<<"$plan"
 fi
-if $containers; then
-  (ensure_engine) || die "the container scenarios need a container engine; skip them with --no-containers"
-  command -v docker-compose >/dev/null || docker compose version >/dev/null 2>&1 || ensure_debian_packages docker-compose
-  # Mostly downloads, so it goes on beside the build; the scenarios wait for it.
-  scripts/build-image.sh --base-only >target/base-image.log 2>&1 &
-fi
-lint_scripts
-say "format"
-maven -q spotless:check || die "run: mvn spotless:apply"
-say "build and test; Maven's whole output is in $log"
-remove_unchecked_classes
-held=true selection=(-DskipProcessTests="$fast" -Dflotilla.kafka.ecosystem="$kafka")
-$full || selection+=('-Dtest.excluded.tags=process,chaos,slow' -Dtest.process.tags=smoke)
-if $containers; then selection+=(-DskipChaosTests=false -Dflotilla.chaos.minutes="$minutes"); fi
-# The format was checked above; in its place in the build that would come after the slowest tests. Modules that do not
-# need each other are built and tested at once; the processes and containers come after all of them, alone.
-maven -T 2 -Dspotless.check.skip=true "${selection[@]}" verify || held=false
-touch "$checked"
-if $held; then
-  say "compatibility with the last release"
-  scripts/check-compatibility.sh 2>&1 | tee -a "$log" || held=false
-fi
-if $held && $full; then
-  say "web console and monitoring files"
-  scripts/check-console.sh 2>&1 | tee -a "$log" || held=false
-fi
-if $held && $with_packages; then
-  say "packages"
-  scripts/check-packages.sh 2>&1 | tee -a "$log" || held=false
-fi
-if $held && $full; then
-  say "simulator"
-  scripts/simulate.sh --seeds "$seeds" | tee -a "$log" || held=false
-fi
-if $held && $all; then
-  say "mutants"
-  scripts/mutants.sh "${quick_mutants[@]}" --seeds 20 | tee -a "$log" || held=false
-fi
-if $held && $mutants; then
-  # About as many as half of them are caught in this time; scripts/mutants.sh alone runs all of them to the end.
-  say "known bugs under the simulator"
-  scripts/mutants.sh --minutes 3.5 --least 15 | tee -a "$log" || held=false
-fi
+step "tools" install_tools
+if $full; then step "examples" logged scripts/check-examples.sh; fi
+if $containers; then step "container engine" start_engine; fi
+step "scripts" lint_scripts
+if $full && ! $console; then step "web console lint" logged scripts/check-console.sh --lint; fi
+step "format" check_format
+step "build and tests" build_and_test
+step "compatibility with the releases" logged scripts/check-compatibility.sh
+if $console; then step "web console and monitoring files" logged scripts/check-console.sh; fi
+if $with_packages; then step "packages" logged scripts/check-packages.sh; fi
+if $full; then step "simulator" logged scripts/simulate.sh --seeds "$seeds" --from "$first_seed"; fi
+if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}"; fi
+# About half of them are caught in this time.
+if $mutants && ! $all; then step "mutants for 3.5 minutes" logged scripts/mutants.sh --minutes 3.5 --least 15; fi
+if $all || [ -n "$share" ]; then step "quickstart" logged scripts/check-quickstart.sh; fi
+report_times
 report_left_out
 summary || held=false
 $held || die "some checks failed; see $log"

@@ -1,0 +1,42 @@
+# Divides the long suites into shares, so that one run of test.sh takes about 30 minutes; sourced, never run.
+# shellcheck shell=bash
+
+SHARES=6
+
+# Every share has these.
+fixed_classes='AuthorizationRulesTest|ReleasedDataTest|ScenarioChaosTest' fixed_scenarios='kill-leader|power-loss'
+
+# The share of the checked-out commit, from 1.
+share_of_commit() {
+  local hash
+  hash=$(git -C "$FLOTILLA_ROOT" rev-parse HEAD) || die "--share needs a number outside a git checkout"
+  say $((16#${hash:0:7} % SHARES + 1))
+}
+
+# The slow, process and container test classes, as paths below src/test/java.
+long_classes() {
+  grep -rlE '^@Tag\("(slow|process|chaos)"\)' "$FLOTILLA_ROOT"/*/src/test/java | sed 's#.*/src/test/java/##' | LC_ALL=C sort
+}
+
+# Read from the source, because the selection is needed before the build. SharesTest compares it with the enum.
+all_scenarios() {
+  sed -nE 's/^    ([A-Z][A-Z0-9_]+)\(.*/\1/p' "$FLOTILLA_ROOT/chaos-tests/src/main/java/io/flotilla/chaos/scenario/Scenario.java" |
+    LC_ALL=C tr 'A-Z_' 'a-z-'
+}
+
+all_mutants() {
+  find "$FLOTILLA_ROOT/simulator/src/main/mutants" -name '*.mutant' -printf '%f\n' | sed 's/\.mutant$//' | LC_ALL=C sort
+}
+
+# take SHARE [FIXED]: of the lines of standard input, those that match FIXED and every SHARES-th of the others.
+take() {
+  awk -v share="$1" -v shares="$SHARES" -v fixed="(^|/)(${2:-/})([.]java)?$" '$0 ~ fixed || others++ % shares == share - 1'
+}
+
+# list_share SHARE: a line "KIND NAME" for everything in the share. The packages take the longest, so no other check joins them.
+list_share() {
+  long_classes | take "$1" "$fixed_classes" | sed 's/^/class /'
+  all_scenarios | take "$1" "$fixed_scenarios" | sed 's/^/scenario /'
+  all_mutants | take "$1" | sed 's/^/mutant /'
+  printf '%s\n' packages console | take "$1" | sed 's/^/check /'
+}
