@@ -3,6 +3,7 @@ package io.flotilla.broker.rpc;
 import com.google.common.base.CharMatcher;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.wire.ClientIdHeader;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -18,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the caller's identity and deadline from a gRPC call, and passes the identity on to other brokers. */
 public final class CallContexts {
-    private static final Metadata.Key<String> CLIENT_ID = asciiKey("flotilla-client-id");
     private static final Metadata.Key<String> TRACE = asciiKey("traceparent");
     private static final Metadata.Key<String> FORWARDED_HOST = asciiKey("flotilla-forwarded-host");
     private static final Metadata.Key<byte[]> FORWARDED_PRINCIPAL =
@@ -40,7 +40,7 @@ public final class CallContexts {
     static CallContext of(String principal, ServerCall<?, ?> call, Metadata headers) {
         return new CallContext(
                 principal,
-                orEmpty(headers.get(CLIENT_ID)),
+                ClientIdHeader.read(headers),
                 remoteHost(call),
                 BrokerRegistration.CLIENT_LISTENER,
                 Long.MAX_VALUE,
@@ -55,7 +55,7 @@ public final class CallContexts {
                 forwarded == null
                         ? Objects.requireNonNullElse(call.getAttributes().get(PRINCIPAL), CallContext.ANONYMOUS)
                         : new String(forwarded, StandardCharsets.UTF_8),
-                orEmpty(headers.get(CLIENT_ID)),
+                ClientIdHeader.read(headers),
                 forwarded == null ? remoteHost(call) : orEmpty(headers.get(FORWARDED_HOST)),
                 listener,
                 deadlineNanos(nowNanos),
@@ -67,7 +67,7 @@ public final class CallContexts {
         Metadata headers = new Metadata();
         headers.put(FORWARDED_PRINCIPAL, caller.principal().getBytes(StandardCharsets.UTF_8));
         headers.put(FORWARDED_HOST, headerValue(caller.host()));
-        headers.put(CLIENT_ID, headerValue(caller.clientId()));
+        ClientIdHeader.write(headers, caller.clientId());
         headers.put(TRACE, headerValue(caller.traceId()));
         return headers;
     }

@@ -23,6 +23,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Date;
 import java.util.Iterator;
 import java.util.Map;
@@ -113,7 +114,7 @@ public final class Exchange {
         Runnable resume = () -> run(() -> {
             Identity identity = pending.join();
             var caller = new CallContext(
-                    identity.principal(), "", remoteAddress().getHostAddress(), LISTENER, Long.MAX_VALUE, "");
+                    identity.principal(), clientId(), remoteAddress().getHostAddress(), LISTENER, Long.MAX_VALUE, "");
             if (!identity.equals(Identity.ANONYMOUS)) {
                 every(Identity.CHECK_INTERVAL_MS, () -> {
                     if (!identity.isValid()) {
@@ -128,6 +129,12 @@ public final class Exchange {
         } else {
             var unused = pending.whenComplete((identity, failure) -> connection.execute(resume));
         }
+    }
+
+    /** Netty decodes header values as Latin-1. */
+    private String clientId() {
+        byte[] sent = headers().get("Flotilla-Client-Id", "").getBytes(StandardCharsets.ISO_8859_1);
+        return new String(sent, StandardCharsets.UTF_8);
     }
 
     public ClientSecurity security() {

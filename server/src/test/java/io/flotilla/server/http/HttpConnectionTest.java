@@ -265,6 +265,17 @@ class HttpConnectionTest {
     }
 
     @Test
+    void theClientIdIsReadAsUtf8() throws Exception {
+        Route.Handler whoAmI = (exchange, target, resource) -> exchange.authenticate(
+                caller -> exchange.respond(200, "text/plain", Map.of(), ByteString.copyFromUtf8(caller.clientId())));
+        open(PATIENT, new Route("GET", "/who", List.of(), whoAmI));
+        for (String clientId : List.of("账单-café", "voilà", "…")) {
+            assertThat(response(send("GET /who HTTP/1.1\r\nFlotilla-Client-Id: " + clientId + "\r\n" + CLOSE)))
+                    .endsWith("\r\n\r\n" + clientId);
+        }
+    }
+
+    @Test
     void aProbeThatHalfClosesGetsItsPage() throws Exception {
         open(PATIENT);
         Socket socket = send("GET http://node/page?%20 HTTP/1.1\r\n\r\n");

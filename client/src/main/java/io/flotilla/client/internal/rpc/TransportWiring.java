@@ -2,6 +2,7 @@ package io.flotilla.client.internal.rpc;
 
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.wire.ClientIdHeader;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
@@ -29,9 +30,6 @@ public final class TransportWiring implements AutoCloseable {
     private static final int CONNECT_TIMEOUT_MS = 2_000;
     private static final int KEEPALIVE_TIME_S = 10;
     private static final int KEEPALIVE_TIMEOUT_S = 5;
-
-    private static final Metadata.Key<String> CLIENT_ID =
-            Metadata.Key.of("flotilla-client-id", Metadata.ASCII_STRING_MARSHALLER);
 
     private final EventLoopGroup events;
     private final String clientId;
@@ -80,8 +78,9 @@ public final class TransportWiring implements AutoCloseable {
         security.ifPresentOrElse(tls -> tls.configure(builder), builder::usePlaintext);
         if (!clientId.isEmpty()) {
             var headers = new Metadata();
-            headers.put(CLIENT_ID, clientId.replaceAll("[^ -~]", "?"));
-            builder.userAgent(clientId).intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
+            ClientIdHeader.write(headers, clientId);
+            builder.userAgent(ClientIdHeader.asText(clientId))
+                    .intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
         }
         return builder.build();
     }
