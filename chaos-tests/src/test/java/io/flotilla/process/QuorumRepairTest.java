@@ -92,7 +92,7 @@ class QuorumRepairTest {
         assertThat(recovered.code()).as(recovered.output()).isZero();
         assertThat(recovered.output()).contains("is the only voter of a new quorum");
         assertThat(directory.resolve("raft.before-recovery-1")).isDirectory();
-        assertThat(recover(directory, "--accept-data-loss").output()).contains("nothing was changed");
+        assertThat(recover(directory, "--accept-data-loss").output()).contains("raft.before-recovery-2");
 
         CLUSTER.node(survivor).start();
         CLUSTER.createTopic("after-the-loss", 1, 2);

@@ -178,6 +178,7 @@ public final class Broker {
                 base.config.nodeId(),
                 base.ports.incarnation(),
                 logs.previousBrokerEpoch(),
+                logs.metadataPosition(),
                 logs.hadCleanShutdown(),
                 base.config.rack(),
                 base.config.listeners().advertised(),

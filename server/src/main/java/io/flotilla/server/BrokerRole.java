@@ -207,6 +207,12 @@ final class BrokerRole implements AutoCloseable {
         return new Health.Role("broker", stalled.orElse(lacking), facts);
     }
 
+    /** The highest metadata revision that the log directories have recorded; a broker epoch is a revision too. */
+    long logsRevision() {
+        LogManager logs = recovery.logs();
+        return Math.max(logs.previousBrokerEpoch(), logs.metadataPosition().revision());
+    }
+
     /** Has {@link #awaitLogs} return soon, whatever is not recovered yet; then it must not be started. Any thread. */
     void abortRecovery() {
         recovery.logs().abortRecovery();

@@ -61,6 +61,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -126,6 +127,7 @@ final class ControllerRole implements AutoCloseable {
             NodeThreads threads,
             FatalFaultHandler faultHandler,
             NodeSecurity security,
+            StaleMetadataCheck staleCheck,
             Clearance clearance)
             throws IOException {
         CommittedMetadata metadata = new CommittedMetadata();
@@ -147,13 +149,14 @@ final class ControllerRole implements AutoCloseable {
         QuorumDiscovery discovery = new QuorumDiscovery(config, clock, security::openChannel);
         ExecutorService pool = threads.pool("quorum");
         ScheduledExecutorService timer = threads.single("quorum-timer");
+        var leadership = new LeadershipNotifier(active, feed, () -> staleCheck.mayLead(metadata));
         MetadataRaft member = MetadataRaft.start(
                 raftConfig(config, discovery.quorum()),
                 new ControllerState(metadata),
-                new RaftRuntime(pool, timer, faultHandler, new LeadershipNotifier(active, feed))
-                        .withTls(security.raft()),
+                new RaftRuntime(pool, timer, faultHandler, leadership).withTls(security.raft()),
                 clearance);
         raft.set(member);
+        active.whenBrokerIsAhead((broker, revision) -> staleCheck.onBrokerAhead(member, metadata, broker, revision));
         logIfWaiting(config, member);
         Runnable look = () -> stopIfSuperseded(discovery, member, metadata, faultHandler);
         timer.scheduleWithFixedDelay(
@@ -161,9 +164,7 @@ final class ControllerRole implements AutoCloseable {
         commands.attach(member);
         controllerLoop.scheduleWithFixedDelay(active::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
         LeaderWatch watch = new LeaderWatch(clock, hints, new LocalCandidate(member), prober, security::openChannel);
-        // On a thread of its own: to stand for election waits for a disk.
-        threads.single("leader-watch")
-                .scheduleWithFixedDelay(() -> checkLeader(watch), TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
+        schedule(watch, threads);
         feedLoop.scheduleWithFixedDelay(feed::tick, FEED_TICK_MS, FEED_TICK_MS, TimeUnit.MILLISECONDS);
         QuorumDescription description = new QuorumDescription(config.nodeId(), metadata, member::status, hints);
         var origin = new ControllerService.Origin(clock, UUID::randomUUID);
@@ -185,6 +186,12 @@ final class ControllerRole implements AutoCloseable {
      */
     private static Optional<Location> activeIfReady(AtomicReference<MetadataRaft> raft, ControllerHints hints) {
         return ready(raft) ? hints.active() : Optional.empty();
+    }
+
+    /** On a thread of its own: to stand for election waits for a disk. */
+    private static void schedule(LeaderWatch watch, NodeThreads threads) {
+        threads.single("leader-watch")
+                .scheduleWithFixedDelay(() -> checkLeader(watch), TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
     }
 
     /** The watch gives a head start and nothing else: where it fails, the election timeout decides, as ever. */
@@ -271,11 +278,14 @@ final class ControllerRole implements AutoCloseable {
     }
 
     /** Tells watchers of the feed, too, when the leadership of the quorum changes. */
-    private record LeadershipNotifier(ActiveController active, MetadataFeed feed) implements LeadershipListener {
+    private record LeadershipNotifier(ActiveController active, MetadataFeed feed, BooleanSupplier mayLead)
+            implements LeadershipListener {
         @Override
         public void leaderReady(long term) {
-            active.leaderReady(term);
-            feed.controllerChanged();
+            if (mayLead.getAsBoolean()) {
+                active.leaderReady(term);
+                feed.controllerChanged();
+            }
         }
 
         @Override

@@ -47,6 +47,7 @@ final class LogDirectories implements AutoCloseable {
     private static final int CHECKPOINT_SECONDS = 5;
     private static final int DELETION_SECONDS = 1;
     private static final int SPACE_LOOK_MS = 1_000;
+    private static final int METADATA_POSITION_MS = 200;
     private static final int SCRUB_TICK_MS = 200;
     private static final int END_SECONDS_MAX = 10;
 
@@ -119,6 +120,7 @@ final class LogDirectories implements AutoCloseable {
         opened.all()
                 .forEach(directory -> opened.probes.start(
                         directory, clock, config.replication().sessionTimeoutMs()));
+        opened.flushMetadataPositions(threads);
         opened.compact(config.storage().cleaner(), clock, threads);
         return opened;
     }
@@ -144,6 +146,17 @@ final class LogDirectories implements AutoCloseable {
                     SCRUB_TICK_MS,
                     TimeUnit.MILLISECONDS);
         }
+    }
+
+    /** More often than checkpoints, because a restore after a crash is detected only up to the flushed position. */
+    private void flushMetadataPositions(NodeThreads threads) {
+        ScheduledExecutorService flushes = threads.single("metadata-position");
+        writers.add(flushes);
+        var unused = flushes.scheduleWithFixedDelay(
+                () -> all().forEach(LogDirectory::flushMetadataPosition),
+                METADATA_POSITION_MS,
+                METADATA_POSITION_MS,
+                TimeUnit.MILLISECONDS);
     }
 
     private void compact(CleanerConfig config, Clock clock, NodeThreads threads) {

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Recovers a metadata quorum that has lost its majority for good, from the directory of one voter that is left and does
- * not run.
+ * Recovers a metadata quorum from the directory of one stopped voter: the survivor of a lost majority, or a restored
+ * copy.
  */
 public final class MetadataRecovery {
     private MetadataRecovery() {}
@@ -56,17 +56,14 @@ public final class MetadataRecovery {
         }
     }
 
-    /**
-     * Makes the survivor the only voter of a new quorum with a new history; without effect where it is that already.
-     */
+    /** Makes the survivor the only voter of a new quorum with a new history, or completes an interrupted recovery. */
     public static Report recover(Path directory) throws IOException {
         try (LostMajority lost = LostMajority.open(directory)) {
             Optional<Path> finished = lost.finishInterrupted();
             ControllerState state = new ControllerState(new NoOpListener());
             Survivor survivor = lost.replay(state);
-            Report found = report(survivor, state.image(), finished);
-            if (survivor.isAlone()) {
-                return found;
+            if (finished.isPresent()) {
+                return report(survivor, state.image(), finished);
             }
             UUID quorum = UUID.randomUUID();
             state.beginHistory(quorum.toString());

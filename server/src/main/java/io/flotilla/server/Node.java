@@ -92,7 +92,7 @@ final class Node implements AutoCloseable {
             internal.addAll(holder.internalServices());
         }
         if (quorum != null) {
-            controller = opened(quorum.join());
+            controller = opened(quorum.join(holder == null ? 0 : holder.logsRevision()));
             controller.services().stream().map(BindableService::bindService).forEach(internal::add);
             if (holder == null) {
                 security.follow(controller::currentImage);

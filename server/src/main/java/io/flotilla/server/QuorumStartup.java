@@ -18,6 +18,7 @@ import java.util.concurrent.FutureTask;
  */
 final class QuorumStartup {
     private final FutureTask<ControllerRole> task;
+    private final StaleMetadataCheck staleCheck;
     private final CountDownLatch decided = new CountDownLatch(1);
     private volatile boolean abandoned;
 
@@ -27,8 +28,9 @@ final class QuorumStartup {
             NodeThreads threads,
             FatalFaultHandler faultHandler,
             NodeSecurity security) {
-        this.task = new FutureTask<>(
-                () -> ControllerRole.start(config, clock, threads, faultHandler, security, this::awaitDecision));
+        this.staleCheck = new StaleMetadataCheck(config.quorum().metadataDir(), faultHandler);
+        this.task = new FutureTask<>(() ->
+                ControllerRole.start(config, clock, threads, faultHandler, security, staleCheck, this::awaitDecision));
     }
 
     static QuorumStartup begin(
@@ -64,8 +66,13 @@ final class QuorumStartup {
         }
     }
 
-    /** Joins, and returns once the node is a member; throws StartupException when it cannot be. */
-    ControllerRole join() throws StartupException {
+    /**
+     * Joins, and returns once the node is a member; throws StartupException when it cannot be.
+     *
+     * @param logsRevision the metadata revision that this node's logs depend on, or 0
+     */
+    ControllerRole join(long logsRevision) throws StartupException {
+        staleCheck.localLogsAreAt(logsRevision);
         decided.countDown();
         task.run(); // does nothing where it was begun
         try {

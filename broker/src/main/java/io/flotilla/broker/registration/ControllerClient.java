@@ -1,5 +1,6 @@
 package io.flotilla.broker.registration;
 
+import io.flotilla.broker.log.directory.MetadataPosition;
 import io.flotilla.broker.replica.LocalLogs.DirectoryMark;
 import io.flotilla.broker.replica.LostLog;
 import io.flotilla.model.error.FlotillaError;
@@ -36,6 +37,7 @@ public interface ControllerClient {
      * One run of a broker.
      *
      * @param previousEpoch of this broker's last registration as its disks remember it, or -1
+     * @param metadataPosition the newest metadata that its logs depend on
      * @param cleanStart whether the previous run ended with a clean shutdown
      */
     record Registration(
@@ -43,6 +45,7 @@ public interface ControllerClient {
             int brokerId,
             IncarnationId incarnation,
             long previousEpoch,
+            MetadataPosition metadataPosition,
             boolean cleanStart,
             Optional<String> rack,
             Map<String, Endpoint> listeners,
@@ -56,7 +59,16 @@ public interface ControllerClient {
         /** The same with what the directories remember now. */
         public Registration withDirectories(List<DirectoryMark> marks) {
             return new Registration(
-                    clusterId, brokerId, incarnation, previousEpoch, cleanStart, rack, listeners, features, marks);
+                    clusterId,
+                    brokerId,
+                    incarnation,
+                    previousEpoch,
+                    metadataPosition,
+                    cleanStart,
+                    rack,
+                    listeners,
+                    features,
+                    marks);
         }
     }
 

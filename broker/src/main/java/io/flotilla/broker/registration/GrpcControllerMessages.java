@@ -24,6 +24,8 @@ final class GrpcControllerMessages {
                 .setBrokerId(registration.brokerId())
                 .setIncarnation(Ids.bytes(registration.incarnation()))
                 .setPreviousBrokerEpoch(registration.previousEpoch())
+                .setPreviousRevision(registration.metadataPosition().revision())
+                .setPreviousNextProducerId(registration.metadataPosition().nextProducerId())
                 .setCleanStart(registration.cleanStart())
                 .setRack(registration.rack().orElse(""))
                 .setFeatureLevelMin(registration.features().min())

@@ -5,6 +5,7 @@ import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.directory.LogDirectory;
 import io.flotilla.broker.log.directory.LogMove;
 import io.flotilla.broker.log.directory.LogMoveRecovery;
+import io.flotilla.broker.log.directory.MetadataPosition;
 import io.flotilla.broker.log.directory.OpenLog;
 import io.flotilla.broker.log.segment.LogCorruption;
 import io.flotilla.broker.log.segment.LogView;
@@ -85,6 +86,18 @@ public final class LogManager {
                 .mapToLong(LogDirectory::brokerEpoch)
                 .min()
                 .orElse(-1);
+    }
+
+    /** The newest metadata that any directory has recorded. */
+    public MetadataPosition metadataPosition() {
+        return directories.stream()
+                .map(LogDirectory::metadataPosition)
+                .reduce(MetadataPosition.NONE, MetadataPosition::max);
+    }
+
+    /** Never blocks on disk I/O. */
+    void advanceMetadataPosition(MetadataPosition position) {
+        directories.forEach(directory -> directory.advanceMetadataPosition(position));
     }
 
     /** Whether every directory was shut down cleanly. */

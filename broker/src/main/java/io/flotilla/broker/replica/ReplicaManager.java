@@ -1,5 +1,6 @@
 package io.flotilla.broker.replica;
 
+import io.flotilla.broker.log.directory.MetadataPosition;
 import io.flotilla.broker.log.directory.OpenLog;
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.metadata.MetadataChange;
@@ -155,6 +156,11 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
         }
         if (change.after().featureLevel() >= FeatureRange.COMMIT_JOURNAL) {
             context.logManager().enableCommitJournal();
+        }
+        if (change.after().featureLevel() >= FeatureRange.KAFKA_PARITY) {
+            context.logManager()
+                    .advanceMetadataPosition(new MetadataPosition(
+                            change.after().revision(), change.after().nextProducerId()));
         }
         Set<PartitionId> changed = new LinkedHashSet<>();
         for (ReplicaChange localChange : changes.of(change)) {

@@ -12,6 +12,7 @@ import static io.flotilla.broker.metadata.Cluster.withoutLogOf;
 import static io.flotilla.broker.registration.ScriptedController.last;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.log.directory.MetadataPosition;
 import io.flotilla.broker.metadata.Backoff;
 import io.flotilla.broker.metadata.MetadataStage;
 import io.flotilla.broker.metadata.SimulatedLoop;
@@ -62,7 +63,16 @@ class BrokerLifecycleTest {
     private final BrokerLifecycle lifecycle = new BrokerLifecycle(
             new BrokerLifecycle.Ports(loop, loop, controller, logs, metadata.applied(), () -> health),
             new Registration(
-                    "c1", 1, run(EPOCH), 1, false, Optional.empty(), Map.of(), FeatureRange.CURRENT, List.of()),
+                    "c1",
+                    1,
+                    run(EPOCH),
+                    1,
+                    MetadataPosition.NONE,
+                    false,
+                    Optional.empty(),
+                    Map.of(),
+                    FeatureRange.CURRENT,
+                    List.of()),
             new LifecycleSettings(
                     HEARTBEAT_MS * MS,
                     SILENCE_MS * MS,

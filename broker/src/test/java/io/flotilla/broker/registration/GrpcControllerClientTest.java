@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.broker.isr.IsrMember;
 import io.flotilla.broker.isr.IsrProposal;
+import io.flotilla.broker.log.directory.MetadataPosition;
 import io.flotilla.broker.metadata.GrpcChannels;
 import io.flotilla.broker.registration.ControllerClient.Heartbeat;
 import io.flotilla.broker.registration.ControllerClient.HeartbeatAnswer;
@@ -143,6 +144,7 @@ class GrpcControllerClientTest {
                 1,
                 run(4),
                 3,
+                new MetadataPosition(7, 1001),
                 true,
                 Optional.of("rack-a"),
                 Map.of(BrokerRegistration.INTERNAL_LISTENER, node(1)),
@@ -156,6 +158,8 @@ class GrpcControllerClientTest {
                         .setBrokerId(1)
                         .setIncarnation(Ids.bytes(run(4)))
                         .setPreviousBrokerEpoch(3)
+                        .setPreviousRevision(7)
+                        .setPreviousNextProducerId(1001)
                         .setCleanStart(true)
                         .setRack("rack-a")
                         .putListeners("INTERNAL", "node1:9093")

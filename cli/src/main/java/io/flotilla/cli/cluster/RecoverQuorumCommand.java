@@ -16,11 +16,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The way out when most voters are lost for good. */
+/** The way out when most voters are lost for good, or the metadata was restored from a copy. */
 @Command(
         name = "recover",
         description = {
-            "Force a new single-voter quorum after a majority of voters is permanently lost.",
+            "Force a new single-voter quorum after a majority of voters is permanently lost, or after restoring"
+                    + " the metadata directory from a copy.",
             "Stop a surviving voter and run this on its host. Without --accept-data-loss it only "
                     + "prints the node's state: compare all surviving voters and choose the one with the highest "
                     + "term, then index."
@@ -28,10 +29,11 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 final class RecoverQuorumCommand implements Callable<Integer> {
     private static final List<String> LOSSES = List.of(
-            "This node lacks any metadata that the other voters committed after LastIndex." + " Recovery would lose:",
-            "- the latest topics, partitions and configs; logs are kept. Deleted topics may" + " reappear, empty;",
+            "This directory lacks any metadata that was committed after LastIndex. Recovery would lose:",
+            "- the latest topics, partitions, configs, users and ACLs; logs are kept. Deleted topics may reappear,"
+                    + " empty;",
             "- the latest ISR changes: a replica that had left the ISR may become leader, and"
-                    + " records acknowledged since it left are then lost;",
+                    + " records acknowledged since it left then remain only in the other replicas' .damaged-N folders;",
             "- the latest registrations: a broker whose registration is lost shuts down and must" + " be restarted.",
             "Recover only one voter: recovering a second one would create a divergent metadata log.");
 
@@ -59,23 +61,21 @@ final class RecoverQuorumCommand implements Callable<Integer> {
             Report found = inspect();
             found(found).print(out);
             if (found.alone()) {
-                out.println("This node is the only voter: there is nothing to recover from.");
-            } else {
-                LOSSES.forEach(out::println);
-                out.println("Nothing was changed. To proceed, rerun on exactly one voter with --accept-data-loss");
+                out.println("This node is the only voter: recover it only if this directory was restored or emptied.");
             }
+            LOSSES.forEach(out::println);
+            out.println("Nothing was changed. To proceed, rerun on exactly one voter with --accept-data-loss");
             out.flush();
             return 0;
         }
         Report done = recover();
         found(done).print(out);
-        out.println(
-                done.backup().isEmpty()
-                        ? "This node is the only voter: there was nothing to recover from, and nothing was changed."
-                        : "Node " + done.nodeId() + " is the only voter of a new quorum. The previous storage is in "
-                                + done.backup().orElseThrow()
-                                + ". Do not recover any other voter. Start this node; empty the metadata directories of"
-                                + " the others before they start, and add them again.");
+        out.println("Node " + done.nodeId() + " is the only voter of a new quorum. The previous storage is in "
+                + done.backup().orElseThrow()
+                + (done.alone()
+                        ? ". Start this node."
+                        : ". Do not recover any other voter. Start this node; empty the metadata directories of"
+                                + " the others before they start, and add them again."));
         out.flush();
         return 0;
     }

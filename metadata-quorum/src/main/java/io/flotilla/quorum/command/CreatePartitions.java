@@ -68,7 +68,7 @@ final class CreatePartitions {
         int present = topic.partitions().size();
         for (int i = 0; i < placed.size(); i++) {
             PartitionState state = CreateTopics.newPartition(draft.brokers(), placed.get(i), draft.nextRevision());
-            draft.add(new PartitionSet(topic.id(), present + i, state));
+            draft.add(new PartitionSet(topic.id(), present + i, NewHistory.ofAddedPartition(draft.image(), state)));
         }
     }
 

@@ -4,6 +4,7 @@ import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.Replay;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
@@ -17,8 +18,8 @@ final class NewHistory {
     /** More revisions than a lost majority can have made, and more producer ids than it can have handed out. */
     static final long REVISIONS_SKIPPED = MetadataImage.REVISIONS_OF_A_RECOVERY;
 
-    /** More leaderships and changes than one partition can have had meanwhile; 2,000 recoveries fit into an int. */
-    static final int EPOCHS_SKIPPED = 1 << 20;
+    /** More leaderships and changes than one partition can have had meanwhile. */
+    static final int EPOCHS_SKIPPED = MetadataImage.EPOCHS_OF_A_RECOVERY;
 
     private NewHistory() {}
 
@@ -26,7 +27,7 @@ final class NewHistory {
         MetadataImage next = Replay.one(image, new ClusterNamed(image.clusterId(), historyId));
         for (TopicImage topic : image.topics().byName().values()) {
             for (int number = 0; number < topic.partitions().size(); number++) {
-                PartitionState later = later(topic.partitions().get(number));
+                PartitionState later = later(topic.partitions().get(number), EPOCHS_SKIPPED);
                 next = Replay.one(next, new PartitionSet(topic.id(), number, later));
             }
         }
@@ -34,15 +35,25 @@ final class NewHistory {
         return next.withRevision(image.revision() + REVISIONS_SKIPPED);
     }
 
+    /**
+     * The first state of a partition that is added to a topic. A recovery may have lost a partition with the same id,
+     * whose logs the brokers kept, so the epochs start above that one's.
+     */
+    static PartitionState ofAddedPartition(MetadataImage image, PartitionState state) {
+        return image.featureLevel() < FeatureRange.KAFKA_PARITY
+                ? state
+                : later(state, Math.toIntExact(MetadataImage.recoveriesBefore(image.revision()) * EPOCHS_SKIPPED));
+    }
+
     /** The same partition in epochs that nobody has led in. */
-    private static PartitionState later(PartitionState state) {
+    private static PartitionState later(PartitionState state, int epochs) {
         return new PartitionState(
                 state.replicas(),
                 state.isr(),
                 state.elr(),
                 state.leader(),
-                Math.addExact(state.leaderEpoch(), EPOCHS_SKIPPED),
-                Math.addExact(state.partitionEpoch(), EPOCHS_SKIPPED),
+                Math.addExact(state.leaderEpoch(), epochs),
+                Math.addExact(state.partitionEpoch(), epochs),
                 state.lastKnownLeader(),
                 state.plan());
     }

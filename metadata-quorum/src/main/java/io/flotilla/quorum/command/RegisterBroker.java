@@ -41,6 +41,10 @@ final class RegisterBroker {
         if (previous.isPresent() && previous.get().incarnation().equals(incarnation)) {
             return Decision.answer(answer(previous.get().epoch()));
         }
+        Optional<FlotillaError> staleMetadata = staleMetadata(image, previous, request);
+        if (staleMetadata.isPresent()) {
+            return Decision.reject(staleMetadata.get());
+        }
         Draft draft = new Draft(image);
         List<IncarnationId> earlierRuns = earlierRuns(previous, request, incarnation);
         Kept kept = previous.map(earlier -> kept(earlier, request)).orElse(Kept.ALL);
@@ -86,6 +90,37 @@ final class RegisterBroker {
                             + image.featureLevel() + "; run a version that supports it");
         }
         return Optional.empty();
+    }
+
+    /**
+     * Rejects a broker whose logs depend on changes that this metadata lacks: it would allocate their producer ids and
+     * epochs again. The revision alone is not enough, since restored metadata advances when it fences brokers. An epoch
+     * from before the last recovery may be unknown, because the recovery skipped it.
+     */
+    private static Optional<FlotillaError> staleMetadata(
+            MetadataImage image, Optional<BrokerRegistration> previous, RegisterBrokerRequest request) {
+        if (image.featureLevel() < FeatureRange.KAFKA_PARITY) {
+            return Optional.empty();
+        }
+        long epoch = request.getPreviousBrokerEpoch();
+        String lacking;
+        if (request.getPreviousRevision() > image.revision()) {
+            lacking = "revision " + request.getPreviousRevision();
+        } else if (request.getPreviousNextProducerId() > image.nextProducerId()) {
+            lacking = "producer ids up to " + (request.getPreviousNextProducerId() - 1);
+        } else if (epoch > previous.map(BrokerRegistration::epoch).orElse(0L)
+                && MetadataImage.recoveriesBefore(epoch) >= MetadataImage.recoveriesBefore(image.revision())) {
+            lacking = "broker epoch " + epoch;
+        } else {
+            return Optional.empty();
+        }
+        return refused(
+                ErrorCode.INVALID_REQUEST,
+                "the logs of broker " + request.getBrokerId() + " are newer than the controller's metadata (revision "
+                        + image.revision() + "), which lacks " + lacking + ". If the metadata directory was restored"
+                        + " or emptied, stop the controller and run flotilla metadata-quorum recover on it"
+                        + " (docs/recovery.md, \"Restore the metadata from a copy\"). Otherwise check that log.dirs"
+                        + " belongs to this cluster");
     }
 
     /**

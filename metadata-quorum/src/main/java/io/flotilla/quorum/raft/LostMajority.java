@@ -52,7 +52,7 @@ public final class LostMajority implements AutoCloseable {
             voters = List.copyOf(voters);
         }
 
-        /** Whether there is nothing to recover from: this node decides alone already. */
+        /** Whether this node is the only voter. */
         public boolean isAlone() {
             return voters.size() == 1 && voters.get(0).id() == identity.nodeId();
         }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,8 @@ public final class ActiveController implements LeadershipListener, DeltaListener
     private final ControllerReachability reachability;
     /** As of the last tick. */
     private volatile long appliedByAll = Long.MAX_VALUE;
+
+    private volatile BiConsumer<Integer, Long> brokerAhead = (brokerId, revision) -> {};
 
     private @Nullable ControllerTerm term;
     private boolean prepared;
@@ -138,6 +141,14 @@ public final class ActiveController implements LeadershipListener, DeltaListener
         return appliedByAll;
     }
 
+    /**
+     * The listener gets the id and revision of a broker whose heartbeat is ahead of this node's metadata. It runs on
+     * the loop and must not block.
+     */
+    public void whenBrokerIsAhead(BiConsumer<Integer, Long> listener) {
+        brokerAhead = listener;
+    }
+
     /** Ends the heartbeat streams from this side, so that nobody takes their end for a death. */
     @Override
     public void close() {
@@ -152,6 +163,10 @@ public final class ActiveController implements LeadershipListener, DeltaListener
             if (term == null) {
                 call.refuse(ports.hints().notController("only the active controller accepts heartbeats"));
             } else {
+                long revision = Math.max(request.getAppliedRevision(), request.getBrokerEpoch());
+                if (revision > ports.metadata().image().revision()) {
+                    brokerAhead.accept(request.getBrokerId(), revision);
+                }
                 heartbeat(term, call, request);
             }
         });

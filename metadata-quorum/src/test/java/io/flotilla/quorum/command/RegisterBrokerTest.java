@@ -132,6 +132,39 @@ class RegisterBrokerTest {
     }
 
     @Test
+    void logsThatAreNewerThanTheMetadataAreRejectedUntilItIsRecovered() {
+        long revision = cluster.image().revision();
+        List<RegisterBrokerRequest.Builder> newer = List.of(
+                cluster.newRun(1, true).setPreviousRevision(revision + 1),
+                cluster.newRun(2, true).setPreviousNextProducerId(1001),
+                cluster.newRun(3, true).setPreviousBrokerEpoch(cluster.epoch(3) + 1),
+                cluster.newRun(9, true).setPreviousBrokerEpoch(2));
+
+        newer.forEach(request -> cluster.refused(ErrorCode.INVALID_REQUEST, TestCluster.register(request)));
+
+        assertThat(newer).map(this::decideAfterRecovery).hasOnlyElementsOfType(Decision.Accepted.class);
+    }
+
+    @Test
+    void anUnknownEpochFromAfterTheLastRecoveryIsRejected() {
+        long epoch = NewHistory.REVISIONS_SKIPPED + 1;
+
+        assertThat(decideAfterRecovery(cluster.newRun(1, true).setPreviousBrokerEpoch(epoch)))
+                .isInstanceOf(Decision.Rejected.class);
+    }
+
+    private Decision decideAfterRecovery(RegisterBrokerRequest.Builder request) {
+        return RegisterBroker.decide(NewHistory.of(cluster.image(), "h2"), request.build());
+    }
+
+    @Test
+    void newerLogsRegisterBelowFeatureLevelEight() {
+        TestCluster old = TestCluster.atLevel(FeatureRange.SECURITY, 1);
+
+        old.accepted(TestCluster.register(old.newRun(1, true).setPreviousBrokerEpoch(1000)));
+    }
+
+    @Test
     void anUncleanStopTakesAFencedReplicatedReplicaOutOfTheElrToo() {
         TopicId topic = cluster.topic("metrics", REPLICATED, 1, 2);
         cluster.fence(1);

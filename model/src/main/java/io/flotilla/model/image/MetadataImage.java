@@ -44,6 +44,9 @@ public record MetadataImage(
     /** So many revisions are skipped by a recovery from a lost majority, and fewer are ever made between two. */
     public static final long REVISIONS_OF_A_RECOVERY = 1L << 32;
 
+    /** Leader and partition epochs that a recovery skips; 2,000 recoveries fit into an int. */
+    public static final int EPOCHS_OF_A_RECOVERY = 1 << 20;
+
     /** How many recoveries from a lost majority came before a revision; -1 for none, -1. */
     public static long recoveriesBefore(long revision) {
         return Math.floorDiv(revision, REVISIONS_OF_A_RECOVERY);

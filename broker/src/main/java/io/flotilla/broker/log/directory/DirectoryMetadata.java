@@ -34,6 +34,7 @@ record DirectoryMetadata(
         NavigableSet<PartitionId> missingLogs,
         List<String> strayFolders,
         RecoveredMovesFile recoveredMoves,
+        MetadataPositionFile metadataPosition,
         CleanShutdownFile cleanShutdown) {
     static final String LOCK = ".lock";
 
@@ -66,6 +67,7 @@ record DirectoryMetadata(
                 new ConcurrentSkipListSet<>(),
                 new ArrayList<>(),
                 new RecoveredMovesFile(new DirectoryFile(disk, RecoveredMovesFile.FILE, ballast), logs),
+                new MetadataPositionFile(disk),
                 CleanShutdownFile.consume(disk, runs));
         content.findFolders(disk);
         return content;
@@ -103,6 +105,7 @@ record DirectoryMetadata(
                 Ballast.FILE,
                 IncarnationsFile.FILE,
                 LogCatalogue.FILE,
+                MetadataPositionFile.FILE,
                 OffsetCheckpoint.FILE,
                 RecoveryPointJournal.FILE));
         foreign.removeIf(name -> name.endsWith(LogFileNames.TEMPORARY));

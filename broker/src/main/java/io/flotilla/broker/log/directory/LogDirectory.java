@@ -157,6 +157,23 @@ public final class LogDirectory {
         run(() -> content.mark().add(incarnation));
     }
 
+    /** The newest metadata that the broker has applied to this directory's logs. */
+    public MetadataPosition metadataPosition() {
+        return content.metadataPosition().current();
+    }
+
+    /** No I/O; {@link #flushMetadataPosition} and {@link #checkpoint} write it. Metadata loop only. */
+    public void advanceMetadataPosition(MetadataPosition position) {
+        content.metadataPosition().advance(position);
+    }
+
+    /** Blocks only if the position has advanced. A failure other than a full disk takes the directory offline. */
+    public void flushMetadataPosition() {
+        if (!health.isOffline()) {
+            health.tryRun(content.metadataPosition()::flush);
+        }
+    }
+
     /** Logs that the directory must hold, lost ones included. */
     public List<PartitionId> logs() {
         return content.catalogue().listed();
@@ -337,6 +354,7 @@ public final class LogDirectory {
         try {
             content.offsets().update(open);
             updateDirectoryFiles();
+            DirectoryHealth.runIfSpace(content.metadataPosition()::flush);
             maintainJournal();
         } catch (InvariantBroken e) {
             throw e;

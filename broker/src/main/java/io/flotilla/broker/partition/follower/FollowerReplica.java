@@ -6,6 +6,7 @@ import io.flotilla.broker.isr.FollowerStep;
 import io.flotilla.broker.isr.LeaderResponse;
 import io.flotilla.broker.log.FollowerAppendResult;
 import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.broker.partition.context.ReplicaRole;
@@ -16,6 +17,7 @@ import io.flotilla.broker.partition.replication.ReplicaResponseHeader;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchRegion;
@@ -134,10 +136,12 @@ public final class FollowerReplica implements ReplicaRole {
 
     private void applyStep(ReplicaResponseHeader header, ByteBuffer batches, FollowerStep step) {
         if (step instanceof FollowerStep.TruncateTo truncation) {
+            refuseTruncationAfterRecovery(truncation.offset());
             warn(truncation.belowHighWatermark(), truncation.offset());
             context.log().truncateTo(truncation.offset());
             truncated();
         } else if (step instanceof FollowerStep.RestartAt restart) {
+            refuseTruncationAfterRecovery(restart.offset());
             warn(restart.belowHighWatermark(), restart.offset());
             context.log().truncateFullyAndStartAt(restart.offset(), header.producerSnapshot());
             truncated();
@@ -157,6 +161,23 @@ public final class FollowerReplica implements ReplicaRole {
             discard("the fetched batches do not continue the log at "
                     + context.log().logEnd());
             reportCorruption(header);
+        }
+    }
+
+    /**
+     * Recovered metadata may have a stale ISR, so its leader may lack acknowledged records. The log is then treated as
+     * corrupt (R19), which keeps its files. The checkpointed high watermark may lag, so every record counts.
+     */
+    private void refuseTruncationAfterRecovery(long offset) {
+        PartitionLog log = context.log();
+        int skipped = MetadataImage.EPOCHS_OF_A_RECOVERY;
+        if (offset < log.logEnd() && leaderEpoch() / skipped > log.lastEpoch() / skipped) {
+            throw new CorruptLogException(
+                    Math.max(offset, log.logStart()),
+                    "after a metadata recovery, leader " + assignment.leaderId() + " lacks this replica's records up"
+                            + " to offset " + (log.logEnd() - 1)
+                            + ", which may have been acknowledged (docs/recovery.md,"
+                            + " \"What a recovery loses\")");
         }
     }
 
