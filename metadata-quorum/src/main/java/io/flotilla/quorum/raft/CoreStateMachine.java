@@ -3,6 +3,8 @@ package io.flotilla.quorum.raft;
 import io.flotilla.model.disk.DescriptorExhaustion;
 import io.flotilla.quorum.log.ReplicatedCore;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.ClosedByInterruptException;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -14,6 +16,8 @@ import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -43,6 +47,7 @@ final class CoreStateMachine extends BaseStateMachine {
     private final ReplicatedCore core;
     private final Submissions submissions;
     private final Snapshots snapshots;
+    private final StorageSync storageSync;
     private final LeadershipEvents leadership;
     private final FatalStop fatal;
 
@@ -68,12 +73,14 @@ final class CoreStateMachine extends BaseStateMachine {
             ReplicatedCore core,
             Submissions submissions,
             Snapshots snapshots,
+            StorageSync storageSync,
             LeadershipEvents leadership,
             FatalStop fatal,
             CheckedRunnable<IOException> storageOpened) {
         this.core = core;
         this.submissions = submissions;
         this.snapshots = snapshots;
+        this.storageSync = storageSync;
         this.leadership = leadership;
         this.fatal = fatal;
         this.storageOpened = storageOpened;
@@ -83,6 +90,7 @@ final class CoreStateMachine extends BaseStateMachine {
     public void initialize(RaftServer server, RaftGroupId group, RaftStorage storage) throws IOException {
         getLifeCycle().transition(LifeCycle.State.STARTING);
         super.initialize(server, group, storage);
+        storageSync.syncAll();
         storageOpened.run();
         snapshots.open(storage);
         loadLatestSnapshot();
@@ -92,6 +100,7 @@ final class CoreStateMachine extends BaseStateMachine {
     /** Called where a leader's snapshot is about to be put in place; nothing of ours stays open between calls. */
     @Override
     public void pause() {
+        fsync(storageSync::syncReceivedSnapshot);
         getLifeCycle().transition(LifeCycle.State.PAUSING);
         getLifeCycle().transition(LifeCycle.State.PAUSED);
     }
@@ -204,6 +213,43 @@ final class CoreStateMachine extends BaseStateMachine {
         return snapshots.storage();
     }
 
+    /** The log worker calls this before each fsync of the log, and so before it acknowledges the entries. */
+    @Override
+    public CompletableFuture<Void> flush(long logIndex) {
+        fsync(storageSync::syncLog);
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Runs before a new leader sends a request, which relies on its own vote, and before a follower responds to it. */
+    @Override
+    public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
+        fsync(storageSync::syncRenames);
+    }
+
+    /** Call before responding with a granted vote. */
+    void syncVote() {
+        fsync(storageSync::syncRenames);
+    }
+
+    /** Call before responding to a snapshot chunk. */
+    void syncInstalledSnapshot() {
+        fsync(storageSync::syncInstalledSnapshot);
+    }
+
+    /**
+     * A failed fsync stops the node, because a retry could succeed without the data. Throws, to prevent the response.
+     */
+    private void fsync(CheckedRunnable<IOException> step) {
+        try {
+            step.run();
+        } catch (ClosedByInterruptException closing) {
+            throw new UncheckedIOException(closing);
+        } catch (IOException e) {
+            notifyLogFailed(e, null);
+            throw new UncheckedIOException(e);
+        }
+    }
+
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
         if (!broken) {
@@ -215,6 +261,7 @@ final class CoreStateMachine extends BaseStateMachine {
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {
         configurationTerm = term;
+        fsync(storageSync::syncRenames); // before a snapshot lets Ratis purge the entry
     }
 
     /** Comes right after the term's own configuration entry was applied, on the same thread. */

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +26,7 @@ final class DirectoryLock implements AutoCloseable {
      * @throws StorageRefusedException when somebody else holds it
      */
     static DirectoryLock take(Path directory) throws IOException {
-        Files.createDirectories(directory);
+        DurableFiles.createDirectories(directory);
         FileChannel channel =
                 FileChannel.open(directory.resolve(".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {

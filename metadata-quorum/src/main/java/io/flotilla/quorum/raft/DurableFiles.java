@@ -38,8 +38,22 @@ final class DurableFiles {
         syncDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory"));
     }
 
+    /** Creates the directory and its missing parents, and makes their names durable. */
+    static void createDirectories(Path directory) throws IOException {
+        Path parent = directory.toAbsolutePath().getParent();
+        if (parent != null && !Files.isDirectory(directory)) {
+            createDirectories(parent);
+            Files.createDirectories(directory);
+            syncDirectory(parent);
+        }
+    }
+
     static void syncDirectory(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+        syncFile(directory);
+    }
+
+    static void syncFile(Path file) throws IOException {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }

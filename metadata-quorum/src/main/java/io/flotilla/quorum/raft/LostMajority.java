@@ -94,6 +94,7 @@ public final class LostMajority implements AutoCloseable {
         RecoveryMark.refuseUnfinished(directory);
         Path group = directory.resolve(RAFT).resolve(meta.identity().quorumId().toString());
         long writtenAtMs = lastWrittenMs(group.resolve("current"));
+        StorageSync.undoInterruptedInstall(group);
         StoredLog read = StoredLog.replay(group, core);
         if (read.isEmpty()) {
             throw new StorageRefusedException("The metadata log in " + directory

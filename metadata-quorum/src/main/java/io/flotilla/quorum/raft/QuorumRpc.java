@@ -52,7 +52,7 @@ public final class QuorumRpc implements RpcType {
                 TimeDuration voteTimeout = Rpc.timeoutMax(properties).multiply(ElectionBackoff.FACTOR_MAX);
                 Rpc.setRequestTimeout(properties, TimeDuration.max(appendTimeout, voteTimeout));
                 try {
-                    return super.newRaftServerRpc(OrderedAppends.wrap(server));
+                    return super.newRaftServerRpc(OrderedAppends.wrap(DurableResponses.wrap(server)));
                 } finally {
                     Rpc.setRequestTimeout(properties, appendTimeout);
                 }

@@ -58,7 +58,13 @@ final class RaftStart {
         Snapshots snapshots = new Snapshots(own.tuning().snapshots(), runtime.pool());
         LeadershipEvents leadership = new LeadershipEvents(runtime.leadership(), runtime.pool());
         CoreStateMachine machine = new CoreStateMachine(
-                core, submissions, snapshots, leadership, runtime.fatal(), preflight::markFormatted);
+                core,
+                submissions,
+                snapshots,
+                new StorageSync(own.groupDirectory()),
+                leadership,
+                runtime.fatal(),
+                preflight::markFormatted);
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(Peers.id(own.self().nodeId()))
                 .setGroup(RaftGroup.valueOf(

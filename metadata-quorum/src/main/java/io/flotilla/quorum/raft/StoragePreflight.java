@@ -55,6 +55,7 @@ final class StoragePreflight {
             return StartupOption.FORMAT;
         }
         refuseLostStorage();
+        StorageSync.undoInterruptedInstall(config.groupDirectory());
         int open = OpenSegment.repairTail(config.groupDirectory().resolve("current"));
         StorageRepair.run(config.groupDirectory(), config.directory().resolve("corrupt"));
         StoredLog.dropBehindSnapshot(config.groupDirectory(), open);
@@ -67,8 +68,6 @@ final class StoragePreflight {
                 .orElseThrow(
                         () -> new IOException(config.identityFile() + " disappeared while the node was starting."));
         if (!meta.formatted()) {
-            DurableFiles.syncDirectory(config.groupDirectory().resolve("current"));
-            DurableFiles.syncDirectory(config.groupDirectory());
             DurableFiles.syncDirectory(config.raftDirectory());
             meta.asFormatted().write(config.identityFile());
         }

@@ -130,7 +130,7 @@ class CallbackTrapsTest {
         }
     }
 
-    private static CoreStateMachine machine(JournalCore core, FatalStop fatal) {
+    private CoreStateMachine machine(JournalCore core, FatalStop fatal) {
         LeadershipListener ignore = new LeadershipListener() {
             @Override
             public void leaderReady(long term) {}
@@ -138,10 +138,13 @@ class CallbackTrapsTest {
             @Override
             public void notLeader() {}
         };
+        Path group = Quorum.configOf(1, List.of(new Voter(1, "127.0.0.1", 1)), directory)
+                .groupDirectory();
         return new CoreStateMachine(
                 core,
                 new Submissions(Runnable::run),
                 new Snapshots(RaftTuning.SnapshotPolicy.defaults(), Runnable::run),
+                new StorageSync(group),
                 new LeadershipEvents(ignore, Runnable::run),
                 fatal,
                 () -> {});
