@@ -18,6 +18,7 @@ import io.flotilla.broker.registration.ControllerClient.Registration;
 import io.flotilla.broker.registration.LifecycleSettings;
 import io.flotilla.broker.replica.LogManager;
 import io.flotilla.broker.replica.ReplicaRegistry;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.FeatureRange;
@@ -90,7 +91,7 @@ public final class Broker {
                 LifecycleSettings.of(
                         config.replication().heartbeatIntervalMs(),
                         config.replication().sessionTimeoutMs()),
-                reason -> onFatal.accept("broker " + config.nodeId() + " cannot continue: " + reason));
+                reason -> onRejected(config.nodeId(), reason, logs, onFatal));
         base.run.attach(lifecycle);
         this.follower = new MetadataFollower(
                 base.ports.metadataLoop(),
@@ -170,6 +171,13 @@ public final class Broker {
 
     private int controllerId() {
         return applied.controllerId();
+    }
+
+    private static void onRejected(int nodeId, FlotillaError reason, LogManager logs, Consumer<String> onFatal) {
+        if (reason.code() == ErrorCode.DUPLICATE_BROKER_REGISTRATION && reason.retryAfterMs() == 0) {
+            logs.markDuplicateNodeId();
+        }
+        onFatal.accept("broker " + nodeId + " cannot continue: " + reason);
     }
 
     private static Registration registration(BrokerContext base, LogManager logs) {

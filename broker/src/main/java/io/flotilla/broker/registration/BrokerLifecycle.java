@@ -255,7 +255,8 @@ public final class BrokerLifecycle {
             if (duplicateSinceNanos == Long.MIN_VALUE) {
                 duplicateSinceNanos = now;
             }
-            return now - duplicateSinceNanos > settings.duplicateNanosMax();
+            // No retry delay means that the controller has seen the other process run.
+            return error.retryAfterMs() == 0 || now - duplicateSinceNanos > settings.duplicateNanosMax();
         }
         duplicateSinceNanos = Long.MIN_VALUE;
         ErrorKind kind = error.code().kind();

@@ -88,6 +88,11 @@ public final class LogManager {
                 .orElse(-1);
     }
 
+    /** Records in every directory that another running broker has this node.id. */
+    public void markDuplicateNodeId() {
+        directories.forEach(LogDirectory::markDuplicateNodeId);
+    }
+
     /** The newest metadata that any directory has recorded. */
     public MetadataPosition metadataPosition() {
         return directories.stream()

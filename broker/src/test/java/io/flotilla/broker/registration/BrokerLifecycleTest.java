@@ -150,8 +150,22 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void anotherRunOfTheSameBrokerGetsTimeToDisappear() {
+    void aRunningDuplicateIsFatalAtOnce() {
         FlotillaError duplicate = FlotillaError.notApplied(ErrorCode.DUPLICATE_BROKER_REGISTRATION, "run 1 is alive");
+        lifecycle.start();
+        loop.run();
+
+        last(controller.registrationAnswers).completeExceptionally(duplicate.exception());
+        loop.run();
+
+        assertThat(fatal).containsExactly(duplicate);
+    }
+
+    @Test
+    void anotherRunOfTheSameBrokerGetsTimeToDisappear() {
+        FlotillaError duplicate = FlotillaError.notApplied(
+                        ErrorCode.DUPLICATE_BROKER_REGISTRATION, "run 1 is not fenced")
+                .withRetryAfterMs(1000);
         lifecycle.start();
         loop.run();
         while (loop.nanos() < 29_000 * MS) {

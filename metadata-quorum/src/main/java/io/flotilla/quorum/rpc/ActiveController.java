@@ -5,6 +5,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.HeartbeatRequest;
+import io.flotilla.proto.internal.v1.RegisterBrokerRequest;
 import io.flotilla.quorum.command.AppliedDelta;
 import io.flotilla.quorum.command.DeltaListener;
 import io.flotilla.quorum.command.Elections;
@@ -17,7 +18,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -156,6 +160,15 @@ public final class ActiveController implements LeadershipListener, DeltaListener
             closed = true;
             endTerm("this controller is shutting down");
         });
+    }
+
+    /** See {@link DuplicateBrokerCheck}. Empty on a node that is not active, whose metadata may be stale. */
+    CompletionStage<Optional<FlotillaError>> findDuplicate(RegisterBrokerRequest request) {
+        Supplier<MetadataImage> image =
+                () -> term == null ? MetadataImage.EMPTY : ports.metadata().image();
+        return CompletableFuture.supplyAsync(
+                        () -> DuplicateBrokerCheck.run(image.get(), request, ports.prober()), ports.loop())
+                .thenCompose(probed -> probed);
     }
 
     void heartbeat(HeartbeatCall call, HeartbeatRequest request) {

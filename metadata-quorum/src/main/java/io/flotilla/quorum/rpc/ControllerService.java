@@ -78,6 +78,27 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
 
     @Override
     public void registerBroker(RegisterBrokerRequest request, StreamObserver<RegisterBrokerResponse> observer) {
+        Consumer<FlotillaError> refuse = error -> answer(
+                observer,
+                RegisterBrokerResponse.newBuilder()
+                        .setError(Errors.toMessage(error))
+                        .build());
+        active.findDuplicate(request).whenComplete((duplicate, failure) -> {
+            if (failure != null) {
+                refuse.accept(CallFailures.error(failure));
+            } else if (duplicate.isPresent()) {
+                LOG.warn("Rejected a second broker process: {}", duplicate.get().message());
+                refuse.accept(duplicate.get());
+            } else {
+                register(request, observer, refuse);
+            }
+        });
+    }
+
+    private void register(
+            RegisterBrokerRequest request,
+            StreamObserver<RegisterBrokerResponse> observer,
+            Consumer<FlotillaError> refuse) {
         submit(
                 Command.newBuilder().setRegisterBroker(request),
                 observer,
@@ -89,11 +110,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
                             request.getCleanStart() ? " clean" : "n unclean or unknown");
                     return result.getRegisterBroker();
                 },
-                error -> answer(
-                        observer,
-                        RegisterBrokerResponse.newBuilder()
-                                .setError(Errors.toMessage(error))
-                                .build()));
+                refuse);
     }
 
     @Override

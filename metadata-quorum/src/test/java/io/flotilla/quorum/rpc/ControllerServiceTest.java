@@ -24,6 +24,7 @@ import io.flotilla.proto.internal.v1.FollowRequest;
 import io.flotilla.proto.internal.v1.FollowResponse;
 import io.flotilla.proto.internal.v1.IsrMember;
 import io.flotilla.proto.internal.v1.PartitionProposal;
+import io.flotilla.proto.internal.v1.RegisterBrokerRequest;
 import io.flotilla.proto.internal.v1.RegisterBrokerResponse;
 import io.flotilla.proto.v1.CreatePartitionsRequest;
 import io.flotilla.proto.v1.CreateTopicResult;
@@ -36,6 +37,7 @@ import io.flotilla.proto.v1.NewTopic;
 import io.flotilla.proto.v1.QuorumNode;
 import io.flotilla.proto.v1.ReplicaAssignment;
 import io.flotilla.proto.v1.TopicToDelete;
+import io.flotilla.quorum.liveness.ProbeAnswer;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -92,6 +94,35 @@ class ControllerServiceTest {
         assertThat(refusal.leader().orElseThrow().endpoint()).isEqualTo("two:9093");
         assertThat(registered.getError().getReason()).isEqualTo(ErrorCode.NOT_CONTROLLER.name());
         assertThat(registered.getError().getLeader().getBrokerId()).isEqualTo(2);
+    }
+
+    @Test
+    void aRunningBrokerIsNotReplacedByACloneOfItsDisks() {
+        TestBroker broker = TestBroker.serving(controller, 1);
+        controller.probes.put(1, ProbeAnswer.ALIVE);
+
+        assertIsRejectedForGood(new TestBroker(controller, 1, 2).registration());
+        assertThat(controller.broker(1).epoch()).isEqualTo(broker.epoch());
+    }
+
+    @Test
+    void aFencedBrokerIsReplacedOnOtherDisksOnlyOnceItStopsAnswering() {
+        new TestBroker(controller, 1, 1).register();
+        RegisterBrokerRequest.Builder other =
+                new TestBroker(controller, 1, 2).registration().clearLogDirs();
+        controller.probes.put(1, ProbeAnswer.ALIVE);
+        assertIsRejectedForGood(other);
+
+        controller.probes.put(1, ProbeAnswer.NO_ANSWER);
+
+        assertThat(controller.calls().registerBroker(other.build()).hasError()).isFalse();
+    }
+
+    private void assertIsRejectedForGood(RegisterBrokerRequest.Builder request) {
+        var error = controller.calls().registerBroker(request.build()).getError();
+        assertThat(error.getReason()).isEqualTo(ErrorCode.DUPLICATE_BROKER_REGISTRATION.name());
+        assertThat(error.getMessage()).contains("node.id 1 is in use", "127.0.0.1:9501");
+        assertThat(error.hasRetryAfter()).isFalse();
     }
 
     @Test

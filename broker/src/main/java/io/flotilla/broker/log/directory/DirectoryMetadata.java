@@ -44,6 +44,7 @@ record DirectoryMetadata(
     static DirectoryMetadata load(Disk disk, DirectorySettings settings, Executor recovery) {
         disk.syncDirectory(""); // after a crash, a rename may not be durable yet
         var identity = readIdentity(disk, settings);
+        DuplicateNodeIdFile.refuseIfPresent(disk, settings.nodeId());
         var ballast = new Ballast(disk, settings.freeBytesMin());
         var mark = new DirectoryFile(disk, IncarnationsFile.FILE, ballast);
         var catalogue = new DirectoryFile(disk, LogCatalogue.FILE, ballast);

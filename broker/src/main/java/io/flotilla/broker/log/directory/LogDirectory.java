@@ -157,6 +157,11 @@ public final class LogDirectory {
         run(() -> content.mark().add(incarnation));
     }
 
+    /** Makes later starts fail until an operator intervenes; see {@link DuplicateNodeIdFile}. Best effort. */
+    public void markDuplicateNodeId() {
+        health.tryRun(() -> DuplicateNodeIdFile.write(disk));
+    }
+
     /** The newest metadata that the broker has applied to this directory's logs. */
     public MetadataPosition metadataPosition() {
         return content.metadataPosition().current();

@@ -1,0 +1,51 @@
+package io.flotilla.quorum.rpc;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.RegisterBrokerRequest;
+import io.flotilla.quorum.liveness.ProbeAnswer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Probes the registered process of a broker before another one replaces it. The metadata cannot tell a duplicate
+ * node.id from a replacement: a fenced broker may be running, an unfenced one may be dead, and a cloned disk looks like
+ * a restart.
+ */
+final class DuplicateBrokerCheck {
+    private DuplicateBrokerCheck() {}
+
+    /** Completes with an error, which has no retry delay, only if the registered process answers. */
+    static CompletionStage<Optional<FlotillaError>> run(
+            MetadataImage image, RegisterBrokerRequest request, Prober prober) {
+        BrokerRegistration registered =
+                image.brokers().broker(request.getBrokerId()).orElse(null);
+        if (registered == null || !isSuspect(registered, request)) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        return prober.probe(registered)
+                .thenApply(answer -> answer == ProbeAnswer.ALIVE ? Optional.of(error(registered)) : Optional.empty());
+    }
+
+    /** The usual restart, of a fenced broker on its own disks, must not wait for a probe. */
+    private static boolean isSuspect(BrokerRegistration registered, RegisterBrokerRequest request) {
+        var incarnation = Ids.bytes(registered.incarnation());
+        boolean sameDisks = request.getLogDirsList().stream()
+                .anyMatch(directory -> directory.getIncarnationsList().contains(incarnation));
+        return !incarnation.equals(request.getIncarnation()) && !(registered.fenced() && sameDisks);
+    }
+
+    private static FlotillaError error(BrokerRegistration registered) {
+        return FlotillaError.notApplied(
+                ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+                "node.id " + registered.brokerId() + " is in use by the running broker at "
+                        + registered
+                                .listener(BrokerRegistration.INTERNAL_LISTENER)
+                                .orElseThrow()
+                        + "; give the new process another node.id and empty log.dirs");
+    }
+}
