@@ -170,6 +170,7 @@ final class AclOptions {
             case TOPIC -> onTopic;
             case GROUP -> consumer ? List.of(READ) : List.of();
             case CLUSTER -> idempotent ? List.of(IDEMPOTENT_WRITE) : List.of();
+            case TRANSACTIONAL_ID -> List.of();
         };
     }
 
@@ -179,6 +180,7 @@ final class AclOptions {
                     case TOPIC -> EnumSet.of(CLUSTER_ACTION, IDEMPOTENT_WRITE);
                     case GROUP -> EnumSet.of(WRITE, CREATE, AclOperation.ALTER, CLUSTER_ACTION, IDEMPOTENT_WRITE);
                     case CLUSTER -> EnumSet.of(READ, WRITE, DELETE);
+                    case TRANSACTIONAL_ID -> EnumSet.allOf(AclOperation.class);
                 });
     }
 

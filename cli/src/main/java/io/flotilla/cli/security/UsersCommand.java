@@ -6,6 +6,7 @@ import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.Admin;
 import io.flotilla.client.SecurityAdmin;
+import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.ScramCredential;
 import io.flotilla.model.security.ScramMechanism;
 import io.flotilla.model.security.ScramUser;
@@ -100,6 +101,10 @@ public final class UsersCommand implements Callable<Integer> {
         }
         try {
             ScramCredential.checkIterations(iterations);
+            if (user != null && (user.startsWith(Acl.USER) || (action.create && user.contains(":")))) {
+                // Flotilla's clients log in with HTTP's Basic scheme, which cannot carry a colon.
+                throw usage("user name '" + user + "' contains a colon; give it without User:");
+            }
             if (user != null) {
                 var unused = new ScramUser(user, ScramMechanism.SCRAM_SHA_256);
             }

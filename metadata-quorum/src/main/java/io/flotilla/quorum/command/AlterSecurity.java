@@ -1,6 +1,7 @@
 package io.flotilla.quorum.command;
 
 import io.flotilla.model.delta.MetadataRecord.AclSet;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.model.security.SecurityImage;
@@ -9,7 +10,9 @@ import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.internal.v1.SecurityOperation;
 import io.flotilla.proto.internal.v1.SecurityResult;
 import io.flotilla.proto.v1.AclBinding;
+import io.flotilla.proto.v1.AclResourceType;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Changes ACLs, credentials and quotas, all or none. An invalid entry throws IllegalArgumentException. */
 final class AlterSecurity {
@@ -27,6 +30,9 @@ final class AlterSecurity {
     }
 
     static Administration.Answer decide(Draft draft, SecurityOperation operation) {
+        if (draft.image().featureLevel() < FeatureRange.KAFKA_PARITY) {
+            checkKnownToOlderVoters(operation);
+        }
         List<AclFilter> filters = operation.getDeleteFiltersList().stream()
                 .map(SecurityMessages::filter)
                 .toList();
@@ -54,6 +60,19 @@ final class AlterSecurity {
         SecurityResult.Builder result = SecurityResult.newBuilder();
         deleted.forEach(acl -> result.addDeletedAcls(SecurityMessages.toMessage(acl)));
         return new Administration.Answer(AdministrativeResult.newBuilder().setAlterSecurity(result), deleted.size());
+    }
+
+    private static void checkKnownToOlderVoters(SecurityOperation operation) {
+        boolean colon = operation.getCredentialsList().stream()
+                .anyMatch(credential -> credential.getUser().contains(":"));
+        boolean transactional = Stream.concat(
+                        operation.getCreateAclsList().stream(), operation.getDeleteFiltersList().stream())
+                .anyMatch(acl -> acl.getResourceType() == AclResourceType.ACL_RESOURCE_TYPE_TRANSACTIONAL_ID);
+        if (colon || transactional) {
+            throw new IllegalArgumentException(
+                    (colon ? "a colon in a user name" : "an ACL for a transactional id") + " needs feature level "
+                            + FeatureRange.KAFKA_PARITY + "; upgrade all nodes, then raise the level");
+        }
     }
 
     private static SecurityImage security(Draft draft) {

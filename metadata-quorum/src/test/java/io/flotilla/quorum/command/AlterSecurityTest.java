@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.model.security.QuotaKey;
@@ -15,8 +16,10 @@ import io.flotilla.model.security.SecurityImage;
 import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.Command;
+import io.flotilla.proto.internal.v1.ScramCredentialRecord;
 import io.flotilla.proto.internal.v1.SecurityOperation;
 import io.flotilla.proto.v1.ClientQuota;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -28,6 +31,21 @@ class AlterSecurityTest {
     @Test
     void itNeedsFeatureLevelSeven() {
         TestCluster.atLevel(6, 1).refused(ErrorCode.UNSUPPORTED_VERSION, command(creating(0, 1)));
+    }
+
+    @Test
+    void whatOlderVotersRejectWaitsForItsFeatureLevel() {
+        var transactional =
+                new Acl(new ResourcePattern(Resource.Type.TRANSACTIONAL_ID, false, "tx"), "User:a", "*", READ, true);
+        var colon = ScramCredentialRecord.newBuilder().setUser("team:a").setMechanism("SCRAM-SHA-256");
+
+        for (var operation : List.of(
+                SecurityOperation.newBuilder().addCreateAcls(SecurityMessages.toMessage(transactional)),
+                SecurityOperation.newBuilder().addDeleteFilters(SecurityMessages.toMessage(transactional)),
+                SecurityOperation.newBuilder().addCredentials(colon))) {
+            cluster.refused(ErrorCode.INVALID_REQUEST, command(operation));
+            TestCluster.atLevel(FeatureRange.KAFKA_PARITY, 1).accepted(command(operation));
+        }
     }
 
     @Test

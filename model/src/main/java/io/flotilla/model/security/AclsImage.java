@@ -21,7 +21,8 @@ public record AclsImage(PSortedMap<String, PMap<String, PSet<Acl>>> index, int s
     private static final int KEY_TAG_CHARS = 2;
 
     private static String key(Resource.Type type, boolean prefixed, String name) {
-        return type.name().charAt(0) + (prefixed ? "P" : "L") + name;
+        char tag = type == Resource.Type.TRANSACTIONAL_ID ? 'X' : type.name().charAt(0);
+        return tag + (prefixed ? "P" : "L") + name;
     }
 
     private static String key(ResourcePattern pattern) {

@@ -8,7 +8,9 @@ public record Resource(Type type, String name) {
     public enum Type {
         TOPIC,
         GROUP,
-        CLUSTER
+        CLUSTER,
+        /** Kafka's tools create ACLs for it; no request checks them. */
+        TRANSACTIONAL_ID
     }
 
     public static Resource topic(String name) {

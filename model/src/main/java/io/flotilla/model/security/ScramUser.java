@@ -6,9 +6,6 @@ import java.util.Comparator;
 public record ScramUser(String name, ScramMechanism mechanism) implements Comparable<ScramUser> {
     public ScramUser {
         Names.check("the user name", name, 1, Names.CHARS_MAX - Acl.USER.length());
-        if (name.contains(":")) { // HTTP's Basic scheme could not carry it
-            throw new IllegalArgumentException("user name '" + name + "' contains a colon; give it without User:");
-        }
     }
 
     @Override

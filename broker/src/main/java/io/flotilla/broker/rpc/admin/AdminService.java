@@ -2,12 +2,16 @@ package io.flotilla.broker.rpc.admin;
 
 import io.flotilla.broker.api.admin.AdminApi;
 import io.flotilla.broker.api.admin.SecurityApi;
+import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.rpc.ServiceBuilder;
 import io.flotilla.model.time.Clock;
+import io.flotilla.proto.v1.AclBinding;
+import io.flotilla.proto.v1.AclResourceType;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.QuorumAdminServiceGrpc;
 import io.flotilla.proto.v1.SecurityServiceGrpc;
 import io.grpc.ServerServiceDefinition;
+import java.util.List;
 
 /** Serves {@link AdminApi} over gRPC. */
 public final class AdminService {
@@ -36,13 +40,34 @@ public final class AdminService {
     public static ServerServiceDefinition securityDefinition(SecurityApi api, String listener, Clock clock) {
         return new ServiceBuilder(SecurityServiceGrpc.getServiceDescriptor(), listener, clock)
                 .unary(SecurityServiceGrpc.getCreateAclsMethod(), api::createAcls)
-                .unary(SecurityServiceGrpc.getDeleteAclsMethod(), api::deleteAcls)
+                .unary(
+                        SecurityServiceGrpc.getDeleteAclsMethod(),
+                        (request, caller) -> CompletableFutures.transform(
+                                api.deleteAcls(request, caller),
+                                response -> response.toBuilder()
+                                        .clearAcls()
+                                        .addAllAcls(effective(response.getAclsList()))
+                                        .build()))
                 .unary(SecurityServiceGrpc.getAlterUsersMethod(), api::alterUsers)
                 .unary(SecurityServiceGrpc.getAlterClientQuotasMethod(), api::alterQuotas)
-                .cancellable(SecurityServiceGrpc.getDescribeAclsMethod(), api::describeAcls)
+                .cancellable(
+                        SecurityServiceGrpc.getDescribeAclsMethod(),
+                        (request, caller) -> CompletableFutures.transform(
+                                api.describeAcls(request, caller),
+                                response -> response.toBuilder()
+                                        .clearAcls()
+                                        .addAllAcls(effective(response.getAclsList()))
+                                        .build()))
                 .cancellable(SecurityServiceGrpc.getDescribeUsersMethod(), api::describeUsers)
                 .cancellable(SecurityServiceGrpc.getDescribeClientQuotasMethod(), api::describeQuotas)
                 .build();
+    }
+
+    /** ACLs for transactional ids have no effect, and released clients fail on their resource type. */
+    private static List<AclBinding> effective(List<AclBinding> acls) {
+        return acls.stream()
+                .filter(acl -> acl.getResourceType() != AclResourceType.ACL_RESOURCE_TYPE_TRANSACTIONAL_ID)
+                .toList();
     }
 
     public static ServerServiceDefinition quorumDefinition(AdminApi api, String listener, Clock clock) {
