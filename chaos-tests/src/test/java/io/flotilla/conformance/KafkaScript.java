@@ -31,6 +31,7 @@ public abstract class KafkaScript {
     /** Every script, or the one that the system property flotilla.kafka.script names. */
     public static List<KafkaScript> all() {
         List<KafkaScript> scripts = new ArrayList<>();
+        scripts.add(new AdminScript());
         scripts.add(new BasicScript());
         scripts.add(new ConfigsScript());
         scripts.add(new GroupsScript());

@@ -40,6 +40,7 @@ final class KafkaSamples {
             "configuration_keys",
             "components",
             "users",
+            "cursor",
             "upsertions");
 
     /** By {@code API.field}, {@code parent.field} or {@code field}, in this order. The rest is zero, empty or null. */

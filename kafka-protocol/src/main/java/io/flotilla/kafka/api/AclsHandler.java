@@ -3,6 +3,8 @@ package io.flotilla.kafka.api;
 import com.google.common.base.Strings;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
@@ -48,7 +50,7 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
             var result = new CreateAclsResponseData.AclCreationResult().setErrorMessage(null);
             response.results().add(result);
             try {
-                create.addAcls(SecurityMessages.toMessage(filter(
+                Acl valid = filter(
                                 acl.resourceType(),
                                 acl.resourcePatternType(),
                                 acl.resourceName(),
@@ -57,13 +59,29 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
                                 acl.operation(),
                                 acl.permissionType())
                         .orElseThrow(() -> new IllegalArgumentException(
-                                "Flotilla has ACLs only for topics, groups and the cluster"))
-                        .toAcl()));
+                                "Flotilla has ACLs only for topics, groups, transactional ids and the cluster"))
+                        .toAcl();
+                if (valid.pattern().type() == Resource.Type.TRANSACTIONAL_ID
+                        && context.image().featureLevel() < FeatureRange.KAFKA_PARITY) {
+                    throw new IllegalArgumentException(
+                            "an ACL for a transactional id needs feature level " + FeatureRange.KAFKA_PARITY);
+                }
+                create.addAcls(SecurityMessages.toMessage(valid));
             } catch (IllegalArgumentException e) {
                 result.setErrorCode(Errors.INVALID_REQUEST.code()).setErrorMessage(e.getMessage());
             }
         }
-        return context.admin().security().createAcls(create.build(), caller).thenApply(created -> response);
+        return Chunks.runChanges(
+                        create.getAclsList(),
+                        chunk -> context.admin()
+                                .security()
+                                .createAcls(
+                                        CreateAclsRequest.newBuilder()
+                                                .addAllAcls(chunk)
+                                                .build(),
+                                        caller)
+                                .thenApply(List::of))
+                .thenApply(created -> response);
     }
 
     private CompletionStage<DescribeAclsResponseData> describe(DescribeAclsRequestData body) {
@@ -83,7 +101,7 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
                 .thenApply(found -> new DescribeAclsResponseData()
                         .setErrorMessage(null)
                         .setResources(org.apache.kafka.common.requests.DescribeAclsResponse.aclsResources(
-                                matching(found.getAclsList(), filter))));
+                                matching(parse(found.getAclsList()), filter))));
     }
 
     private CompletionStage<DeleteAclsResponseData> delete(DeleteAclsRequestData body) {
@@ -98,15 +116,26 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
                         each.permissionType()))
                 .toList();
         var delete = DeleteAclsRequest.newBuilder();
-        filters.forEach(filter -> filter.map(SecurityMessages::toMessage).ifPresent(delete::addFilters));
-        return context.admin()
-                .security()
-                .deleteAcls(delete.build(), caller)
+        boolean storesTransactionalIds = context.image().featureLevel() >= FeatureRange.KAFKA_PARITY;
+        filters.forEach(filter -> filter.filter(each -> storesTransactionalIds
+                        || !each.resourceType().equals(Optional.of(Resource.Type.TRANSACTIONAL_ID)))
+                .map(SecurityMessages::toMessage)
+                .ifPresent(delete::addFilters));
+        return Chunks.runChanges(
+                        delete.getFiltersList(),
+                        chunk -> context.admin()
+                                .security()
+                                .deleteAcls(
+                                        DeleteAclsRequest.newBuilder()
+                                                .addAllFilters(chunk)
+                                                .build(),
+                                        caller)
+                                .thenApply(deleted -> parse(deleted.getAclsList())))
                 .thenApply(deleted -> new DeleteAclsResponseData()
                         .setFilterResults(filters.stream()
                                 .map(filter -> new DeleteAclsResponseData.DeleteAclsFilterResult()
                                         .setErrorMessage(null)
-                                        .setMatchingAcls(matching(deleted.getAclsList(), filter).stream()
+                                        .setMatchingAcls(matching(deleted, filter).stream()
                                                 .map(acl ->
                                                         org.apache.kafka.common.requests.DeleteAclsResponse.matchingAcl(
                                                                 acl, ApiError.NONE))
@@ -114,7 +143,7 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
                                 .toList()));
     }
 
-    /** Empty if nothing can match: it has an empty name, or a value that Flotilla lacks, such as a transactional id. */
+    /** Empty if nothing can match: it has an empty name, or a value that Flotilla lacks, such as a delegation token. */
     private static Optional<AclFilter> filter(
             byte type,
             byte pattern,
@@ -146,9 +175,8 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
         return Optional.of(value.name()).filter(name -> !name.equals("ANY"));
     }
 
-    private static List<AclBinding> matching(List<io.flotilla.proto.v1.AclBinding> acls, Optional<AclFilter> filter) {
+    private static List<AclBinding> matching(List<Acl> acls, Optional<AclFilter> filter) {
         return acls.stream()
-                .map(SecurityMessages::acl)
                 .filter(acl -> filter.isPresent() && filter.get().matches(acl))
                 .map(acl -> new AclBinding(
                         new ResourcePattern(
@@ -162,5 +190,9 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
                                         acl.operation().name()),
                                 acl.allow() ? AclPermissionType.ALLOW : AclPermissionType.DENY)))
                 .toList();
+    }
+
+    private static List<Acl> parse(List<io.flotilla.proto.v1.AclBinding> acls) {
+        return acls.stream().map(SecurityMessages::acl).toList();
     }
 }

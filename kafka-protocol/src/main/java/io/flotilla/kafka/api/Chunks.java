@@ -9,6 +9,9 @@ import java.util.function.Function;
 
 /** Splits a Kafka request that has more entries than the request layer takes in one call, or none. */
 final class Chunks {
+    /** The most reassignments, extended topics, ACLs, credentials or quotas in one controller command. */
+    private static final int CHANGES_MAX = 1_000;
+
     private Chunks() {}
 
     /** Makes all calls at once, and concatenates their results in order. */
@@ -18,5 +21,11 @@ final class Chunks {
                         .map(chunk -> call.apply(chunk).toCompletableFuture())
                         .toList())
                 .thenApply(results -> results.stream().flatMap(List::stream).toList());
+    }
+
+    /** Splits changes for the controller. No changes make one empty call, which still checks the caller's ACLs. */
+    static <Q, R> CompletableFuture<List<R>> runChanges(
+            List<Q> changes, Function<List<Q>, CompletionStage<List<R>>> call) {
+        return changes.isEmpty() ? call.apply(changes).toCompletableFuture() : run(changes, CHANGES_MAX, call);
     }
 }

@@ -12,6 +12,8 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.ValidValues;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.AlterConfigsResponse;
 import io.flotilla.proto.v1.AlterConfigsResult;
@@ -24,6 +26,7 @@ import io.flotilla.proto.v1.ConfigSource;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResult;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -46,6 +49,8 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.ListConfigResourcesRequestData;
+import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
@@ -63,6 +68,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
     CompletionStage<? extends ApiMessage> handle() {
         return switch (request.api()) {
             case DESCRIBE_CONFIGS -> describe(request.body(DescribeConfigsRequestData.class));
+            case LIST_CONFIG_RESOURCES -> list(request.body(ListConfigResourcesRequestData.class));
             case ALTER_CONFIGS -> replace(request.body(AlterConfigsRequestData.class));
             default -> alter(request.body(IncrementalAlterConfigsRequestData.class));
         };
@@ -90,6 +96,32 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                     default -> DescribeConfigsResponse.ConfigSource.DEFAULT_CONFIG;
                 })
                 .id();
+    }
+
+    /** Version 0 lists only client metrics subscriptions, of which there are none. */
+    private CompletionStage<ListConfigResourcesResponseData> list(ListConfigResourcesRequestData body) {
+        context.authorizer().require(caller, AclOperation.DESCRIBE_CONFIGS, Resource.CLUSTER);
+        return context.currentImage(caller).thenApply(image -> {
+            var response = new ListConfigResourcesResponseData();
+            Map<Byte, Collection<String>> names = Map.of(
+                    TOPIC, image.topics().byName().keySet(),
+                    BROKER,
+                            LiveBroker.all(image).stream()
+                                    .map(broker -> Integer.toString(broker.id()))
+                                    .toList());
+            for (byte type : List.of(BROKER, TOPIC)) {
+                if (request.version() > 0
+                        && (body.resourceTypes().isEmpty()
+                                || body.resourceTypes().contains(type))) {
+                    names.getOrDefault(type, List.of())
+                            .forEach(name -> response.configResources()
+                                    .add(new ListConfigResourcesResponseData.ConfigResource()
+                                            .setResourceType(type)
+                                            .setResourceName(name)));
+                }
+            }
+            return response;
+        });
     }
 
     /** A resource that is named twice is described once: a broker's configs are a thousand times its name. */
@@ -260,8 +292,8 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                 ConfigAlteration.Builder changes = alter.addAlterationsBuilder().setResource(resource);
                 Map<String, @Nullable String> kept = alteration.type() == TOPIC
                         ? IgnoredConfigs.filterTopic(
-                                alteration.name(), alteration.changes(), image.featureLevel(), context)
-                        : IgnoredConfigs.filterBroker(alteration.name(), alteration.changes(), context);
+                                alteration.name(), alteration.changes(), image.featureLevel(), context::warn)
+                        : IgnoredConfigs.filterBroker(alteration.name(), alteration.changes(), context::warn);
                 kept.forEach((key, value) -> {
                     ConfigChange.Builder change = changes.addChangesBuilder().setKey(key);
                     if (value != null) {

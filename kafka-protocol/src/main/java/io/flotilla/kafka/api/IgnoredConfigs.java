@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,7 @@ final class IgnoredConfigs {
 
     /** The changes to send to the controller. */
     static Map<String, @Nullable String> filterTopic(
-            String topic, Map<String, ? extends @Nullable String> changes, int featureLevel, KafkaContext context) {
+            String topic, Map<String, ? extends @Nullable String> changes, int featureLevel, Consumer<String> log) {
         Map<String, @Nullable String> kept = new TreeMap<>();
         List<String> ignored = new ArrayList<>();
         changes.forEach((name, value) -> {
@@ -44,16 +45,16 @@ final class IgnoredConfigs {
                 kept.put(name, null); // an older value must not stay behind
             }
         });
-        warn(ignored, topic, context);
+        warn(ignored, topic, log);
         return kept;
     }
 
     /** The changes to send to the controller. */
     static Map<String, @Nullable String> filterBroker(
-            String broker, Map<String, @Nullable String> changes, KafkaContext context) {
+            String broker, Map<String, @Nullable String> changes, Consumer<String> log) {
         Map<String, @Nullable String> kept = new TreeMap<>(changes);
         if (kept.remove(LEADER_THROTTLE) != null) {
-            warn(List.of(LEADER_THROTTLE), broker, context);
+            warn(List.of(LEADER_THROTTLE), broker, log);
         }
         kept.entrySet()
                 .removeIf(change -> change.getValue() == null
@@ -75,9 +76,9 @@ final class IgnoredConfigs {
                 && !key.requestsFsync(normalized);
     }
 
-    private static void warn(List<String> keys, String resource, KafkaContext context) {
+    private static void warn(List<String> keys, String resource, Consumer<String> log) {
         if (!keys.isEmpty()) {
-            context.warn("Ignoring the configs " + keys + " of '" + resource + "': they have no effect in Flotilla");
+            log.accept("Ignoring the configs " + keys + " of '" + resource + "': they have no effect in Flotilla");
         }
     }
 }

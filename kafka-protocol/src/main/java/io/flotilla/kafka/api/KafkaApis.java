@@ -28,6 +28,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** Dispatches the requests of one connection. Confined to its event loop; never blocks. */
 public final class KafkaApis {
     private static final long PRODUCER_ID_WAIT_SECONDS = 5;
+    private static final short FEATURES_VERSION = 3;
 
     private final KafkaContext context;
     private final ScheduledExecutorService loop;
@@ -76,6 +77,18 @@ public final class KafkaApis {
                         request,
                         KafkaErrors::ofCoordinator,
                         () -> new GroupOffsetsHandler(context).delete(request, caller));
+            case ADD_PARTITIONS_TO_TXN,
+                    ADD_OFFSETS_TO_TXN,
+                    END_TXN,
+                    TXN_OFFSET_COMMIT,
+                    CREATE_DELEGATION_TOKEN,
+                    RENEW_DELEGATION_TOKEN,
+                    EXPIRE_DELEGATION_TOKEN,
+                    DESCRIBE_DELEGATION_TOKEN,
+                    DESCRIBE_PRODUCERS,
+                    DESCRIBE_TRANSACTIONS,
+                    LIST_TRANSACTIONS ->
+                PendingResponse.of(CompletableFuture.completedFuture(DisabledApisHandler.handle(request)));
             default -> orError(request, KafkaErrors::ofAdmin, () -> administer(request, caller));
         };
     }
@@ -84,12 +97,13 @@ public final class KafkaApis {
         return switch (request.api()) {
             case CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, DELETE_RECORDS ->
                 new TopicsHandler(context, request, caller).handle();
-            case DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS ->
+            case DESCRIBE_TOPIC_PARTITIONS -> new TopicPartitionsHandler(context, request, caller).handle();
+            case DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS, LIST_CONFIG_RESOURCES ->
                 new ConfigsHandler(context, request, caller).handle();
             case ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, LIST_PARTITION_REASSIGNMENTS ->
                 new ReplicasHandler(context, request, caller).handle();
             case DESCRIBE_LOG_DIRS, ALTER_REPLICA_LOG_DIRS -> new LogDirsHandler(context, request, caller).handle();
-            case DESCRIBE_QUORUM -> new QuorumHandler(context).describe(caller);
+            case DESCRIBE_QUORUM -> new QuorumHandler(context).describe(request, caller);
             case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS -> new AclsHandler(context, request, caller).handle();
             case DESCRIBE_USER_SCRAM_CREDENTIALS, ALTER_USER_SCRAM_CREDENTIALS ->
                 new UsersHandler(context, request, caller).handle();
@@ -118,6 +132,9 @@ public final class KafkaApis {
         }
         if (request.body() instanceof ApiVersionsRequestData body) {
             javaClient = body.clientSoftwareName().equals("apache-kafka-java");
+            if (request.version() >= FEATURES_VERSION) {
+                Features.addTo(response, context.image());
+            }
             return response;
         }
         return response.setErrorCode(Errors.UNSUPPORTED_VERSION.code());

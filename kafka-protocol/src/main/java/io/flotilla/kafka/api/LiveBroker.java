@@ -19,8 +19,11 @@ record LiveBroker(int id, String host, int port, @Nullable String rack) {
     }
 
     private static Optional<LiveBroker> of(BrokerRegistration broker) {
+        return broker.fenced() ? Optional.empty() : evenIfFenced(broker);
+    }
+
+    static Optional<LiveBroker> evenIfFenced(BrokerRegistration broker) {
         return broker.listener(BrokerRegistration.CLIENT_LISTENER)
-                .filter(endpoint -> !broker.fenced())
                 .map(endpoint -> new LiveBroker(
                         broker.brokerId(),
                         endpoint.host(),

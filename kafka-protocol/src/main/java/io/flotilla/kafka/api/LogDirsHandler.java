@@ -56,9 +56,10 @@ record LogDirsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                     if (own.hasError()) {
                         throw KafkaErrors.of(own.getError()).exception();
                     }
+                    boolean cordoned = context.image().brokerConfigs().cordons(context.brokerId());
                     return new DescribeLogDirsResponseData()
                             .setResults(own.getDirsList().stream()
-                                    .map(dir -> described(dir, shown))
+                                    .map(dir -> described(dir, shown).setIsCordoned(cordoned))
                                     .toList());
                 });
     }

@@ -117,9 +117,12 @@ record MetadataHandler(KafkaContext context) {
                     .setErrorMessage("this is a broker; use bootstrap.servers instead of bootstrap.controllers"));
         }
         return image(caller).thenApply(image -> {
-            LiveBroker.all(image)
+            image.brokers().all().stream()
+                    .filter(broker -> !broker.fenced() || body.includeFencedBrokers())
+                    .flatMap(broker -> LiveBroker.evenIfFenced(broker).stream())
                     .forEach(broker -> response.brokers()
                             .add(new DescribeClusterBroker()
+                                    .setIsFenced(!isLive(image, broker.id()))
                                     .setBrokerId(broker.id())
                                     .setHost(broker.host())
                                     .setPort(broker.port())
@@ -131,7 +134,7 @@ record MetadataHandler(KafkaContext context) {
         });
     }
 
-    private CompletableFuture<MetadataImage> image(CallContext caller) {
+    CompletableFuture<MetadataImage> image(CallContext caller) {
         return context.revisions().await(1, caller.until(context.nowNanos() + WAIT_NANOS));
     }
 

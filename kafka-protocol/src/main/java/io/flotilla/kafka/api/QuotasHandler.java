@@ -3,28 +3,30 @@ package io.flotilla.kafka.api;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.model.call.CallContext;
-import io.flotilla.model.error.ErrorCode;
-import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.Resource;
+import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.v1.AlterClientQuotasRequest;
 import io.flotilla.proto.v1.ClientQuota;
 import io.flotilla.proto.v1.DescribeClientQuotasRequest;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterClientQuotasResponseData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
 import org.apache.kafka.common.message.DescribeClientQuotasResponseData.EntryData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 
-/** Describes and alters the quotas of users and client ids (KIP-546). An invalid entry fails the whole request. */
+/** Describes and alters the quotas of users and client ids (KIP-546). An invalid entry fails alone. */
 record QuotasHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     private static final String USER = "user";
     private static final String CLIENT_ID = "client-id";
@@ -86,35 +88,58 @@ record QuotasHandler(KafkaContext context, KafkaRequest request, CallContext cal
 
     private CompletionStage<AlterClientQuotasResponseData> alter(AlterClientQuotasRequestData body) {
         context.authorizer().require(caller, AclOperation.ALTER_CONFIGS, Resource.CLUSTER);
-        var alter = AlterClientQuotasRequest.newBuilder();
+        List<ClientQuota> changes = new ArrayList<>();
         var response = new AlterClientQuotasResponseData();
         for (AlterClientQuotasRequestData.EntryData entry : body.entries()) {
-            var entity = ClientQuota.newBuilder();
             var result = new AlterClientQuotasResponseData.EntryData().setErrorMessage(null);
             response.entries().add(result);
-            for (AlterClientQuotasRequestData.EntityData part : entry.entity()) {
-                result.entity()
-                        .add(new AlterClientQuotasResponseData.EntityData()
-                                .setEntityType(part.entityType())
-                                .setEntityName(part.entityName()));
-                String name = Objects.requireNonNullElse(part.entityName(), QuotaKey.DEFAULT);
-                switch (name.isEmpty() ? "" : part.entityType()) {
-                    case USER -> entity.setUser(name);
-                    case CLIENT_ID -> entity.setClientId(name);
-                    default ->
-                        throw FlotillaError.notApplied(
-                                        ErrorCode.INVALID_REQUEST, "a quota needs a named or default user or client-id")
-                                .exception();
-                }
-            }
-            for (AlterClientQuotasRequestData.OpData change : entry.ops()) {
-                ClientQuota.Builder quota = entity.clone().setKey(change.key());
-                alter.addQuotas(change.remove() ? quota : quota.setValue((long) change.value()));
+            entry.entity()
+                    .forEach(part -> result.entity()
+                            .add(new AlterClientQuotasResponseData.EntityData()
+                                    .setEntityType(part.entityType())
+                                    .setEntityName(part.entityName())));
+            try {
+                changes.addAll(changes(entry));
+            } catch (IllegalArgumentException e) {
+                result.setErrorCode(Errors.INVALID_REQUEST.code()).setErrorMessage(e.getMessage());
             }
         }
-        return context.admin()
-                .security()
-                .alterQuotas(alter.build(), body.validateOnly(), caller)
+        return Chunks.runChanges(
+                        changes,
+                        chunk -> context.admin()
+                                .security()
+                                .alterQuotas(
+                                        AlterClientQuotasRequest.newBuilder()
+                                                .addAllQuotas(chunk)
+                                                .build(),
+                                        body.validateOnly(),
+                                        caller)
+                                .thenApply(List::of))
                 .thenApply(altered -> response);
+    }
+
+    /** Throws IllegalArgumentException for an invalid entry. Deleting a quota that cannot exist changes nothing. */
+    private static List<ClientQuota> changes(AlterClientQuotasRequestData.EntryData entry) {
+        var entity = ClientQuota.newBuilder();
+        for (AlterClientQuotasRequestData.EntityData part : entry.entity()) {
+            String name = Objects.requireNonNullElse(part.entityName(), QuotaKey.DEFAULT);
+            switch (name.isEmpty() ? "" : part.entityType()) {
+                case USER -> entity.setUser(name);
+                case CLIENT_ID -> entity.setClientId(name);
+                default -> throw new IllegalArgumentException("a quota needs a named or default user or client-id");
+            }
+        }
+        List<ClientQuota> changes = new ArrayList<>();
+        for (AlterClientQuotasRequestData.OpData change : entry.ops()) {
+            ClientQuota.Builder quota = entity.clone().setKey(change.key());
+            if (!change.remove()) {
+                changes.add(quota.setValue((long) change.value()).build());
+            } else if (Stream.of(QuotaKey.Type.values())
+                    .anyMatch(type -> type.key().equals(change.key()))) {
+                changes.add(quota.build());
+            }
+        }
+        changes.forEach(SecurityMessages::quota);
+        return changes;
     }
 }

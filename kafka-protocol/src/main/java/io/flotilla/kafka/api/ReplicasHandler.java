@@ -5,20 +5,30 @@ import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.AlterPartitionReassignmentsRequest;
+import io.flotilla.proto.v1.AlterPartitionReassignmentsResponse;
 import io.flotilla.proto.v1.ElectLeadersRequest;
 import io.flotilla.proto.v1.ElectionResult;
 import io.flotilla.proto.v1.ElectionType;
 import io.flotilla.proto.v1.ListPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.OngoingReassignment;
+import io.flotilla.proto.v1.PartitionReassignment;
 import io.flotilla.proto.v1.PartitionReassignmentResult;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignableTopic;
@@ -35,6 +45,7 @@ import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.On
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingTopicReassignment;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.ApiError;
+import org.jspecify.annotations.Nullable;
 
 /** Handles leader elections and partition reassignments. Each partition succeeds or fails independently. */
 record ReplicasHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
@@ -88,31 +99,16 @@ record ReplicasHandler(KafkaContext context, KafkaRequest request, CallContext c
                 .setErrorMessage(error.message());
     }
 
-    /** Null replicas cancel a reassignment. The request layer would take empty ones to mean the same. */
     private CompletionStage<AlterPartitionReassignmentsResponseData> reassign(
             AlterPartitionReassignmentsRequestData body) {
-        AlterPartitionReassignmentsRequest.Builder alter = AlterPartitionReassignmentsRequest.newBuilder();
-        for (ReassignableTopic topic : body.topics()) {
-            for (ReassignablePartition partition : topic.partitions()) {
-                if (partition.replicas() != null && partition.replicas().isEmpty()) {
-                    throw FlotillaError.notApplied(
-                                    ErrorCode.INVALID_REPLICA_ASSIGNMENT, "a partition needs at least one replica")
-                            .exception();
-                }
-                alter.addReassignmentsBuilder()
-                        .setTopic(topic.name())
-                        .setPartition(partition.partitionIndex())
-                        .addAllTarget(Objects.requireNonNullElse(partition.replicas(), List.of()));
-            }
-        }
-        var response = new AlterPartitionReassignmentsResponseData().setErrorMessage(null);
-        if (alter.getReassignmentsCount() == 0) {
-            return CompletableFuture.completedFuture(response);
-        }
-        return context.admin()
-                .alterPartitionReassignments(alter.build(), context.within(caller, body.timeoutMs()))
+        context.authorizer().require(caller, AclOperation.ALTER, Resource.CLUSTER);
+        return context.currentImage(caller)
+                .thenCompose(image -> reassign(body, image))
                 .thenApply(results -> {
-                    ByTopic.of(results.getResultsList(), PartitionReassignmentResult::getTopic)
+                    var response = new AlterPartitionReassignmentsResponseData()
+                            .setErrorMessage(null)
+                            .setAllowReplicationFactorChange(body.allowReplicationFactorChange());
+                    ByTopic.of(results, PartitionReassignmentResult::getTopic)
                             .forEach((topic, partitions) -> response.responses()
                                     .add(new ReassignableTopicResponse()
                                             .setName(topic)
@@ -121,6 +117,70 @@ record ReplicasHandler(KafkaContext context, KafkaRequest request, CallContext c
                                                     .toList())));
                     return response;
                 });
+    }
+
+    private CompletionStage<List<PartitionReassignmentResult>> reassign(
+            AlterPartitionReassignmentsRequestData body, MetadataImage image) {
+        List<PartitionReassignment> valid = new ArrayList<>();
+        List<PartitionReassignmentResult> refused = new ArrayList<>();
+        for (ReassignableTopic topic : body.topics()) {
+            for (ReassignablePartition partition : topic.partitions()) {
+                int index = partition.partitionIndex();
+                Optional<PartitionState> fixed = image.topics()
+                        .named(topic.name())
+                        .flatMap(found -> found.partition(index))
+                        .filter(state -> !body.allowReplicationFactorChange());
+                validate(partition.replicas(), fixed, image)
+                        .ifPresentOrElse(
+                                error -> refused.add(PartitionReassignmentResult.newBuilder()
+                                        .setTopic(topic.name())
+                                        .setPartition(index)
+                                        .setError(Errors.toMessage(error))
+                                        .build()),
+                                () -> valid.add(PartitionReassignment.newBuilder()
+                                        .setTopic(topic.name())
+                                        .setPartition(index)
+                                        .addAllTarget(Objects.requireNonNullElse(partition.replicas(), List.of()))
+                                        .build()));
+            }
+        }
+        CallContext timed = context.within(caller, body.timeoutMs());
+        return Chunks.runChanges(
+                        valid,
+                        chunk -> context.admin()
+                                .alterPartitionReassignments(
+                                        AlterPartitionReassignmentsRequest.newBuilder()
+                                                .addAllReassignments(chunk)
+                                                .build(),
+                                        timed)
+                                .thenApply(AlterPartitionReassignmentsResponse::getResultsList))
+                .thenApply(results ->
+                        Stream.concat(results.stream(), refused.stream()).toList());
+    }
+
+    /**
+     * Null replicas cancel a reassignment. The request layer would take empty ones to mean the same.
+     *
+     * @param fixed the partition, if its replication factor must not change
+     */
+    private static Optional<FlotillaError> validate(
+            @Nullable List<Integer> target, Optional<PartitionState> fixed, MetadataImage image) {
+        if (target == null) {
+            return Optional.empty();
+        }
+        if (target.isEmpty()) {
+            return Optional.of(FlotillaError.notApplied(
+                    ErrorCode.INVALID_REPLICA_ASSIGNMENT, "a partition needs at least one replica"));
+        }
+        if (target.stream().anyMatch(id -> image.brokers().broker(id).isEmpty())) {
+            return Optional.empty(); // the controller's error takes precedence
+        }
+        return fixed.map(state -> state.replicas().size() - state.removing().size())
+                .filter(factor -> factor != target.size())
+                .map(factor -> FlotillaError.notApplied(
+                        ErrorCode.INVALID_REPLICATION_FACTOR,
+                        "the replication factor would change from " + factor + " to " + target.size()
+                                + ", which the request disallows"));
     }
 
     private static ReassignablePartitionResponse reassigned(PartitionReassignmentResult result) {

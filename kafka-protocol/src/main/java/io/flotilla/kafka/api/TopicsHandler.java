@@ -12,6 +12,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.v1.ConfigEntry;
 import io.flotilla.proto.v1.CreatePartitionsRequest;
+import io.flotilla.proto.v1.CreatePartitionsResponse;
 import io.flotilla.proto.v1.CreateTopicResult;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.DeleteRecordsRequest;
@@ -134,7 +135,7 @@ record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext cal
                 .forEach(replicas -> created.addAssignmentsBuilder()
                         .setPartition(replicas.partitionIndex())
                         .addAllBrokerIds(replicas.brokerIds()));
-        IgnoredConfigs.filterTopic(topic.name(), configs(topic), image.featureLevel(), context)
+        IgnoredConfigs.filterTopic(topic.name(), configs(topic), image.featureLevel(), context::warn)
                 .forEach((key, value) -> {
                     if (value != null) {
                         created.putConfigs(key, value);
@@ -206,8 +207,7 @@ record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext cal
     }
 
     private CompletionStage<CreatePartitionsResponseData> extend(CreatePartitionsRequestData body) {
-        CreatePartitionsRequest.Builder extend =
-                CreatePartitionsRequest.newBuilder().setValidateOnly(body.validateOnly());
+        CreatePartitionsRequest.Builder extend = CreatePartitionsRequest.newBuilder();
         for (CreatePartitionsTopic topic : body.topics()) {
             NewPartitions.Builder added =
                     extend.addTopicsBuilder().setTopic(topic.name()).setCount(topic.count());
@@ -218,10 +218,18 @@ record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext cal
                         .addAllBrokerIds(assignments.get(i).brokerIds());
             }
         }
-        return context.admin()
-                .createPartitions(extend.build(), context.within(caller, body.timeoutMs()))
+        return Chunks.runChanges(
+                        extend.getTopicsList(),
+                        chunk -> context.admin()
+                                .createPartitions(
+                                        CreatePartitionsRequest.newBuilder()
+                                                .setValidateOnly(body.validateOnly())
+                                                .addAllTopics(chunk)
+                                                .build(),
+                                        context.within(caller, body.timeoutMs()))
+                                .thenApply(CreatePartitionsResponse::getResultsList))
                 .thenApply(results -> new CreatePartitionsResponseData()
-                        .setResults(results.getResultsList().stream()
+                        .setResults(results.stream()
                                 .map(result -> {
                                     ApiError error = KafkaErrors.ofEntry(result.getError());
                                     return new CreatePartitionsTopicResult()

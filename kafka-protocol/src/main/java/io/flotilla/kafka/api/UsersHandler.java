@@ -4,10 +4,14 @@ import com.google.protobuf.ByteString;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.v1.AlterUsersRequest;
 import io.flotilla.proto.v1.DescribeUsersRequest;
 import io.flotilla.proto.v1.UserAlteration;
 import io.flotilla.proto.v1.UserCredential;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -15,13 +19,14 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
+import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData.AlterUserScramCredentialsResult;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.DescribeUserScramCredentialsResult;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Describes and alters SCRAM credentials (KIP-554). An invalid credential fails the whole request. */
+/** Describes and alters SCRAM credentials (KIP-554). Each user succeeds or fails independently. */
 record UsersHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     CompletionStage<? extends ApiMessage> handle() {
         return context.currentImage(caller)
@@ -77,16 +82,33 @@ record UsersHandler(KafkaContext context, KafkaRequest request, CallContext call
                     .setSaltedPassword(ByteString.copyFrom(
                             each.saltedPassword().length == 0 ? new byte[1] : each.saltedPassword()));
         }
-        return context.admin()
-                .security()
-                .alterUsers(alter.build(), caller)
-                .thenApply(altered -> new AlterUserScramCredentialsResponseData()
-                        .setResults(alter.getAlterationsList().stream()
-                                .map(UserAlteration::getUser)
-                                .distinct()
-                                .map(user -> new AlterUserScramCredentialsResponseData.AlterUserScramCredentialsResult()
-                                        .setUser(user)
-                                        .setErrorMessage(null))
-                                .toList()));
+        context.authorizer().require(caller, AclOperation.ALTER, Resource.CLUSTER);
+        var response = new AlterUserScramCredentialsResponseData();
+        List<UserAlteration> valid = new ArrayList<>();
+        ByTopic.of(alter.getAlterationsList(), UserAlteration::getUser).forEach((user, changes) -> {
+            var result = new AlterUserScramCredentialsResult().setUser(user).setErrorMessage(null);
+            response.results().add(result);
+            try {
+                changes.forEach(SecurityMessages::credential);
+                valid.addAll(changes);
+            } catch (IllegalArgumentException e) {
+                boolean known = changes.stream()
+                        .allMatch(change ->
+                                ScramMechanism.fromMechanismName(change.getMechanism()) != ScramMechanism.UNKNOWN);
+                result.setErrorCode((known ? Errors.UNACCEPTABLE_CREDENTIAL : Errors.UNSUPPORTED_SASL_MECHANISM).code())
+                        .setErrorMessage(e.getMessage());
+            }
+        });
+        return Chunks.runChanges(
+                        valid,
+                        chunk -> context.admin()
+                                .security()
+                                .alterUsers(
+                                        AlterUsersRequest.newBuilder()
+                                                .addAllAlterations(chunk)
+                                                .build(),
+                                        caller)
+                                .thenApply(List::of))
+                .thenApply(altered -> response);
     }
 }

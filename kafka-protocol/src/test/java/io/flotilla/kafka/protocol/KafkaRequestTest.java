@@ -59,10 +59,19 @@ class KafkaRequestTest {
 
     @Test
     void anUnsupportedApiOrVersionIsNamed() {
-        assertThatThrownBy(() -> KafkaRequest.decode(metadata(0).putShort(0, ApiKeys.END_TXN.id)))
-                .hasMessageStartingWith("EndTxn version 12 is not supported");
+        assertThatThrownBy(() -> KafkaRequest.decode(metadata(0).putShort(0, ApiKeys.SHARE_FETCH.id)))
+                .hasMessageStartingWith("ShareFetch version 12 is not supported");
         assertThatThrownBy(() -> KafkaRequest.decode(metadata(0).putShort(2, (short) 99)))
-                .hasMessage("Metadata version 99 is not supported; use version 0 to 12");
+                .hasMessage("Metadata version 99 is not supported; use version 0 to 13");
+    }
+
+    /** franz-go infers the broker's version from the oldest one. */
+    @Test
+    void everyApiIsServedInItsNewestStableVersion() {
+        assertThat(SupportedApi.values())
+                .allSatisfy(api -> assertThat(api.maxVersion())
+                        .as("%s", api)
+                        .isEqualTo(api.key().latestVersion(false)));
     }
 
     @Test

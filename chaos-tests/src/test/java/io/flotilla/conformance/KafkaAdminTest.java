@@ -1,0 +1,166 @@
+package io.flotilla.conformance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.security.AclFilter;
+import io.flotilla.testkit.internal.Await;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterPartitionReassignmentsOptions;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.LogDirDescription;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Admin requests that need ACLs or several brokers, or whose results are Flotilla's own. */
+class KafkaAdminTest {
+    @RegisterExtension
+    static final KafkaFixture NODES = KafkaFixture.ofNodes(
+            3,
+            Map.of(
+                    "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                    "super.users", "User:ANONYMOUS"));
+
+    private static Admin admin;
+
+    @BeforeAll
+    static void connectAndStopBrokerThree() {
+        NODES.node(3).shutDown();
+        Await.until("broker 3 is fenced", KafkaScript.TIMEOUT, () -> {
+            try (var probe = Admin.create(Map.of("bootstrap.servers", NODES.address(1)))) {
+                return probe.describeCluster()
+                                .nodes()
+                                .toCompletionStage()
+                                .toCompletableFuture()
+                                .join()
+                                .size()
+                        == 2;
+            }
+        });
+        admin = Admin.create(Map.of("bootstrap.servers", NODES.address(1)));
+    }
+
+    @AfterAll
+    static void disconnect() {
+        admin.close();
+    }
+
+    @Test
+    void aStoppedBrokerIsListedOnlyOnRequest() throws Exception {
+        var nodes = admin.describeCluster(new DescribeClusterOptions().includeFencedBrokers(true))
+                .nodes()
+                .get();
+
+        assertThat(nodes).filteredOn(Node::isFenced).extracting(Node::id).containsExactly(3);
+        assertThat(nodes).hasSize(3);
+    }
+
+    @Test
+    void theDescribedReplicationFactorCountsTheRegisteredBrokers() throws Exception {
+        var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
+
+        assertThat(admin.describeConfigs(List.of(broker))
+                        .all()
+                        .get()
+                        .get(broker)
+                        .get("default.replication.factor")
+                        .value())
+                .isEqualTo("3");
+    }
+
+    @Test
+    void theLogDirsOfACordonedBrokerAreCordoned() throws Exception {
+        var cordon = new AlterConfigOp(new ConfigEntry("cordoned.log.dirs", "*"), AlterConfigOp.OpType.SET);
+        admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, "2"), List.of(cordon)))
+                .all()
+                .get();
+
+        var dirs = admin.describeLogDirs(List.of(1, 2)).allDescriptions().get();
+
+        assertThat(dirs.get(1).values())
+                .extracting(LogDirDescription::isCordoned)
+                .containsOnly(false);
+        assertThat(dirs.get(2).values())
+                .extracting(LogDirDescription::isCordoned)
+                .containsOnly(true);
+    }
+
+    @Test
+    void aReassignmentCanDisallowAnotherReplicationFactor() throws Exception {
+        admin.createTopics(List.of(new NewTopic("single", Map.of(0, List.of(1)))))
+                .all()
+                .get();
+        var move = Map.of(new TopicPartition("single", 0), Optional.of(new NewPartitionReassignment(List.of(1, 3))));
+        var options = new AlterPartitionReassignmentsOptions().allowReplicationFactorChange(false);
+
+        assertThatThrownBy(() ->
+                        admin.alterPartitionReassignments(move, options).all().get())
+                .hasCauseInstanceOf(InvalidReplicationFactorException.class)
+                .hasMessageContaining("from 1 to 2");
+    }
+
+    @Test
+    void theFeatureLevelIsAFinalizedFeature() throws Exception {
+        var features = admin.describeFeatures().featureMetadata().get().finalizedFeatures();
+
+        assertThat((int) features.get("flotilla.version").maxVersionLevel()).isEqualTo(FeatureRange.CURRENT.max());
+    }
+
+    @Test
+    void kafkaClientsManageManyAclsAndThoseOfTransactionalIds() throws Exception {
+        List<AclBinding> acls = IntStream.range(0, 1_001)
+                .mapToObj(i -> new AclBinding(
+                        new ResourcePattern(
+                                i == 0 ? ResourceType.TOPIC : ResourceType.TRANSACTIONAL_ID,
+                                "name",
+                                PatternType.LITERAL),
+                        new AccessControlEntry("User:" + i, "*", AclOperation.WRITE, AclPermissionType.ALLOW)))
+                .toList();
+
+        admin.createAcls(acls).all().get();
+
+        assertThat(admin.describeAcls(AclBindingFilter.ANY).values().get()).containsExactlyInAnyOrderElementsOf(acls);
+        assertThat(NODES.admin().security().describeAcls(AclFilter.ANY))
+                .as("released gRPC clients fail on an unknown resource type")
+                .hasSize(1);
+        assertThat(admin.deleteAcls(acls.stream().map(AclBinding::toFilter).toList())
+                        .all()
+                        .get())
+                .hasSameSizeAs(acls);
+    }
+
+    @Test
+    void aTransactionalRequestGetsAFatalError() throws Exception {
+        try (KafkaSocket socket = NODES.connect(1)) {
+            var response = socket.call(new EndTxnRequestData().setTransactionalId("tx"), 5, EndTxnResponseData.class);
+
+            assertThat(response.errorCode()).isEqualTo(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package io.flotilla.kafka.api;
+
+import io.flotilla.kafka.protocol.KafkaRequest;
+import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Rejects the requests of features that Flotilla lacks, as Kafka does for a disabled feature. They are advertised
+ * because franz-go takes a broker for the last Kafka version whose every API it lists: 0.10 without transactions.
+ */
+final class DisabledApisHandler {
+    private static final String NO_TRANSACTIONS = "Flotilla has no transactions";
+
+    private DisabledApisHandler() {}
+
+    static ApiMessage handle(KafkaRequest request) {
+        return switch (request.api()) {
+            case ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT ->
+                request.errorResponse(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, NO_TRANSACTIONS);
+            case DESCRIBE_TRANSACTIONS -> request.errorResponse(Errors.TRANSACTIONAL_ID_NOT_FOUND, NO_TRANSACTIONS);
+            case LIST_TRANSACTIONS -> new ListTransactionsResponseData();
+            case DESCRIBE_PRODUCERS ->
+                request.errorResponse(Errors.UNSUPPORTED_VERSION, "Flotilla does not describe producers");
+            default ->
+                request.errorResponse(Errors.DELEGATION_TOKEN_AUTH_DISABLED, "Flotilla has no delegation tokens");
+        };
+    }
+}
