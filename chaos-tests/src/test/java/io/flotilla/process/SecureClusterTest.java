@@ -36,10 +36,12 @@ import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.MetadataUtils;
+import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,6 +57,7 @@ import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.login.AppConfigurationEntry;
@@ -360,6 +363,29 @@ class SecureClusterTest {
 
         assertThatThrownBy(() -> stream.forEachRemaining(response -> {})).hasMessageContaining("revoked");
         assertThatThrownBy(() -> read(channel).next()).hasMessageContaining("UNAUTHENTICATED");
+    }
+
+    @Test
+    void deletingAUserEndsAnEventStreamWithAnErrorEvent() throws IOException {
+        require("curl --version");
+        createUser("tailing", AclOperation.READ, TOPIC);
+        String command = "curl -fsSN -m 60 --noproxy * -H Accept:text/event-stream --cacert %s -u tailing:%s"
+                + " https://%s/v1/topics/%s/records";
+        Process curl = new ProcessBuilder(
+                        command.formatted(ca(), SecureCluster.password("tailing"), CLUSTER.http(), TOPIC)
+                                .split(" "))
+                .redirectErrorStream(true)
+                .start();
+        try (BufferedReader events = curl.inputReader(StandardCharsets.UTF_8)) {
+            assertThat(events.readLine()).startsWith("id: ");
+
+            CLUSTER.admin().security().deleteUser("tailing");
+
+            assertThat(events.lines().collect(Collectors.joining("\n")))
+                    .containsPattern("event: error\ndata: [^\n]*revoked[^\n]*\n$");
+        } finally {
+            curl.destroyForcibly();
+        }
     }
 
     @Test
