@@ -99,6 +99,6 @@ final class WriteGuard {
                 .members(committed)
                 .filter(follower -> follower.heardWithin(session, nowNanos, contacts))
                 .count();
-        return heard + 1 < committed.isrSizeMin();
+        return Isolation.hearsTooFewFollowers(heard, committed.isr().size(), committed.isrSizeMin());
     }
 }

@@ -37,6 +37,18 @@ class LeadershipTest {
         assertThat(leader.mayWrite()).isEqualTo(WriteStatus.ISOLATED);
     }
 
+    @Test
+    void r13LeaderThatHearsNoFollowerIsIsolatedEvenWithMinIsrOne() {
+        var leader = leaderWith(isr(1, 2, 3), 1, 0).fetchedBy(2, 0).fetchedBy(3, 0);
+        assertThat(leader.after(SESSION_MS).mayWrite()).isEqualTo(WriteStatus.ISOLATED);
+        assertThat(leader.fetchedBy(2, 0).mayWrite()).isEqualTo(WriteStatus.WRITABLE);
+    }
+
+    @Test
+    void r13OnlyIsrMemberWithMinIsrOneIsNeverIsolated() {
+        assertThat(leaderWith(isr(1), 1, 0).after(SESSION_MS).mayWrite()).isEqualTo(WriteStatus.WRITABLE);
+    }
+
     // ---- R14 -----------------------------------------------------------------------------------------------------
 
     @Test

@@ -156,7 +156,7 @@ class LeaderReplicaTest {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var ack = partition.produce(Acks.ALL, 1);
         partition.fetchedBy(2, 1, EPOCH);
-        partition.after(3_000);
+        partition.after(1_500).controllerHeard().after(1_500);
         assertThat(partition.proposals.get(0).brokerIds()).containsExactly(1, 2);
         assertThat(ack.isSilent()).isTrue();
         partition.controllerAgrees();
@@ -207,6 +207,24 @@ class LeaderReplicaTest {
         assertThat(waiting.code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
         assertThat(partition.controllerHeard().consume(1, 0).get().highWatermark())
                 .isEqualTo(1);
+    }
+
+    @Test
+    void r13IsolatedLeaderFailsPendingAcksAsUnknown() {
+        var partition = PartitionFixture.synced().leads(1, 2, 3);
+        var ack = partition.produce(Acks.ALL, 1);
+        partition.after(3_100);
+        assertThat(ack.code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+        assertThat(ack.outcome()).isEqualTo(Outcome.UNKNOWN);
+    }
+
+    @Test
+    void r13PendingAcksSurviveTheLossOfTheControllerAlone() {
+        var partition = PartitionFixture.synced().leads(1, 2);
+        var ack = partition.produce(Acks.ALL, 1);
+        partition.after(2_000).fetchedBy(2, 0, EPOCH);
+        partition.after(2_000).fetchedBy(2, 1, EPOCH);
+        assertThat(ack.get().baseOffset()).isZero();
     }
 
     @Test

@@ -68,6 +68,13 @@ public final class PartitionErrors {
                 .withRetryAfterMs(SHORT_BACKOFF_MS);
     }
 
+    public FlotillaError isolatedAfterAppend() {
+        return FlotillaError.unknown(
+                ErrorCode.NOT_LEADER_OR_FOLLOWER,
+                "the leader of partition " + partition + " lost contact with the controller and with too many replicas"
+                        + " before the append was acknowledged; the records may or may not be committed");
+    }
+
     public FlotillaError draining() {
         return notApplied(
                         ErrorCode.NOT_LEADER_OR_FOLLOWER,

@@ -593,7 +593,8 @@ public final class LeaderReplica implements ReplicaRole {
     @Override
     public boolean onTick(long nowNanos) {
         acks.expire(nowNanos);
-        if (!fetches.isEmpty() && isIsolated()) {
+        if ((!acks.isEmpty() || !fetches.isEmpty()) && isIsolated()) {
+            acks.fail(context.errors().isolatedAfterAppend());
             fetches.failFrom(state.highWatermark(), context.errors().isolated());
         }
         fetches.expire(nowNanos, state.highWatermark(), state.leaderEpoch());
