@@ -37,9 +37,9 @@ public final class KafkaFixture extends LocalCluster<InProcessNode>
         }
     };
 
-    private KafkaFixture(int size, Map<String, String> overrides) {
+    private KafkaFixture(ClusterLayout layout, Map<String, String> overrides) {
         super(
-                ClusterLayout.combined(size),
+                layout,
                 Path.of("target", "fixtures", UUID.randomUUID().toString()).toAbsolutePath());
         for (int id : layout.ids()) {
             Map<String, String> properties = layout.properties(id, home(id), false);
@@ -63,7 +63,11 @@ public final class KafkaFixture extends LocalCluster<InProcessNode>
 
     /** @param overrides server keys for every node */
     public static KafkaFixture ofNodes(int size, Map<String, String> overrides) {
-        return new KafkaFixture(size, overrides);
+        return of(ClusterLayout.combined(size), overrides);
+    }
+
+    public static KafkaFixture of(ClusterLayout layout, Map<String, String> overrides) {
+        return new KafkaFixture(layout, overrides);
     }
 
     /** Starts all nodes and waits until they are ready. */
@@ -75,7 +79,7 @@ public final class KafkaFixture extends LocalCluster<InProcessNode>
                 .toList()
                 .forEach(CompletableFuture::join);
         layout.ids().forEach(this::awaitNodeReady);
-        awaitReady(nodes().size());
+        awaitReady(layout.brokers().size());
         return this;
     }
 

@@ -152,7 +152,8 @@ final class BrokerRole implements AutoCloseable {
                         config.autoCreateTopics(),
                         KafkaConfig.configTypes()),
                 services.clientPath,
-                new KafkaContext.Apis(services.ids, services.groups, services.admin, services.metadata),
+                new KafkaContext.Apis(
+                        services.ids, services.groups, services.admin, services.metadata, services.isolation),
                 services.revisions,
                 base.budget,
                 base.security.clients(),
@@ -243,6 +244,7 @@ final class BrokerRole implements AutoCloseable {
             LOG.info(
                     agreed ? "controlled shutdown succeeded" : "controlled shutdown did not complete; stopping anyway");
         }
+        network.drainKafkaConnections();
         broker.lifecycle().stop();
     }
 

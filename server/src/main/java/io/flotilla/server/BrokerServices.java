@@ -11,6 +11,7 @@ import io.flotilla.broker.api.data.ProducerIdSource;
 import io.flotilla.broker.api.data.RequestEvents;
 import io.flotilla.broker.api.data.StreamLimits;
 import io.flotilla.broker.api.group.GroupApi;
+import io.flotilla.broker.api.metadata.IsolationDetector;
 import io.flotilla.broker.api.metadata.MetadataApi;
 import io.flotilla.broker.api.metadata.WatchManager;
 import io.flotilla.broker.metadata.AppliedMetadata;
@@ -44,6 +45,7 @@ final class BrokerServices {
     private static final String INTERNAL = BrokerRegistration.INTERNAL_LISTENER;
 
     final MetadataApi metadata;
+    final IsolationDetector isolation;
     final AdminApi admin;
     final GroupApi groups;
     final TopicResolver topics;
@@ -93,6 +95,7 @@ final class BrokerServices {
                 applied::image, lookups.controllerRevision(), revisions::await, base.security.authorizer());
         long sessionNanos =
                 TimeUnit.MILLISECONDS.toNanos(base.config.replication().sessionTimeoutMs());
+        this.isolation = new IsolationDetector(base.config.nodeId(), sessionNanos, base.run, base.clock);
         GatewayContext gateway = new GatewayContext(
                 self,
                 applied::image, // base.image can lag behind revisions and watches

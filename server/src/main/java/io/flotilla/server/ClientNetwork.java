@@ -33,12 +33,16 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The limits and event loops of the client listener. The loops are its own, so that a flood of clients does not delay
  * heartbeats and replication. Closed by the broker, after the listener.
  */
 final class ClientNetwork implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientNetwork.class);
     private static final long STALL_CHECK_MS = 250;
     private static final long HANDSHAKE_SECONDS = 30;
 
@@ -48,6 +52,9 @@ final class ClientNetwork implements AutoCloseable {
     /** Without it the kernel queues megabytes for each client that does not read, and then throttles all sockets. */
     private static final long SOCKET_UNSENT_BYTES_MAX = 256 << 10;
 
+    /** Longer than a slow follower can delay an acknowledgement with the default replica.lag.time.max.ms. */
+    private static final long DRAIN_MS_MAX = 5_000;
+
     private final NetworkConfig config;
     private final NodeSecurity security;
     private final ClientTransport transport;
@@ -55,6 +62,9 @@ final class ClientNetwork implements AutoCloseable {
     private final EventLoopGroup acceptor = eventLoops("client-acceptor", 1);
     private final EventLoopGroup workers =
             eventLoops("client-network", Runtime.getRuntime().availableProcessors());
+
+    /** Set once the listener is configured. */
+    private volatile @Nullable KafkaAcceptor kafkaAcceptor;
 
     ClientNetwork(NetworkConfig config, MemoryBudget budget, Executor readers, Clock clock, NodeSecurity security) {
         this.security = security;
@@ -83,7 +93,8 @@ final class ClientNetwork implements AutoCloseable {
 
     NettyServerBuilder configure(
             NettyServerBuilder builder, List<ServerServiceDefinition> services, KafkaContext kafka) {
-        KafkaAcceptor kafkaClients = new KafkaAcceptor(kafka, config.idleMs());
+        KafkaAcceptor kafkaClients = new KafkaAcceptor(kafka, config.idleMs(), config.reauthMs());
+        kafkaAcceptor = kafkaClients;
         kafka.converters().execute(CodecPreloader::run);
         if (Epoll.isAvailable()) {
             builder.withChildOption(EpollChannelOption.TCP_NOTSENT_LOWAT, SOCKET_UNSENT_BYTES_MAX);
@@ -118,6 +129,19 @@ final class ClientNetwork implements AutoCloseable {
             }
         });
         return socket;
+    }
+
+    /** Runs before the listener closes, because gRPC would close Kafka connections at once. */
+    void drainKafkaConnections() {
+        KafkaAcceptor kafkaClients = kafkaAcceptor;
+        try {
+            int open = kafkaClients == null ? 0 : kafkaClients.drain(DRAIN_MS_MAX);
+            if (open > 0) {
+                LOG.warn("Closing {} Kafka connections that did not drain within {} ms", open, DRAIN_MS_MAX);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     void disconnectAll() {

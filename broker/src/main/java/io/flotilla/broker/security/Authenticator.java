@@ -238,7 +238,8 @@ public final class Authenticator {
         TokenVerifier.Claims claims = tokens.filter(any -> mechanisms().contains(OAUTHBEARER))
                 .orElseThrow(() -> failed("this listener accepts no tokens; see sasl.oauthbearer.jwks.endpoint.url"))
                 .verify(token);
-        return new Identity(Acl.USER + claims.subject(), () -> clock.wallMs() < claims.expiresAtMs());
+        return new Identity(
+                Acl.USER + claims.subject(), () -> clock.wallMs() < claims.expiresAtMs(), claims.expiresAtMs());
     }
 
     /** Does not name the user, in whose place people type passwords. */

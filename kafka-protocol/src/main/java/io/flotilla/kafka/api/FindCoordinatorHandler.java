@@ -62,19 +62,25 @@ record FindCoordinatorHandler(KafkaContext context, Errors unsupported) {
                                 caller)
                         .handle((found, failure) -> failure == null
                                 ? found.getCoordinatorsList().stream()
-                                        .map(FindCoordinatorHandler::coordinator)
+                                        .map(this::coordinator)
                                         .toList()
                                 : chunk.stream()
                                         .map(key -> failed(key, KafkaErrors.of(failure)))
                                         .toList()));
     }
 
-    private static Coordinator coordinator(GroupCoordinator found) {
+    private Coordinator coordinator(GroupCoordinator found) {
         if (found.hasError()) {
             return failed(found.getGroup(), KafkaErrors.of(found.getError()));
         }
         if (found.getEndpoint().isEmpty()) {
             return failed(found.getGroup(), Errors.COORDINATOR_NOT_AVAILABLE, "the coordinator is not registered");
+        }
+        if (context.apis().isolation().isIsolatedCoordinator(context.image(), found.getGroup())) {
+            return failed(
+                    found.getGroup(),
+                    Errors.COORDINATOR_NOT_AVAILABLE,
+                    "this broker has lost contact with the cluster; another broker may be the coordinator now");
         }
         Endpoint endpoint = Endpoint.parse(found.getEndpoint());
         return new Coordinator()

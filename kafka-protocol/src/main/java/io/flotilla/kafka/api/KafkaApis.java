@@ -35,6 +35,7 @@ public final class KafkaApis {
     private final ProduceHandler produce;
     private final FetchApi fetch;
     private final FetchRotation rotation = new FetchRotation();
+    private final StaleMetadataFilter staleMetadata;
 
     /** Clients that are not Kafka's own send another name, or none. */
     private boolean javaClient;
@@ -45,6 +46,12 @@ public final class KafkaApis {
         this.loop = loop;
         this.produce = new ProduceHandler(context, memory);
         this.fetch = new FetchApi(context.data());
+        this.staleMetadata = new StaleMetadataFilter(context);
+    }
+
+    /** Whether the client was sent to other brokers. Older librdkafka leaves only once the connection closes. */
+    public boolean hasRedirected() {
+        return staleMetadata.hasRedirected();
     }
 
     /** Starts a request. The previous one must have been submitted. */
@@ -55,7 +62,9 @@ public final class KafkaApis {
             case LIST_OFFSETS -> PendingResponse.of(new LogOffsetsHandler(context).listOffsets(request, caller));
             case OFFSET_FOR_LEADER_EPOCH ->
                 PendingResponse.of(new LogOffsetsHandler(context).epochEnds(request, caller));
-            case METADATA -> PendingResponse.of(new MetadataHandler(context).metadata(request, caller));
+            case METADATA ->
+                PendingResponse.of(
+                        new MetadataHandler(context).metadata(request, caller).thenApply(staleMetadata::apply));
             case DESCRIBE_CLUSTER -> PendingResponse.of(new MetadataHandler(context).describeCluster(request, caller));
             case FIND_COORDINATOR ->
                 PendingResponse.of(new FindCoordinatorHandler(context, noTransactions()).handle(request, caller));

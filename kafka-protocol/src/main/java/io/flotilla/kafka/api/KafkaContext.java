@@ -6,6 +6,7 @@ import io.flotilla.broker.api.admin.AdminApi;
 import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.ProducerIdSource;
 import io.flotilla.broker.api.group.GroupApi;
+import io.flotilla.broker.api.metadata.IsolationDetector;
 import io.flotilla.broker.api.metadata.MetadataApi;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
@@ -47,7 +48,12 @@ public record KafkaContext(
             int brokerId, boolean recompress, boolean autoCreateTopics, Map<String, ConfigType> configTypes) {}
 
     /** The request layer, besides the data path. */
-    public record Apis(ProducerIdSource producerIds, GroupApi groups, AdminApi admin, MetadataApi metadata) {}
+    public record Apis(
+            ProducerIdSource producerIds,
+            GroupApi groups,
+            AdminApi admin,
+            MetadataApi metadata,
+            IsolationDetector isolation) {}
 
     /** Logs a warning that quotes client input. */
     public void warn(String message) {

@@ -2,7 +2,11 @@ package io.flotilla.kafka.rpc;
 
 import io.flotilla.kafka.api.KafkaContext;
 import io.netty.channel.Channel;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.timeout.IdleStateHandler;
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -10,11 +14,18 @@ import java.util.function.Consumer;
 public final class KafkaAcceptor implements Consumer<Channel> {
     private final KafkaContext context;
     private final long idleMs;
+    private final long reauthMs;
+    private final ChannelGroup channels = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
+    private volatile boolean draining;
 
-    /** @param idleMs a connection without a request for this long is closed; negative for never */
-    public KafkaAcceptor(KafkaContext context, long idleMs) {
+    /**
+     * @param idleMs a connection without a request for this long is closed; negative for never
+     * @param reauthMs the longest lifetime of a SASL session; 0 for no limit but a token's expiry
+     */
+    public KafkaAcceptor(KafkaContext context, long idleMs, long reauthMs) {
         this.context = context;
         this.idleMs = idleMs;
+        this.reauthMs = reauthMs;
     }
 
     /** Adds handlers at the end of the pipeline. Runs on the channel's event loop. */
@@ -23,6 +34,28 @@ public final class KafkaAcceptor implements Consumer<Channel> {
         if (idleMs > 0) {
             channel.pipeline().addLast(new IdleStateHandler(true, 0, 0, idleMs, TimeUnit.MILLISECONDS));
         }
-        channel.pipeline().addLast(new KafkaConnection(context, channel));
+        channel.pipeline().addLast(new KafkaConnection(context, channel, reauthMs));
+        channels.add(channel);
+        if (draining) {
+            var unused = channel.close();
+        }
+    }
+
+    /**
+     * Stops taking requests, and waits until every connection has sent its pending responses and closed.
+     *
+     * @return the number of connections that are still open after the timeout
+     */
+    public int drain(long timeoutMs) throws InterruptedException {
+        draining = true;
+        var closed = new CountDownLatch(1);
+        for (Channel channel : channels) {
+            KafkaConnection connection = channel.pipeline().get(KafkaConnection.class);
+            if (connection != null) { // null once the channel has closed
+                connection.shutDown();
+            }
+        }
+        channels.newCloseFuture().addListener(all -> closed.countDown());
+        return closed.await(timeoutMs, TimeUnit.MILLISECONDS) ? 0 : channels.size();
     }
 }

@@ -45,6 +45,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,6 +54,9 @@ import org.slf4j.LoggerFactory;
 /**
  * One Kafka client's connection. Responses leave in request order. Consecutive produce requests overlap, so that they
  * share an fsync; any other request waits for those before it. Confined to the event loop.
+ *
+ * <p>Unless the socket fails or memory is short, the connection drains before it closes. A producer resends a request
+ * whose response was dropped, and without idempotence that duplicates its records.
  */
 final class KafkaConnection extends ChannelDuplexHandler {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
@@ -65,7 +69,12 @@ final class KafkaConnection extends ChannelDuplexHandler {
     private static final Set<SupportedApi> PUBLIC_APIS =
             EnumSet.of(SupportedApi.API_VERSIONS, SupportedApi.SASL_HANDSHAKE, SupportedApi.SASL_AUTHENTICATE);
 
+    /** These can wait for minutes, and a retry duplicates nothing, so a shutdown does not wait for them. */
+    private static final Set<SupportedApi> LONG_POLLS =
+            EnumSet.of(SupportedApi.FETCH, SupportedApi.JOIN_GROUP, SupportedApi.SYNC_GROUP);
+
     private final Channel channel;
+    private final LingeringClose closer;
     private final KafkaContext broker;
     private final MemoryBudget.Connection memory;
 
@@ -90,6 +99,10 @@ final class KafkaConnection extends ChannelDuplexHandler {
     private boolean lastWasProduce;
     private @Nullable Future<?> unmuteTimer;
     private int unsentResponses;
+
+    /** No further request starts, and the connection closes after the last response. */
+    private boolean draining;
+
     private boolean closed;
     private String clientId = "";
 
@@ -102,20 +115,34 @@ final class KafkaConnection extends ChannelDuplexHandler {
             int chargedBytes,
             CompletableFuture<Optional<ApiMessage>> response) {}
 
-    KafkaConnection(KafkaContext context, Channel channel) {
+    KafkaConnection(KafkaContext context, Channel channel, long reauthMs) {
         this.channel = channel;
+        this.closer = new LingeringClose(channel, context.data().clock());
         this.broker = context;
         this.memory = context.budget().connect(reason -> execute(() -> evict(reason)));
         this.account = memory.openAccount();
         this.frames = new FrameReader(channel.alloc(), memory, () -> execute(this::advance));
         this.host = ClientSecurity.host(channel);
-        this.session = new SaslSession(context.security(), channel);
+        this.session =
+                new SaslSession(context.security(), channel, context.data().clock(), reauthMs);
         this.apis = new KafkaApis(context, channel.eventLoop(), account);
+    }
+
+    /** Closes the connection once the requests that have started have their responses. Any thread. */
+    void shutDown() {
+        execute(() -> {
+            draining = true;
+            Header oldest = inFlight.isEmpty() ? null : inFlight.element().header();
+            if (oldest != null && LONG_POLLS.contains(oldest.api())) {
+                cancelInFlight();
+            }
+            advance();
+        });
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object read) {
-        if (closed) {
+        if (closed || draining) {
             ReferenceCountUtil.release(read);
             return;
         }
@@ -146,7 +173,8 @@ final class KafkaConnection extends ChannelDuplexHandler {
             LOG.debug("Lost the connection of Kafka client {}", channel.remoteAddress(), cause);
             var unused = channel.close();
         } else {
-            fail(cause);
+            logFailure(cause);
+            close();
         }
     }
 
@@ -162,16 +190,23 @@ final class KafkaConnection extends ChannelDuplexHandler {
         }
         try {
             sendResponses();
-            if (session.hasFailed() && inFlight.isEmpty()) {
-                close();
-                return;
-            }
-            startRequests();
-            if (channel.isActive()) {
-                channel.config().setAutoRead(!frames.hasBacklog());
-            }
         } catch (RuntimeException e) {
-            fail(e instanceof CompletionException ? Objects.requireNonNullElse(e.getCause(), e) : e);
+            logFailure(e);
+            draining = true;
+            cancelInFlight(); // their responses cannot follow a missing one
+        }
+        draining |= session.hasFailed() || apis.hasRedirected();
+        try {
+            startRequests();
+        } catch (RuntimeException e) {
+            logFailure(e);
+            draining = true;
+        }
+        if (draining && inFlight.isEmpty()) {
+            release();
+            closer.start();
+        } else if (channel.isActive()) {
+            channel.config().setAutoRead(draining || !frames.hasBacklog());
         }
     }
 
@@ -233,6 +268,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
     /** A frame behind a long poll would hold its reservation for as long as the client likes. */
     private boolean mayReadNextFrame() {
         return !submitting
+                && !draining
                 && (!channel.isActive()
                         || (channel.isWritable()
                                 && !muted
@@ -310,7 +346,11 @@ final class KafkaConnection extends ChannelDuplexHandler {
         if (caller != null && response instanceof ProduceResponseData produced) {
             produced.setThrottleTimeMs(millis(quotas.delayNanos(caller, QuotaKey.Type.PRODUCER_BYTE_RATE)));
         } else if (caller != null && response instanceof FetchResponseData fetched) {
-            session.principal(); // a long poll may outlast the credentials
+            if (session.hasExpired()) { // during a long poll; the client fetches again once it has authenticated
+                fetched.responses().stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .forEach(partition -> partition.setRecords(MemoryRecords.EMPTY));
+            }
             long bytes = fetched.responses().stream()
                     .flatMap(topic -> topic.partitions().stream())
                     .mapToLong(FetchResponse::recordsSize)
@@ -368,6 +408,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
         }
         account.charge(bytes);
         channel.write(frame).addListener(written -> {
+            closer.onWritten();
             account.release(bytes);
             account.resetStallTimer(--unsentResponses > 0);
         });
@@ -377,24 +418,24 @@ final class KafkaConnection extends ChannelDuplexHandler {
         if (channel.isOpen()) {
             channel.config().setOption(ChannelOption.SO_LINGER, 0); // frees the kernel's buffers too
         }
-        closeWithWarning("the node reached network.memory.max.bytes and " + reason);
+        warnClosing("the node reached network.memory.max.bytes and " + reason);
+        close();
     }
 
-    private void fail(Throwable cause) {
+    private void logFailure(Throwable failure) {
+        Throwable cause = failure instanceof CompletionException
+                ? Objects.requireNonNullElse(failure.getCause(), failure)
+                : failure;
         if (cause instanceof InvalidFrameException || cause instanceof FlotillaException) {
-            closeWithWarning(String.valueOf(cause.getMessage()));
-            return;
-        }
-        if (!(cause instanceof RejectedExecutionException)) { // the broker is shutting down
+            warnClosing(String.valueOf(cause.getMessage()));
+        } else if (!(cause instanceof RejectedExecutionException)) { // the broker is shutting down
             LOG.error("Failed to handle a request of Kafka client {}", channel.remoteAddress(), cause);
         }
-        close();
     }
 
-    private void closeWithWarning(String reason) {
+    private void warnClosing(String reason) {
         broker.warn("Closing the connection of Kafka client '" + Ascii.truncate(clientId, CLIENT_ID_CHARS_MAX, "...")
                 + "' at " + channel.remoteAddress() + ": " + reason);
-        close();
     }
 
     private void cancelInFlight() {
@@ -405,6 +446,11 @@ final class KafkaConnection extends ChannelDuplexHandler {
     }
 
     private void close() {
+        release();
+        var unused = channel.close();
+    }
+
+    private void release() {
         if (closed) {
             return;
         }
@@ -419,7 +465,6 @@ final class KafkaConnection extends ChannelDuplexHandler {
             next.release();
             next = null;
         }
-        var unused = channel.close();
     }
 
     /** Any thread. */

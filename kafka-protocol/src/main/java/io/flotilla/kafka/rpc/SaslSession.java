@@ -8,11 +8,13 @@ import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.Acl;
+import io.flotilla.model.time.Clock;
 import io.netty.channel.Channel;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
@@ -22,17 +24,30 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.oauthbearer.internals.OAuthBearerClientInitialResponse;
 import org.jspecify.annotations.Nullable;
 
-/** Who a Kafka connection is: its certificate, or the result of its SASL exchange. One request at a time. */
+/**
+ * Who a Kafka connection is: its certificate, or the result of its SASL exchange. A session that has a lifetime can be
+ * renewed by another exchange (KIP-368). One request at a time.
+ */
 final class SaslSession {
     private final ClientSecurity security;
     private final Channel channel;
+    private final Clock clock;
+    private final long lifetimeMsMax;
     private String mechanism = "";
     private boolean rawTokens;
     private @Nullable ScramExchange scram;
     private volatile @Nullable Identity identity;
     private volatile boolean failed;
 
-    SaslSession(ClientSecurity security, Channel channel) {
+    /** Set once the client has been given a session lifetime. Re-authentication must prove the same principal. */
+    private volatile @Nullable Lifetime lifetime;
+
+    private record Lifetime(String principal, long startNanos, long millis) {}
+
+    /** @param lifetimeMsMax connections.max.reauth.ms; 0 for no limit but the token's */
+    SaslSession(ClientSecurity security, Channel channel, Clock clock, long lifetimeMsMax) {
+        this.clock = clock;
+        this.lifetimeMsMax = lifetimeMsMax;
         this.security = security;
         this.channel = channel;
     }
@@ -53,6 +68,15 @@ final class SaslSession {
         return failed;
     }
 
+    /** Whether the credentials have expired or were revoked, or the session has outlived its lifetime. */
+    boolean hasExpired() {
+        Identity known = identity;
+        Lifetime limit = lifetime;
+        return (known != null && !known.isValid())
+                || (limit != null
+                        && TimeUnit.NANOSECONDS.toMillis(clock.nanos() - limit.startNanos()) > limit.millis());
+    }
+
     /** Throws a FlotillaException if the client has not authenticated, or no longer is. */
     String principal() {
         Identity known = identity;
@@ -64,7 +88,7 @@ final class SaslSession {
                     .ofConnection(ClientSecurity.session(channel), ClientSecurity.host(channel));
             identity = known;
         }
-        if (!known.isValid()) {
+        if (hasExpired()) {
             throw FlotillaError.notApplied(ErrorCode.NETWORK_EXCEPTION, Identity.EXPIRED)
                     .exception();
         }
@@ -75,12 +99,19 @@ final class SaslSession {
         List<String> enabled = security.mechanisms(channel);
         var response = new SaslHandshakeResponseData().setMechanisms(enabled);
         String wanted = request.body(SaslHandshakeRequestData.class).mechanism();
-        if (identity != null || !mechanism.isEmpty() || enabled.isEmpty()) {
+        boolean renewing = identity != null && lifetime != null;
+        if (!renewing && (identity != null || !mechanism.isEmpty() || enabled.isEmpty())) {
             return response.setErrorCode(Errors.ILLEGAL_SASL_STATE.code());
+        }
+        if (renewing && !wanted.equals(mechanism)) {
+            failed = true;
+            return response.setMechanisms(List.of(mechanism)).setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
         }
         if (!enabled.contains(wanted)) {
             return response.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
         }
+        identity = null;
+        scram = null;
         mechanism = wanted;
         rawTokens = request.version() == 0;
         return response;
@@ -97,7 +128,9 @@ final class SaslSession {
                 .attempt(ClientSecurity.host(channel), () -> evaluate(token))
                 .handle((challenge, failure) -> {
                     if (failure == null) {
-                        return response.setAuthBytes(challenge);
+                        Lifetime granted = identity == null ? null : lifetime;
+                        return response.setAuthBytes(challenge)
+                                .setSessionLifetimeMs(granted == null ? 0 : granted.millis());
                     }
                     FlotillaError error = KafkaErrors.of(failure);
                     if (error.code().retriable() || rawTokens) {
@@ -138,6 +171,15 @@ final class SaslSession {
     private byte[] complete(Identity proved, String authorizationId) {
         if (!authorizationId.isEmpty() && !proved.principal().equals(Acl.USER + authorizationId)) {
             throw Authenticator.failed("the authorization id differs from the user");
+        }
+        Lifetime previous = lifetime;
+        if (previous != null && !previous.principal().equals(proved.principal())) {
+            throw Authenticator.failed("re-authentication cannot change the principal; open a new connection");
+        }
+        if (lifetimeMsMax > 0 || proved.expiresAtMs() != Identity.NEVER) {
+            long millis = Math.max(1, proved.expiresAtMs() - clock.wallMs()); // 0 would mean unlimited
+            lifetime = new Lifetime(
+                    proved.principal(), clock.nanos(), lifetimeMsMax > 0 ? Math.min(millis, lifetimeMsMax) : millis);
         }
         identity = proved;
         return new byte[0];

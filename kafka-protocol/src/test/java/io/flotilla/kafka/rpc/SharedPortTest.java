@@ -77,7 +77,7 @@ class SharedPortTest {
                         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                         List.of(),
                         List.of(),
-                        new KafkaAcceptor(context, idleMs))
+                        new KafkaAcceptor(context, idleMs, 0))
                 .handshakeTimeout(3, TimeUnit.SECONDS)
                 .build()
                 .start();

@@ -19,7 +19,7 @@ final class ForeignKeys {
 
     private static final Pattern SECURITY = Pattern.compile("(ssl|sasl|security|authorizer|principal|delegation\\.token"
             + "|listener\\.name|password\\.encoder)\\..*|super\\.users|allow\\.everyone\\.if\\.no\\.acl\\.found"
-            + "|.*\\.policy\\.class\\.name|connections\\.max\\.reauth\\.ms");
+            + "|.*\\.policy\\.class\\.name");
 
     /** Without effect, by the reason. */
     private static final Map<String, String> IGNORED = Map.of(

@@ -9,8 +9,10 @@ import io.netty.util.internal.PlatformDependent;
  * @param connectionsMax 0 to derive it from the descriptor limit and the memory
  * @param idleMs a connection without a call for this long is closed; negative for never
  * @param stallMs a client that makes no progress for this long is evicted if memory is short
+ * @param reauthMs the longest lifetime of a Kafka client's SASL session; 0 for no limit but a token's expiry
  */
-public record NetworkConfig(long memoryBytes, int connectionsMax, int connectionsPerIpMax, long idleMs, int stallMs) {
+public record NetworkConfig(
+        long memoryBytes, int connectionsMax, int connectionsPerIpMax, long idleMs, int stallMs, long reauthMs) {
     /** Leaves room for the largest request beside the others. */
     static final long MEMORY_BYTES_MIN = 64L << 20;
 
@@ -25,7 +27,8 @@ public record NetworkConfig(long memoryBytes, int connectionsMax, int connection
                 properties.text(ServerKey.MAX_CONNECTIONS).isEmpty() ? 0 : properties.number(ServerKey.MAX_CONNECTIONS),
                 properties.number(ServerKey.MAX_CONNECTIONS_PER_IP),
                 properties.longNumber(ServerKey.CONNECTIONS_MAX_IDLE_MS),
-                properties.number(ServerKey.CONNECTIONS_MAX_STALL_MS));
+                properties.number(ServerKey.CONNECTIONS_MAX_STALL_MS),
+                properties.longNumber(ServerKey.CONNECTIONS_MAX_REAUTH_MS));
     }
 
     public long effectiveMemoryBytes() {

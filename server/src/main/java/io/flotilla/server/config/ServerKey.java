@@ -152,6 +152,11 @@ public enum ServerKey {
             "600000",
             ValueCheck.positiveOrUnlimited(Long.MAX_VALUE),
             "idle time after which a client connection with no request is closed; -1 for never"),
+    CONNECTIONS_MAX_REAUTH_MS(
+            "connections.max.reauth.ms",
+            "0",
+            ValueCheck.between(0, Long.MAX_VALUE),
+            "time after which a Kafka client must repeat its SASL login; 0 for only when its token expires"),
     CONNECTIONS_MAX_STALL_MS(
             "connections.max.stall.ms",
             "10000",

@@ -1,0 +1,63 @@
+package io.flotilla.broker.api.metadata;
+
+import io.flotilla.broker.coordinator.OffsetsPartitions;
+import io.flotilla.broker.isr.Isolation;
+import io.flotilla.broker.isr.LastContactTimes;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.time.Clock;
+
+/**
+ * Tells where this broker's metadata may be stale because it has lost contact with the cluster (R13). Thread-safe; does
+ * not wait for the partition loops.
+ *
+ * @param sessionNanos broker.session.timeout.ms
+ */
+public record IsolationDetector(int brokerId, long sessionNanos, LastContactTimes contacts, Clock clock) {
+    /** While this is false, so are the other checks. */
+    public boolean isControllerSilent() {
+        return isOlder(contacts.controllerHeardAtNanos(), sessionNanos);
+    }
+
+    /** Whether the metadata names this broker as the partition's leader, but it may have been replaced. */
+    public boolean isIsolatedLeader(MetadataImage image, String topicName, int partitionNumber) {
+        TopicImage topic = image.topics().named(topicName).orElse(null);
+        PartitionState partition =
+                topic == null ? null : topic.partition(partitionNumber).orElse(null);
+        if (topic == null || partition == null || partition.leader() != brokerId || !isControllerSilent()) {
+            return false;
+        }
+        return Isolation.hearsTooFewFollowers(
+                partition.isr().stream().filter(this::hearsFollower).count(),
+                partition.isr().size(),
+                topic.settings().minInsyncReplicas(partition.replicationFactor()));
+    }
+
+    /** The same for the partition of __consumer_offsets that holds the group. */
+    public boolean isIsolatedCoordinator(MetadataImage image, String group) {
+        return image.topics()
+                .named(InternalTopics.CONSUMER_OFFSETS)
+                .filter(offsets -> isIsolatedLeader(
+                        image,
+                        offsets.name(),
+                        OffsetsPartitions.partitionOf(
+                                group, offsets.partitions().size())))
+                .isPresent();
+    }
+
+    /** Whether no broker replicates from this one, and the controller has been silent for longer than a failover. */
+    public boolean hearsNoNode(MetadataImage image) {
+        return isOlder(contacts.controllerHeardAtNanos(), 2 * sessionNanos)
+                && image.brokers().all().stream().noneMatch(broker -> hearsFollower(broker.brokerId()));
+    }
+
+    private boolean hearsFollower(int id) {
+        return id != brokerId && !isOlder(contacts.replicaHeardAtNanos(id), sessionNanos);
+    }
+
+    private boolean isOlder(long atNanos, long ageNanos) {
+        return atNanos == Long.MIN_VALUE || clock.nanos() - atNanos >= ageNanos;
+    }
+}

@@ -1,0 +1,119 @@
+package io.flotilla.conformance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.NewTopic;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.testkit.internal.Await;
+import io.flotilla.testkit.internal.ClusterLayout;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What a broker tells Kafka clients after it has lost first the controller and then its peer. */
+class KafkaIsolationTest {
+    private static final int CONTROLLER = 1;
+    private static final List<Integer> BROKERS = List.of(2, 3);
+    private static final Duration SESSION = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final int METADATA_VERSION = 12;
+
+    @RegisterExtension
+    static final KafkaFixture CLUSTER = KafkaFixture.of(
+            new ClusterLayout(List.of(CONTROLLER), List.of(CONTROLLER), BROKERS, false),
+            Map.of("controlled.shutdown.enable", "false"));
+
+    @Test
+    void aBrokerRedirectsClientsOnlyFromPartitionsThatItCannotServe() throws IOException {
+        CLUSTER.createOffsetsTopic();
+        CLUSTER.createTopic(new NewTopic("replicated", 2, 2));
+        CLUSTER.createTopic(new NewTopic("unreplicated", 2, 1));
+        CLUSTER.awaitFullIsr();
+        int broker = CLUSTER.leader(InternalTopics.CONSUMER_OFFSETS, 0);
+        int peer = BROKERS.get(1 - BROKERS.indexOf(broker));
+        int writer = CLUSTER.leader("replicated", 0);
+
+        CLUSTER.node(CONTROLLER).shutDown();
+        long endNanos =
+                System.nanoTime() + SESSION.multipliedBy(2).plusMillis(500).toNanos();
+        Await.until("the controller has been silent for two sessions", TIMEOUT, () -> {
+            assertThat(leaders(metadata(broker, "replicated"))).containsExactlyInAnyOrder(broker, peer);
+            assertThat(brokers(metadata(broker, "replicated"))).isEqualTo(BROKERS);
+            return System.nanoTime() - endNanos > 0;
+        });
+        assertThat(produce(writer, "replicated")).isEqualTo(Errors.NONE);
+        assertThat(findCoordinator(broker).nodeId()).isEqualTo(broker);
+
+        CLUSTER.node(peer).shutDown();
+        Await.until(
+                "the partition has no leader",
+                TIMEOUT,
+                () -> leaders(metadata(broker, "replicated")).contains(-1));
+        try (KafkaSocket socket = CLUSTER.connect(broker)) {
+            MetadataResponseData redirect =
+                    socket.call(KafkaRequests.metadata("replicated"), METADATA_VERSION, MetadataResponseData.class);
+            assertThat(leaders(redirect)).containsExactlyInAnyOrder(-1, peer);
+            assertThat(brokers(redirect)).containsExactly(peer);
+            assertThat(redirect.controllerId()).isEqualTo(peer);
+            assertThat(socket.awaitClosed()).isZero();
+        }
+        assertThat(findCoordinator(broker).errorCode()).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE.code());
+
+        assertThat(leaders(metadata(broker, "unreplicated"))).containsExactlyInAnyOrder(broker, peer);
+        assertThat(brokers(metadata(broker, "unreplicated"))).isEqualTo(BROKERS);
+        var ofAdminClient = new MetadataRequestData().setTopics(List.of());
+        assertThat(brokers(call(broker, ofAdminClient, METADATA_VERSION, MetadataResponseData.class)))
+                .isEqualTo(BROKERS);
+    }
+
+    private static MetadataResponseData metadata(int broker, String topic) {
+        return call(broker, KafkaRequests.metadata(topic), METADATA_VERSION, MetadataResponseData.class);
+    }
+
+    private static FindCoordinatorResponseData findCoordinator(int broker) {
+        return call(broker, KafkaRequests.findCoordinator("readers", 3), 3, FindCoordinatorResponseData.class);
+    }
+
+    private static Errors produce(int broker, String topic) {
+        var request = KafkaRequests.produce(topic, -1, KafkaRequests.records(CompressionType.NONE, 1));
+        return Errors.forCode(call(broker, request, 9, ProduceResponseData.class)
+                .responses()
+                .iterator()
+                .next()
+                .partitionResponses()
+                .get(0)
+                .errorCode());
+    }
+
+    private static <R extends ApiMessage> R call(int broker, ApiMessage request, int version, Class<R> type) {
+        try (KafkaSocket socket = CLUSTER.connect(broker)) {
+            return socket.call(request, version, type);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static List<Integer> brokers(MetadataResponseData response) {
+        return response.brokers().stream().map(MetadataResponseBroker::nodeId).toList();
+    }
+
+    private static List<Integer> leaders(MetadataResponseData response) {
+        return response.topics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .map(MetadataResponsePartition::leaderId)
+                .toList();
+    }
+}

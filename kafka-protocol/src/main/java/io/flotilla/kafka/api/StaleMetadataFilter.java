@@ -1,0 +1,58 @@
+package io.flotilla.kafka.api;
+
+import io.flotilla.broker.api.metadata.IsolationDetector;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Sends the client of an isolated broker to the other brokers (R13). A client keeps refreshing its metadata over a
+ * connection that works, so an error is not enough: the broker leaves itself out of the broker list. One per
+ * connection; thread-safe.
+ */
+final class StaleMetadataFilter {
+    private final KafkaContext context;
+    private volatile boolean redirected;
+
+    StaleMetadataFilter(KafkaContext context) {
+        this.context = context;
+    }
+
+    /** Whether a response has left this broker out. */
+    boolean hasRedirected() {
+        return redirected;
+    }
+
+    /** The broker stays listed if it still leads a partition of the response, or if the response has no topics. */
+    MetadataResponseData apply(MetadataResponseData response) {
+        IsolationDetector isolation = context.apis().isolation();
+        if (response.topics().isEmpty() || !isolation.isControllerSilent()) {
+            return response;
+        }
+        MetadataImage image = context.image();
+        boolean isolated = false;
+        boolean leads = false;
+        for (MetadataResponseTopic topic : response.topics()) {
+            for (MetadataResponsePartition partition : topic.partitions()) {
+                if (partition.leaderId() != context.brokerId()) {
+                    continue;
+                }
+                if (isolation.isIsolatedLeader(image, topic.name(), partition.partitionIndex())) {
+                    partition.setLeaderId(PartitionState.NO_LEADER).setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
+                    isolated = true;
+                } else {
+                    leads = true;
+                }
+            }
+        }
+        if (!leads && response.brokers().size() > 1 && (isolated || isolation.hearsNoNode(image))) {
+            response.brokers().removeIf(broker -> broker.nodeId() == context.brokerId());
+            response.setControllerId(response.brokers().iterator().next().nodeId());
+            redirected = true;
+        }
+        return response;
+    }
+}

@@ -1,0 +1,150 @@
+package io.flotilla.kafka.rpc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.broker.network.ClientSecurity;
+import io.flotilla.broker.security.Authenticator;
+import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.security.ClientQuotas;
+import io.flotilla.broker.security.Identity;
+import io.flotilla.broker.security.TokenVerifier;
+import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.time.Clock;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.SslHandler;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.RequestUtils;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Session lifetimes and re-authentication (KIP-368). A token here is "user.expiresAtMs". */
+class SaslSessionTest {
+    private static final String BEARER = Authenticator.OAUTHBEARER;
+
+    private final EmbeddedChannel channel = new EmbeddedChannel();
+    private long nowMs = 1_000;
+
+    @AfterEach
+    void closeChannel() {
+        channel.finishAndReleaseAll();
+    }
+
+    @Test
+    void aSessionLastsUntilItsTokenExpires() throws Exception {
+        SaslSession session = session(0);
+        assertThat(logIn(session, "alice.5000").sessionLifetimeMs()).isEqualTo(4_000);
+
+        nowMs = 5_000;
+        assertThatThrownBy(session::principal).hasMessageContaining(Identity.EXPIRED);
+    }
+
+    @Test
+    void maxReauthMsShortensASession() throws Exception {
+        SaslSession session = session(500);
+        assertThat(logIn(session, "alice.5000").sessionLifetimeMs()).isEqualTo(500);
+
+        nowMs += 500;
+        assertThat(session.principal()).isEqualTo("User:alice");
+        nowMs++;
+        assertThatThrownBy(session::principal).hasMessageContaining(Identity.EXPIRED);
+    }
+
+    @Test
+    void anExpiredSessionIsRenewedWithANewToken() throws Exception {
+        SaslSession session = session(0);
+        logIn(session, "alice.5000");
+
+        nowMs = 6_000;
+        assertThat(logIn(session, "alice.9000").sessionLifetimeMs()).isEqualTo(3_000);
+        assertThat(session.principal()).isEqualTo("User:alice");
+    }
+
+    @Test
+    void noRequestIsServedDuringReauthentication() throws Exception {
+        SaslSession session = session(0);
+        logIn(session, "alice.5000");
+
+        assertThat(handshake(session, BEARER)).isEqualTo(Errors.NONE);
+        assertThatThrownBy(session::principal).hasMessageContaining("not complete");
+    }
+
+    @Test
+    void reauthenticationCannotChangeThePrincipal() throws Exception {
+        SaslSession session = session(0);
+        logIn(session, "alice.5000");
+
+        assertThat(logIn(session, "bob.9000").errorCode()).isEqualTo(Errors.SASL_AUTHENTICATION_FAILED.code());
+        assertThat(session.hasFailed()).isTrue();
+    }
+
+    @Test
+    void reauthenticationCannotChangeTheMechanism() throws Exception {
+        SaslSession session = session(0);
+        logIn(session, "alice.5000");
+
+        assertThat(handshake(session, Authenticator.PLAIN)).isEqualTo(Errors.UNSUPPORTED_SASL_MECHANISM);
+        assertThat(session.hasFailed()).isTrue();
+    }
+
+    private SaslSession session(long reauthMs) throws NoSuchAlgorithmException {
+        Clock clock = new Clock() {
+            @Override
+            public long nanos() {
+                return TimeUnit.MILLISECONDS.toNanos(nowMs);
+            }
+
+            @Override
+            public long wallMs() {
+                return nowMs;
+            }
+        };
+        TokenVerifier tokens = token -> {
+            int dot = token.indexOf('.');
+            return new TokenVerifier.Claims(token.substring(0, dot), Long.parseLong(token.substring(dot + 1)));
+        };
+        var authenticator = new Authenticator(
+                new Authenticator.Settings(true, List.of(BEARER, Authenticator.PLAIN)),
+                () -> Optional.of(MetadataImage.EMPTY),
+                Authorizer.DISABLED,
+                Optional.of(tokens),
+                Runnable::run,
+                clock);
+        SSLEngine tls = SSLContext.getDefault().createSSLEngine();
+        tls.setUseClientMode(false);
+        channel.pipeline().addLast(new SslHandler(tls));
+        var security = new ClientSecurity(authenticator, Authorizer.DISABLED, new ClientQuotas(Optional::empty, clock));
+        return new SaslSession(security, channel, clock, reauthMs);
+    }
+
+    private static SaslAuthenticateResponseData logIn(SaslSession session, String token) {
+        assertThat(handshake(session, BEARER)).isEqualTo(Errors.NONE);
+        return session.authenticate(("n,,\1auth=Bearer " + token + "\1\1").getBytes(UTF_8))
+                .join();
+    }
+
+    private static Errors handshake(SaslSession session, String mechanism) {
+        short version = 1;
+        var header = new RequestHeaderData()
+                .setRequestApiKey(ApiKeys.SASL_HANDSHAKE.id)
+                .setRequestApiVersion(version);
+        KafkaRequest request = KafkaRequest.decode(RequestUtils.serialize(
+                header,
+                ApiKeys.SASL_HANDSHAKE.requestHeaderVersion(version),
+                new SaslHandshakeRequestData().setMechanism(mechanism),
+                version));
+        return Errors.forCode(session.handshake(request).errorCode());
+    }
+}
