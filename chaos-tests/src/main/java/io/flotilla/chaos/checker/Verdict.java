@@ -73,7 +73,9 @@ public record Verdict(
         OptionalLong longest = availability.faults().stream()
                 .filter(window -> window.fault().survivable())
                 .flatMapToLong(window -> availability.lanes().stream()
-                        .filter(lane -> lane.workload() == Workload.PRODUCER || lane.workload() == Workload.PUBLISH)
+                        .filter(lane -> lane.workload() == Workload.PRODUCER
+                                || lane.workload() == Workload.PUBLISH
+                                || lane.workload() == Workload.KAFKA_PRODUCER)
                         .mapToLong(lane -> availability.outageNanos(window, lane)))
                 .max();
         if (longest.isEmpty()) {

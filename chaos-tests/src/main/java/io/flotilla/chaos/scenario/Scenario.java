@@ -31,7 +31,12 @@ public enum Scenario {
     KILL_LEADER("kill -9 the leader of a partition repeatedly", new Kill(PARTITION_LEADER)),
     KILL_CONTROLLER("kill -9 the active controller repeatedly", new Kill(ACTIVE_CONTROLLER)),
     KILL_COORDINATOR("kill -9 a group coordinator repeatedly", new Kill(GROUP_COORDINATOR)),
-    KAFKA_CLIENTS("kill -9 a partition leader repeatedly, under Kafka's Java client", new Kill(PARTITION_LEADER)),
+    KAFKA_CLIENTS(
+            "cut a partition leader off from the other nodes, under Kafka's Java client with its defaults",
+            new NetworkPartition(PARTITION_LEADER, Shape.PEERS)),
+    KAFKA_KILL_LEADER(
+            "kill -9 a partition leader repeatedly, under Kafka's Java client with short connect timeouts",
+            new Kill(PARTITION_LEADER)),
     PAUSE_LEADER("suspend a partition leader", new Pause(PARTITION_LEADER)),
     PAUSE_CONTROLLER("suspend the active controller", new Pause(ACTIVE_CONTROLLER)),
     ISOLATE_LEADER(
@@ -124,7 +129,7 @@ public enum Scenario {
             case PAUSE_CONTROLLER, ISOLATE_CONTROLLER, HUNG_DISK_CONTROLLER -> atLeast(replicas, faults, 0, moves);
             case KILL_COORDINATOR, ISOLATE_COORDINATOR, PARTIAL_PARTITION, POWER_LOSS, RANDOM_MIX ->
                 atLeast(replicas, faults, 0, 0);
-            case LOW_DISK, FULL_DISK, CORRUPT_SEGMENT, KAFKA_CLIENTS ->
+            case LOW_DISK, FULL_DISK, CORRUPT_SEGMENT, KAFKA_CLIENTS, KAFKA_KILL_LEADER ->
                 atLeast(replicas, faults, moves, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);
             case POWER_LOSS_REPLICATED -> atLeast(replicas, faults, 0, 0, Rule.LOSS_EXPECTED);
             case REASSIGNMENT ->

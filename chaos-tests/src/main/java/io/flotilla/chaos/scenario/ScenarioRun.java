@@ -151,8 +151,15 @@ public final class ScenarioRun {
         if (scenario == Scenario.ROLLING_UPGRADE) {
             // The release has no Publish or Consume API.
             arguments.add("--workloads=producer,consumer,reread,group");
-        } else if (scenario == Scenario.KAFKA_CLIENTS) {
+        } else if (scenario == Scenario.KAFKA_CLIENTS || scenario == Scenario.KAFKA_KILL_LEADER) {
             arguments.add("--workloads=kafka_producer,kafka_group,consumer");
+        }
+        if (scenario == Scenario.KAFKA_KILL_LEADER) {
+            // A killed container's address drops packets. With the default 10 to 30 s per attempt, the client can spend
+            // over a minute connecting to it, without asking another broker for metadata; see docs/kafka-clients.md.
+            arguments.add("--kafka-config=socket.connection.setup.timeout.ms=1000");
+            arguments.add("--kafka-config=socket.connection.setup.timeout.max.ms=2000");
+            arguments.add("--kafka-config=reconnect.backoff.ms=500");
         }
         return arguments;
     }

@@ -30,20 +30,11 @@ final class KafkaWorkloads {
     private static final int BURST_MAX = 6;
     private static final int PAUSE_MS = 200;
 
-    /**
-     * A killed container's address drops packets. With the default 10 to 30 s per attempt, the client can spend over a
-     * minute connecting to it, without asking another broker for metadata; see docs/kafka-clients.md.
-     */
-    private static final Map<String, String> FAST_FAILOVER = Map.of(
-            "socket.connection.setup.timeout.ms", "1000",
-            "socket.connection.setup.timeout.max.ms", "2000",
-            "reconnect.backoff.ms", "500");
-
     private KafkaWorkloads() {}
 
     /** Sends bursts to one partition until the load ends. */
-    static void produce(Load load, TopicPartition partition, SplittableRandom random) {
-        Map<String, Object> config = new HashMap<>(load.config(FAST_FAILOVER));
+    static void produce(Load load, Map<String, String> overrides, TopicPartition partition, SplittableRandom random) {
+        Map<String, Object> config = new HashMap<>(load.config(overrides));
         try (var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
             int process = load.newProcess(Workload.KAFKA_PRODUCER);
             while (!load.isEnding()) {
@@ -81,10 +72,10 @@ final class KafkaWorkloads {
     }
 
     /** Runs one member of a classic group until the load ends. */
-    static void consume(Load load) {
+    static void consume(Load load, Map<String, String> overrides) {
         Map<String, Object> config = new HashMap<>(load.config(Map.of(
                 "group.id", load.topic() + "-kafka", "enable.auto.commit", "false", "auto.offset.reset", "earliest")));
-        config.putAll(FAST_FAILOVER);
+        config.putAll(overrides);
         try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             var member = new Member(load, load.newProcess(Workload.KAFKA_GROUP), consumer);
             consumer.subscribe(List.of(load.topic()), member);

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine;
@@ -91,6 +92,12 @@ public final class WorkloadCommand implements Callable<Integer> {
             paramLabel = "NAME",
             description = "any of ${COMPLETION-CANDIDATES}; default: all but Kafka's")
     private Set<Workload> workloads = EnumSet.range(Workload.PRODUCER, Workload.CONSUME);
+
+    @Option(
+            names = "--kafka-config",
+            paramLabel = "KEY=VALUE",
+            description = "a setting of Kafka's clients; repeatable")
+    private Map<String, String> kafkaConfig = new TreeMap<>();
 
     private final Clock clock = new SystemClock();
     private final List<Thread> clients = new ArrayList<>();
@@ -174,8 +181,11 @@ public final class WorkloadCommand implements Callable<Integer> {
             case PUBLISH ->
                 start(name, new GrpcPublisher(load, brokers, load.partitions().get(index), random));
             case KAFKA_PRODUCER ->
-                start(name, () -> KafkaWorkloads.produce(load, load.partitions().get(index), random));
-            case KAFKA_GROUP -> start(name, () -> KafkaWorkloads.consume(load));
+                start(
+                        name,
+                        () -> KafkaWorkloads.produce(
+                                load, kafkaConfig, load.partitions().get(index), random));
+            case KAFKA_GROUP -> start(name, () -> KafkaWorkloads.consume(load, kafkaConfig));
             case CONSUME -> start(name, () -> GrpcConsumer.run(load, brokers, index, index == 0, random));
         }
     }
