@@ -84,6 +84,13 @@ groups:
         annotations:
           summary: "A broker lags behind the metadata"
           runbook: docs/recovery.md#stalled-disk-or-unreachable-broker
+      - alert: FlotillaClockNotTrusted
+        expr: flotilla_clock_expiry_paused > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} has jumped or other brokers do not confirm it; nothing expires there"
+          runbook: docs/monitoring.md#wrong-clock
       - alert: FlotillaConsumerLag
         expr: flotilla_consumer_group_lag_seconds > 900
         for: 10m

@@ -3,6 +3,7 @@ package io.flotilla.server;
 import io.flotilla.broker.api.data.StreamLimits;
 import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.metadata.WatchManager;
+import io.flotilla.broker.clock.PeerClockPoller;
 import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.log.disk.DiskProbe;
 import io.flotilla.broker.log.scrub.ReplicaComparator;
@@ -50,6 +51,7 @@ public final class Broker {
     private final AppliedMetadata applied;
     private final BrokerLifecycle lifecycle;
     private final MetadataFollower follower;
+    private final PeerClockPoller peerClocks;
 
     /**
      * @param probes one per log directory, polled by the caller
@@ -70,6 +72,8 @@ public final class Broker {
         this.groups = new GroupEngine(base, groupSettings);
         this.watch = new WatchManager(base.ports.metadataLoop(), this::controllerId);
         StaticConfigs statics = new StaticConfigs(config);
+        this.peerClocks = new PeerClockPoller(
+                config.nodeId(), base.ports.incarnation(), base.clock, base.peers, base.ports.metadataLoop());
         this.applied = new AppliedMetadata(
                 base.ports.metadataLoop(),
                 List.of(
@@ -79,7 +83,8 @@ public final class Broker {
                         watch,
                         base.run,
                         statics,
-                        groups.offsetsTopicGrower()),
+                        groups.offsetsTopicGrower(),
+                        peerClocks),
                 statics.forBroker());
         long sessionNanos = TimeUnit.MILLISECONDS.toNanos(config.replication().sessionTimeoutMs());
         HealthReporter health =
@@ -112,6 +117,7 @@ public final class Broker {
     /** Stops the coordinator and the partitions; completes when they no longer use the logs. */
     public CompletionStage<Void> stop() {
         follower.stop();
+        peerClocks.stop();
         groups.stop();
         return engine.stop();
     }

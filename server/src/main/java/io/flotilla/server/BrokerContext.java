@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.clock.BrokerClock;
 import io.flotilla.broker.metadata.GrpcChannels;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.peer.GrpcPeerClient;
@@ -10,7 +11,6 @@ import io.flotilla.broker.replica.ReplicaRegistry;
 import io.flotilla.broker.verification.ScrubVerifier;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
-import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.metrics.BrokerTraffic;
 import io.flotilla.server.security.NodeSecurity;
@@ -22,7 +22,7 @@ public final class BrokerContext {
     private static final long CONTROLLER_TIMEOUT_MS = 2_000;
 
     final NodeConfig config;
-    final Clock clock;
+    final BrokerClock clock;
     final BrokerPorts ports;
     final NodeSecurity security;
     final BrokerIncarnation run = new BrokerIncarnation();
@@ -39,7 +39,7 @@ public final class BrokerContext {
         this.security = security;
         this.config = config;
         this.ports = ports;
-        this.clock = ports.clock();
+        this.clock = new BrokerClock(ports.clock(), config.clock());
         this.traffic = new BrokerTraffic(clock);
         this.budget = new MemoryBudget(
                 config.network().effectiveMemoryBytes(), config.network().stallMs(), clock);
@@ -48,6 +48,10 @@ public final class BrokerContext {
                 channels, new ActiveController(controllers()), config.nodeId(), CONTROLLER_TIMEOUT_MS);
         this.peers = new GrpcPeerClient(channels, clock);
         this.copies = new ScrubVerifier(config.nodeId(), peers, image, registry::find);
+    }
+
+    public BrokerClock clock() {
+        return clock;
     }
 
     public MemoryBudget budget() {

@@ -11,6 +11,7 @@ import io.flotilla.server.config.KafkaConfig;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.http.Health;
 import io.flotilla.server.http.api.Backend;
+import io.flotilla.server.metrics.ClockMetrics;
 import io.flotilla.server.metrics.GroupLagMetrics;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.ReplicaMetrics;
@@ -188,6 +189,7 @@ final class BrokerRole implements AutoCloseable {
                 network.metrics(broker.watch),
                 new ReplicaMetrics(base.config.nodeId(), base.image, base.registry, broker.engine::queued),
                 directories.metrics(),
+                new ClockMetrics(base.clock),
                 broker.groups.metrics(),
                 new GroupLagMetrics(broker.groups.lags()));
     }

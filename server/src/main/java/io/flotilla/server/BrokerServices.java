@@ -115,7 +115,7 @@ final class BrokerServices {
         this.internal = List.of(
                 replication(base, engine, path(base, lookups, rpc, INTERNAL, base.traffic.ofFollowers())),
                 coordinator.internal(engine.admission()),
-                new ProbeService(base.config.nodeId(), base.ports.incarnation()).bindService(),
+                new ProbeService(base.config.nodeId(), base.ports.incarnation(), base.ports.clock()).bindService(),
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
                 forwardedGroups);
     }

@@ -371,9 +371,14 @@ final class CoordinatorShard implements LoopMember {
 
     /** Whatever was decided is part of the state already: its records go to the log, and the rest waits for them. */
     private <R> void enqueue(Decision<R> decision, ResultCallback<R> reply) {
+        enqueue(decision, reply, "requested by a client, or the topic was deleted");
+    }
+
+    private <R> void enqueue(Decision<R> decision, ResultCallback<R> reply, String deletionCause) {
         queue.add(decision.records(), new DeferredEvent() {
             @Override
             public void complete() {
+                decision.deletions().forEach(deletion -> logDeletion(deletion, deletionCause));
                 if (decision.result() instanceof Accepted<R> given) {
                     reply.onResult(given.value());
                 } else if (decision.result() instanceof Rejected<R> refused) {
@@ -391,8 +396,20 @@ final class CoordinatorShard implements LoopMember {
         context.loop().markDirty(this);
     }
 
+    private static void logDeletion(Decision.Deletion deletion, String cause) {
+        if (deletion.wholeGroup()) {
+            LOG.info(
+                    "Deleted group '{}' and its {} committed offsets: {}", deletion.group(), deletion.offsets(), cause);
+        } else {
+            LOG.info("Deleted {} committed offsets of group '{}': {}", deletion.offsets(), deletion.group(), cause);
+        }
+    }
+
     private EventTime now() {
-        return new EventTime(context.clock().nanos(), context.clock().wallMs());
+        return new EventTime(
+                context.clock().nanos(),
+                context.clock().wallMs(),
+                context.clock().expiryMs());
     }
 
     // ---- turns ---------------------------------------------------------------------------------------------------
@@ -403,7 +420,7 @@ final class CoordinatorShard implements LoopMember {
             return;
         }
         if (isDue(nowNanos)) {
-            enqueue(core.tick(now()), new NoReply());
+            enqueue(core.tick(now()), new NoReply(), "expired");
             if (isDue(nowNanos)) { // more than one turn's work
                 context.loop().execute(() -> context.loop().markDirty(this));
             }

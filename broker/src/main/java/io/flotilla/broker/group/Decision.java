@@ -11,12 +11,21 @@ import java.util.List;
  * @param records to append; none where nothing changes
  * @param result for whoever asked
  * @param notifications for members, in order
+ * @param deletions what the records delete, for the broker's log
  */
-public record Decision<R>(List<GroupRecord> records, Result<R> result, List<MemberNotification> notifications) {
+public record Decision<R>(
+        List<GroupRecord> records, Result<R> result, List<MemberNotification> notifications, List<Deletion> deletions) {
     public Decision {
         records = List.copyOf(records);
         notifications = List.copyOf(notifications);
+        deletions = List.copyOf(deletions);
     }
+
+    /**
+     * @param offsets how many of the group's committed offsets are deleted
+     * @param wholeGroup whether nothing of the group is left
+     */
+    public record Deletion(String group, int offsets, boolean wholeGroup) {}
 
     /** An answer, or why there is none. */
     public sealed interface Result<R> {}

@@ -4,12 +4,16 @@ import io.flotilla.broker.group.Decision.Nothing;
 import io.flotilla.model.error.FlotillaError;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Builds a {@link Decision}. Each added change is applied to the state immediately and becomes one of its records. */
 final class DecisionBuilder {
     private final Groups groups;
     private final List<GroupRecord> records = new ArrayList<>();
     private final List<MemberNotification> pushes = new ArrayList<>();
+    /** The groups that lost offsets or all their state, with the number of offsets. */
+    private final Map<String, Integer> deletedOffsets = new TreeMap<>();
 
     DecisionBuilder(Groups groups) {
         this.groups = groups;
@@ -18,6 +22,11 @@ final class DecisionBuilder {
     void add(StateChange change) {
         groups.apply(change);
         records.add(GroupRecordSerde.encode(change));
+        if (change instanceof StateChange.Offset offset && offset.value() == null) {
+            deletedOffsets.merge(change.group(), 1, Integer::sum);
+        } else if (groups.named(change.group()) == null) {
+            deletedOffsets.putIfAbsent(change.group(), 0);
+        }
     }
 
     void push(MemberNotification push) {
@@ -30,7 +39,10 @@ final class DecisionBuilder {
     }
 
     <R> Decision<R> build(R answer) {
-        return new Decision<>(records, new Decision.Accepted<>(answer), pushes);
+        List<Decision.Deletion> deletions = new ArrayList<>();
+        deletedOffsets.forEach(
+                (group, count) -> deletions.add(new Decision.Deletion(group, count, groups.named(group) == null)));
+        return new Decision<>(records, new Decision.Accepted<>(answer), pushes, deletions);
     }
 
     Decision<Nothing> done() {
@@ -38,11 +50,11 @@ final class DecisionBuilder {
     }
 
     static <R> Decision<R> reject(FlotillaError error) {
-        return new Decision<>(List.of(), new Decision.Rejected<>(error), List.of());
+        return new Decision<>(List.of(), new Decision.Rejected<>(error), List.of(), List.of());
     }
 
     /** An answer that changes nothing. */
     static <R> Decision<R> readOnly(R answer) {
-        return new Decision<>(List.of(), new Decision.Accepted<>(answer), List.of());
+        return new Decision<>(List.of(), new Decision.Accepted<>(answer), List.of(), List.of());
     }
 }

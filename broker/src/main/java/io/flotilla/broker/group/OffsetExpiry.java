@@ -36,7 +36,7 @@ final class OffsetExpiry {
                 return;
             }
             if (!group.isActive()) {
-                expire(group, now.wallMs() - context.settings().offsetsRetentionMs(), builder);
+                expire(group, now.expiryMs() - context.settings().offsetsRetentionMs(), builder);
             }
             lookedAt = group.name();
         }

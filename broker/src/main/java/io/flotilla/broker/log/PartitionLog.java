@@ -72,6 +72,10 @@ public final class PartitionLog {
         return config.timestamps();
     }
 
+    public RetentionPolicy retention() {
+        return config.retention();
+    }
+
     /** The log start offset that retention calls for; unchanged for a compact-only topic. Any thread. */
     public long retentionStartOffset(long highWatermark, long nowMs) {
         var limits = config;

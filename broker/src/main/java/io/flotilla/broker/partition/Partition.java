@@ -358,7 +358,7 @@ public final class Partition implements FollowerPartition {
             log().view().loadAppendTimes(context.services().clock().wallMs());
             if (log().retentionStartOffset(
                                     seen.highWatermark(),
-                                    context.services().clock().wallMs())
+                                    context.services().clock().expiryMs())
                     > seen.logStart()) {
                 dispatch(ReplicaRole::deleteOldSegments);
             }

@@ -26,9 +26,12 @@ import io.flotilla.proto.internal.v1.MeasureLagRequest;
 import io.flotilla.proto.internal.v1.MeasureLagResponse;
 import io.flotilla.proto.internal.v1.MoveLogsRequest;
 import io.flotilla.proto.internal.v1.MoveLogsResponse;
+import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.flotilla.proto.internal.v1.TrimReplicaRequest;
 import io.flotilla.proto.internal.v1.TrimReplicaResponse;
+import io.flotilla.proto.internal.v1.WhoAreYouRequest;
+import io.flotilla.proto.internal.v1.WhoAreYouResponse;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.AbstractStub;
@@ -90,6 +93,12 @@ public final class GrpcPeerClient implements PeerClient {
     @Override
     public CompletableFuture<CoordinateResponse> coordinate(Target target, CoordinateRequest request) {
         return send(target, CoordinationServiceGrpc::newFutureStub, stub -> stub.coordinate(request));
+    }
+
+    @Override
+    public CompletableFuture<WhoAreYouResponse> whoAreYou(Target target) {
+        return send(
+                target, ProbeServiceGrpc::newFutureStub, stub -> stub.whoAreYou(WhoAreYouRequest.getDefaultInstance()));
     }
 
     private <S extends AbstractStub<S>, R> CompletableFuture<R> send(

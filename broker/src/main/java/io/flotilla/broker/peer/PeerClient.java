@@ -18,6 +18,7 @@ import io.flotilla.proto.internal.v1.MoveLogsRequest;
 import io.flotilla.proto.internal.v1.MoveLogsResponse;
 import io.flotilla.proto.internal.v1.TrimReplicaRequest;
 import io.flotilla.proto.internal.v1.TrimReplicaResponse;
+import io.flotilla.proto.internal.v1.WhoAreYouResponse;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -43,6 +44,8 @@ public interface PeerClient {
     CompletableFuture<MeasureLagResponse> measureLag(Target target, MeasureLagRequest request);
 
     CompletableFuture<CoordinateResponse> coordinate(Target target, CoordinateRequest request);
+
+    CompletableFuture<WhoAreYouResponse> whoAreYou(Target target);
 
     /** The time until the caller's deadline: at least 1 ms, and 5 minutes if it has none. */
     long remainingMs(CallContext caller);

@@ -370,6 +370,10 @@ public final class LogManager {
             }
             try {
                 directory.delete(held);
+                held.forEach(id -> LOG.info(
+                        "Deleted the log of partition {} in {}: its topic was deleted or its replica was reassigned",
+                        id,
+                        directory.name()));
             } catch (DiskException e) {
                 LOG.error(
                         "Failed to delete {} logs in {}, including partition {}, and the directory is"

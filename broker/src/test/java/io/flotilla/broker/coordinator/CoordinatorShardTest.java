@@ -2,9 +2,11 @@ package io.flotilla.broker.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.clock.CapturedLog;
 import io.flotilla.broker.coordinator.ShardStory.Member;
 import io.flotilla.broker.group.Decision;
 import io.flotilla.broker.group.FetchedOffset;
+import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.group.OffsetResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -95,6 +97,21 @@ class CoordinatorShardTest {
     }
 
     // ---- showing -------------------------------------------------------------------------------------------------
+
+    @Test
+    void aClockJumpExpiresNoOffsetsAndTheirLaterExpiryIsLogged() {
+        GroupSettings settings = GroupSettings.defaults();
+        assertCommitted(story.begun().commits(7));
+
+        story.clock.jumpMs(2 * settings.offsetsRetentionMs());
+        story.clock.passMs(settings.offsetsRetentionCheckIntervalMs());
+        assertThat(story.after(100).fetches().result()).hasSize(1);
+
+        story.clock.passMs(settings.offsetsRetentionMs());
+        assertThat(CapturedLog.during(CoordinatorShard.class, () -> story.after(100)))
+                .containsExactly("[INFO] Deleted group 'billing' and its 1 committed offsets: expired");
+        assertThat(story.fetches().result()).isEmpty();
+    }
 
     @Test
     void aCommitIsAcknowledgedOnceItIsCommitted() {

@@ -340,6 +340,13 @@ class AppendTest {
                         .get()
                         .duplicate())
                 .isTrue();
+        partition.clock.jumpMs(2 * RestartableLog.PRODUCER_EXPIRATION_MS);
+        assertThat(partition
+                        .produce(Acks.ALL, TestBatches.idempotent(producersMax, 0, 1))
+                        .code())
+                .as("a clock jump expires no producer")
+                .isEqualTo(ErrorCode.OVERLOADED);
+        partition.clock.jumpMs(-2 * RestartableLog.PRODUCER_EXPIRATION_MS);
         partition.after(RestartableLog.PRODUCER_EXPIRATION_MS);
         assertThat(partition
                         .produce(Acks.ALL, TestBatches.idempotent(producersMax, 0, 1))

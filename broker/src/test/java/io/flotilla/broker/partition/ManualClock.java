@@ -6,6 +6,7 @@ import io.flotilla.model.time.Clock;
 final class ManualClock implements Clock {
     private static final long MS = 1_000_000L;
     private long nanos = 5_000 * MS;
+    private long untrustedMs;
 
     @Override
     public long nanos() {
@@ -14,7 +15,17 @@ final class ManualClock implements Clock {
 
     @Override
     public long wallMs() {
+        return expiryMs() + untrustedMs;
+    }
+
+    @Override
+    public long expiryMs() {
         return 1_700_000_000_000L + nanos / MS;
+    }
+
+    /** Moves the wall clock but not the expiry time, like a broker clock that has detected a jump. */
+    void jumpMs(long ms) {
+        untrustedMs += ms;
     }
 
     void passNanos(long span) {

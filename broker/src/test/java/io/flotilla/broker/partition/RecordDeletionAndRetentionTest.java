@@ -3,6 +3,8 @@ package io.flotilla.broker.partition;
 import static io.flotilla.broker.partition.PartitionFixture.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.clock.CapturedLog;
+import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.partition.request.Acks;
 import io.flotilla.broker.partition.request.DeleteRecordsParams;
@@ -238,6 +240,33 @@ class RecordDeletionAndRetentionTest {
         follower.clock.passMs(WEEK_MS + 10_000);
         follower.partition.deleteOldSegments();
         assertThat(follower.settle().status().logStart()).isZero();
+    }
+
+    @Test
+    void aClockJumpExpiresNoRecordsButSizeRetentionContinues() {
+        var partition = leader();
+        partition.clock.jumpMs(2 * WEEK_MS);
+        partition.partition.deleteOldSegments();
+        assertThat(partition.settle().status().logStart()).isZero();
+
+        partition.partition.configure(
+                new PartitionTopicConfig(Durability.SYNCED, 1_000, LogSettings.of(Map.of("retention.bytes", "0"))));
+        partition.settle().partition.deleteOldSegments();
+        assertThat(partition.settle().status().logStart()).isEqualTo(3);
+    }
+
+    @Test
+    void aDeletionIsLoggedOnceWithItsOffsetsAndCause() {
+        var partition = leader();
+        partition.clock.passMs(WEEK_MS + 10_000);
+
+        var lines = CapturedLog.during(PartitionContext.class, () -> {
+            partition.partition.deleteOldSegments();
+            partition.settle().partition.deleteOldSegments();
+            partition.settle();
+        });
+
+        assertThat(lines).singleElement().asString().contains("offsets 0 to 2", "retention.ms=" + WEEK_MS);
     }
 
     @Test

@@ -7,4 +7,12 @@ public interface Clock {
 
     /** Milliseconds since the Unix epoch; may jump; for timestamps that people read. */
     long wallMs();
+
+    /**
+     * The time that decides whether stored data has expired, in milliseconds since the Unix epoch. A clock that has
+     * reason to doubt {@link #wallMs} returns an earlier time.
+     */
+    default long expiryMs() {
+        return wallMs();
+    }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.server.config;
 
+import io.flotilla.broker.clock.BrokerClock;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.Durability;
@@ -38,6 +39,7 @@ public record NodeConfig(
         Quorum quorum,
         Storage storage,
         Replication replication,
+        BrokerClock.Settings clock,
         TopicDefaults topicDefaults,
         Balancing balancing,
         Groups groups,
@@ -207,6 +209,9 @@ public record NodeConfig(
                         properties.number(ServerKey.BROKER_SESSION_TIMEOUT_MS),
                         properties.number(ServerKey.BROKER_HEARTBEAT_INTERVAL_MS),
                         properties.flag(ServerKey.CONTROLLED_SHUTDOWN_ENABLE)),
+                new BrokerClock.Settings(
+                        properties.number(ServerKey.BROKER_CLOCK_SKEW_MAX_MS),
+                        properties.number(ServerKey.BROKER_CLOCK_SETTLE_MS)),
                 topicDefaults(properties),
                 new Balancing(
                         properties.flag(ServerKey.AUTO_LEADER_REBALANCE_ENABLE),

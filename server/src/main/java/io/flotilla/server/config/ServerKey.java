@@ -380,6 +380,16 @@ public enum ServerKey {
             "3000",
             ValueCheck.between(500, 600_000),
             "a broker that sends no heartbeat for this long is fenced"),
+    BROKER_CLOCK_SKEW_MAX_MS(
+            "broker.clock.skew.max.ms",
+            "60000",
+            ValueCheck.between(5_000, Integer.MAX_VALUE),
+            "nothing expires on a broker whose clock jumps, or differs from the other brokers', by more than this"),
+    BROKER_CLOCK_SETTLE_MS(
+            "broker.clock.settle.ms",
+            "1800000",
+            ValueCheck.between(0, Integer.MAX_VALUE),
+            "how long nothing expires after a clock jump, or after a start while all other brokers are down"),
     BROKER_HEARTBEAT_INTERVAL_MS(
             "broker.heartbeat.interval.ms",
             "500",

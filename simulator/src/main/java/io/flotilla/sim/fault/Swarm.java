@@ -64,7 +64,8 @@ public final class Swarm {
             new Aside(new DeposedLeader(), "deposed leaders", 4, 25_000),
             new Aside(new StalledFlush(), "stalled flushes 68", 8, 4_000),
             new Aside(new UnheardRun(), "unheard runs", 2, 6_000),
-            new Aside(new ChangedUser(), "users", 8, 8_000));
+            new Aside(new ChangedUser(), "users", 8, 8_000),
+            new Aside(new WrongClock(), "wrong clocks", 4, 30_000));
 
     private final Site site;
     private final Random random;

@@ -325,7 +325,7 @@ public final class Node implements NodeView {
         return random;
     }
 
-    long skewMs() {
+    public long skewMs() {
         return skewMs;
     }
 

@@ -27,6 +27,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.CommandResult;
 import io.flotilla.server.Broker;
@@ -63,6 +64,9 @@ public final class NodeRunWiring {
     private static final long STOP_NANOS_MAX = 10 * World.SECOND;
     private static final int INDEX_INTERVAL_BYTES = 512;
     private static final long DELETE_DELAY_MS = 8_000;
+    private static final long RETENTION_CHECK_NANOS = 2 * World.SECOND;
+    /** Far longer than a run, so only a wrong clock can expire a record. */
+    private static final long RETENTION_MS = 86_400_000;
 
     /** Name of the rule that nobody finds fault with a disk that has none. */
     static final String SOUND_DISK = "SoundDisk";
@@ -133,8 +137,7 @@ public final class NodeRunWiring {
                                     INDEX_INTERVAL_BYTES,
                                     ProducerLimits.DEFAULT,
                                     LogConfig.DEFAULT.segmentMs(),
-                                    new RetentionPolicy(
-                                            RetentionPolicy.UNLIMITED, RetentionPolicy.UNLIMITED, DELETE_DELAY_MS)),
+                                    new RetentionPolicy(RETENTION_MS, RetentionPolicy.UNLIMITED, DELETE_DELAY_MS)),
                             around.settings().freeBytesMin()),
                     drive.flushExecutor(new TaskThread(process, node.delays()::syncNanos)),
                     cause -> onFailure(drive, cause)));
@@ -169,11 +172,16 @@ public final class NodeRunWiring {
         List<ServerServiceDefinition> client = new ArrayList<>(streamMemory.intercept(made.clientServices()));
         client.add(around.network().wire().apiCalls().serve(made.groupApi()));
         around.network().wire().listen(Node.clientEndpoint(node.id()), process, client);
-        scheduleMaintenance(made);
+        scheduleMaintenance(made, context.clock());
         made.start();
     }
 
-    private void scheduleMaintenance(Broker made) {
+    private void scheduleMaintenance(Broker made, Clock clock) {
+        new TaskThread(process).every(RETENTION_CHECK_NANOS, () -> {
+            if (!stopping) {
+                made.registry().all().forEach(Partition::deleteOldSegments);
+            }
+        });
         new TaskThread(process).every(CHECKPOINT_NANOS, this::checkpoint);
         new TaskThread(process)
                 .every(
@@ -183,7 +191,7 @@ public final class NodeRunWiring {
             directories.forEach(directory -> scrub(directory, made.replicaComparator()));
         }
         if (around.settings().cleans()) {
-            clean();
+            clean(clock);
         }
     }
 
@@ -303,8 +311,8 @@ public final class NodeRunWiring {
     }
 
     /** As often as there is something new, so that a run has many cleanings, and crashes in the middle of some. */
-    private void clean() {
-        LogCleaner cleaner = new LogCleaner(directories, KEY_BYTES, bytes -> !stopping, process.clock());
+    private void clean(Clock clock) {
+        LogCleaner cleaner = new LogCleaner(directories, KEY_BYTES, bytes -> !stopping, clock);
         new TaskThread(process).every(CLEANING_NANOS, () -> {
             if (!stopping) {
                 node.cleaned(cleaner.cleanDirtyLogs());

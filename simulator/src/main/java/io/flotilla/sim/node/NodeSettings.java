@@ -69,6 +69,7 @@ public record NodeSettings(
                         "CLIENT://" + Node.clientEndpoint(id) + ",INTERNAL://" + Node.internalEndpoint(id)),
                 Map.entry("controller.quorum.bootstrap.servers", controllers),
                 Map.entry("log.dirs", "unused"),
+                Map.entry("broker.clock.skew.max.ms", "3600000"), // so that offsets expire despite small jumps
                 Map.entry("network.memory.max.bytes", String.valueOf(64 << 20)),
                 Map.entry("num.partition.loops", String.valueOf(loops)),
                 Map.entry("offsets.topic.num.partitions", String.valueOf(Math.max(1, groupPartitions))),

@@ -18,6 +18,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
 import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.time.Clock;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -39,6 +40,7 @@ final class CleanerTask {
     private final CleanerThrottler pace;
     private final DirectorySpace space;
     private final long nowMs;
+    private final long expiryMs;
 
     private long bytesBefore;
     private long bytesAfter;
@@ -53,7 +55,7 @@ final class CleanerTask {
             int keysMax,
             CleanerThrottler pace,
             DirectorySpace space,
-            long nowMs) {
+            Clock clock) {
         this.log = log;
         this.claim = claim;
         this.part = part;
@@ -61,14 +63,16 @@ final class CleanerTask {
         this.keysMax = keysMax;
         this.pace = pace;
         this.space = space;
-        this.nowMs = nowMs;
+        this.nowMs = clock.wallMs();
+        this.expiryMs = clock.expiryMs();
     }
 
     /** The cleanable range of a claimed log. Throws {@link DiskException} if a read fails. */
-    static CleanableRange cleanableRange(PartitionLog log, CompactionState.Claim claim, long nowMs) {
+    static CleanableRange cleanableRange(PartitionLog log, CompactionState.Claim claim, Clock clock) {
         var rules = log.compaction().config().compaction();
-        claim.view().loadAppendTimes(nowMs);
-        var part = CleanableRange.of(claim.view().extents(), claim.cleanedTo(), claim.limit(), rules, nowMs);
+        claim.view().loadAppendTimes(clock.wallMs());
+        long expiryMs = clock.expiryMs(); // min.compaction.lag.ms is a retention too
+        var part = CleanableRange.of(claim.view().extents(), claim.cleanedTo(), claim.limit(), rules, expiryMs);
         if (part.isEmpty() || part.isDue(rules) || rules.lagMsMax() == Long.MAX_VALUE) {
             return part;
         }
@@ -82,7 +86,7 @@ final class CleanerTask {
                 }
             }
         }
-        return oldestMs == Long.MAX_VALUE ? part : part.withOldest(oldestMs, rules, nowMs);
+        return oldestMs == Long.MAX_VALUE ? part : part.withOldest(oldestMs, rules, expiryMs);
     }
 
     /**
@@ -121,7 +125,7 @@ final class CleanerTask {
         }
         var sieve = new Sieve(
                 keys,
-                new Sieve.Scope(claim.checkpointedStart(), end, nowMs, rules.deleteRetentionMs()),
+                new Sieve.Scope(claim.checkpointedStart(), end, nowMs, expiryMs, rules.deleteRetentionMs()),
                 retainedProducerBatches(segments)::contains);
         write(segments.stream().filter(segment -> segment.baseOffset() < end).toList(), sieve);
         if (abortReason != null) {

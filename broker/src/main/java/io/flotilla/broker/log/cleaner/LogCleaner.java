@@ -104,7 +104,7 @@ public final class LogCleaner {
     private @Nullable LogToClean due(LogDirectory directory, PartitionId id, PartitionLog log, Set<PartitionId> tried) {
         try {
             var claim = log.compaction().snapshot();
-            var part = CleanerTask.cleanableRange(log, claim, clock.wallMs());
+            var part = CleanerTask.cleanableRange(log, claim, clock);
             return part.isDue(log.compaction().config().compaction())
                     ? new LogToClean(directory, id, log, claim, part)
                     : null;
@@ -120,8 +120,7 @@ public final class LogCleaner {
         var space = chosen.directory().space();
         CleanerStats report;
         try {
-            report = new CleanerTask(chosen.log(), chosen.claim(), chosen.part(), keysMax, pace, space, clock.wallMs())
-                    .run();
+            report = new CleanerTask(chosen.log(), chosen.claim(), chosen.part(), keysMax, pace, space, clock).run();
         } catch (DiskException | CorruptLogException e) {
             if (!(e instanceof DiskException disk && disk.isFull())) {
                 failed(chosen.id(), chosen.log(), e);

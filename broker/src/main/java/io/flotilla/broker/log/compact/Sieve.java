@@ -29,9 +29,10 @@ public final class Sieve {
      * @param start records below were given up
      * @param end where the known keys end; a batch that begins here or later stays as it is
      * @param nowMs milliseconds since the Unix epoch
+     * @param expiryMs tombstones whose delete horizon is at or before this time are removed
      * @param deleteRetentionMs what tombstones get from now on, milliseconds
      */
-    public record Scope(long start, long end, long nowMs, long deleteRetentionMs) {
+    public record Scope(long start, long end, long nowMs, long expiryMs, long deleteRetentionMs) {
         long horizonMs() {
             long horizon = nowMs + deleteRetentionMs;
             return horizon < nowMs ? Long.MAX_VALUE : horizon;
@@ -103,7 +104,7 @@ public final class Sieve {
     }
 
     private boolean isPast(long horizonMs) {
-        return horizonMs != BatchRewrite.NO_HORIZON && scope.nowMs >= horizonMs;
+        return horizonMs != BatchRewrite.NO_HORIZON && scope.expiryMs >= horizonMs;
     }
 
     private Sifted emptied(BatchView batch) {

@@ -15,9 +15,13 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The log, services and topic configuration that a partition's roles share. Loop thread only unless noted. */
 public final class PartitionContext {
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionContext.class);
+
     private final PartitionId id;
     private volatile PartitionLog log;
     private Flusher flusher;
@@ -151,9 +155,23 @@ public final class PartitionContext {
         loop.keepTicking(member);
     }
 
+    /** Deletes the records below the offset, if there are any, and logs that. */
+    public void advanceLogStart(long offset, String cause) {
+        long start = log.logStart();
+        log.advanceLogStart(offset);
+        logDeletion(start, offset, cause);
+    }
+
+    /** Logs that the offsets in {@code [start, end)} were deleted, unless the range is empty. */
+    public void logDeletion(long start, long end, String cause) {
+        if (start < end) {
+            LOG.info("Deleted offsets {} to {} of partition {}: {}", start, end - 1, id, cause);
+        }
+    }
+
     /** The producer snapshot for a log that restarts at the offset; null if it would be empty. */
     public @Nullable ByteBuffer producersBelow(long offset) {
-        return log().producers().encodeBelow(offset, services().clock().wallMs());
+        return log().producers().encodeBelow(offset, services().clock().expiryMs());
     }
 
     /** The status of a leader or follower, with the log's current offsets. */

@@ -138,12 +138,17 @@ public final class FollowerReplica implements ReplicaRole {
         if (step instanceof FollowerStep.TruncateTo truncation) {
             refuseTruncationAfterRecovery(truncation.offset());
             warn(truncation.belowHighWatermark(), truncation.offset());
+            long end = context.log().logEnd();
             context.log().truncateTo(truncation.offset());
+            context.logDeletion(context.log().logEnd(), end, "they diverge from the leader's log");
             truncated();
         } else if (step instanceof FollowerStep.RestartAt restart) {
             refuseTruncationAfterRecovery(restart.offset());
             warn(restart.belowHighWatermark(), restart.offset());
+            long start = context.log().logStart();
+            long end = context.log().logEnd();
             context.log().truncateFullyAndStartAt(restart.offset(), header.producerSnapshot());
+            context.logDeletion(start, end, "the log restarts at the leader's offset " + restart.offset());
             truncated();
         } else if (step instanceof FollowerStep.Discard discarded) {
             discard(discarded.reason());
@@ -186,7 +191,7 @@ public final class FollowerReplica implements ReplicaRole {
         state.onLog(context.followerLog());
         state.adoptHighWatermark(header.highWatermark());
         if (header.logStart() > context.log().logStart()) {
-            context.log().advanceLogStart(Math.min(header.logStart(), state.highWatermark()));
+            context.advanceLogStart(Math.min(header.logStart(), state.highWatermark()), "the leader deleted them");
         }
         context.markDirty();
     }

@@ -13,6 +13,7 @@ import io.flotilla.broker.isr.WriteStatus;
 import io.flotilla.broker.log.AppendedRange;
 import io.flotilla.broker.log.LeaderEpochCache;
 import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.log.RetentionPolicy;
 import io.flotilla.broker.log.TimestampBounds;
 import io.flotilla.broker.log.producer.SequenceCheckResult;
 import io.flotilla.broker.log.segment.LogCorruption;
@@ -112,12 +113,12 @@ public final class LeaderReplica implements ReplicaRole {
      * appends nothing, and the original may already be committed.
      */
     private void appendValid(AppendRequest request, BatchValidator.Valid valid, AppendCallback callback) {
-        long nowMs = context.services().clock().wallMs();
+        long expiryMs = context.services().clock().expiryMs();
         BatchRegion batches = BatchRegion.of(request.batches());
         AppendRequest.Sparse sparse = request.sparse();
         SequenceCheckResult verdict = sparse == null
-                ? checkSequence(request, batches, nowMs)
-                : context.log().producers().checkSparse(batches, sparse.previous(), nowMs);
+                ? checkSequence(request, batches, expiryMs)
+                : context.log().producers().checkSparse(batches, sparse.previous(), expiryMs);
         if (sparse != null && verdict instanceof SequenceCheckResult.Retry retry) {
             // Only the committed log proves that a batch is stored, or that it never will be.
             AppendCallback lookup = new SparseRetry(context, request, sparse.readers(), callback);
@@ -129,7 +130,7 @@ public final class LeaderReplica implements ReplicaRole {
             delayAck(request, callback, result(duplicate.baseOffset(), duplicate.lastOffset(), -1, true));
             return;
         }
-        RecordRules rules = recordRules(nowMs);
+        RecordRules rules = recordRules(context.services().clock().wallMs());
         FlotillaError error = checkRecords(valid, rules);
         if (error == null) {
             error = checkCapacityAndSequence(verdict, request);
@@ -393,8 +394,10 @@ public final class LeaderReplica implements ReplicaRole {
     public void deleteOldSegments() {
         PartitionLog log = context.log();
         if (log.corruption() == null) {
-            log.advanceLogStart(log.retentionStartOffset(
-                    state.highWatermark(), context.services().clock().wallMs()));
+            long start = log.retentionStartOffset(
+                    state.highWatermark(), context.services().clock().expiryMs());
+            RetentionPolicy policy = log.retention();
+            context.advanceLogStart(start, "retention.ms=" + policy.ms() + ", retention.bytes=" + policy.bytes());
             context.markDirty();
         }
     }

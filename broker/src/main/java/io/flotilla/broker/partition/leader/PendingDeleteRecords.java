@@ -50,7 +50,7 @@ final class PendingDeleteRecords {
                     context.errors().overloaded("deletions", context.settings().pendingFetchesMax()));
         } else {
             waiting.add(new Waiting(offset, params.deadlineNanos(), callback)); // first: the log may fail below
-            context.log().advanceLogStart(offset);
+            context.advanceLogStart(offset, "a DeleteRecords request");
             context.markDirty();
         }
     }

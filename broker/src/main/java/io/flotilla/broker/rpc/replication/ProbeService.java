@@ -1,6 +1,7 @@
 package io.flotilla.broker.rpc.replication;
 
 import io.flotilla.model.id.IncarnationId;
+import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.flotilla.proto.internal.v1.WhoAreYouRequest;
@@ -8,13 +9,16 @@ import io.flotilla.proto.internal.v1.WhoAreYouResponse;
 import io.grpc.stub.StreamObserver;
 
 /**
- * Reports this broker's incarnation to peers that suspect it has failed. Served on the internal listener from before
- * registration until shutdown. Thread-safe.
+ * Reports this broker's incarnation to peers that suspect it has failed, and its time to those that check their clock.
+ * Served on the internal listener from before registration until shutdown. Thread-safe.
  */
 public final class ProbeService extends ProbeServiceGrpc.ProbeServiceImplBase {
     private final WhoAreYouResponse answer;
+    private final Clock clock;
 
-    public ProbeService(int brokerId, IncarnationId incarnation) {
+    /** @param clock the system clock; an estimate taken from peers would confirm itself */
+    public ProbeService(int brokerId, IncarnationId incarnation, Clock clock) {
+        this.clock = clock;
         this.answer = WhoAreYouResponse.newBuilder()
                 .setBrokerId(brokerId)
                 .setIncarnation(Ids.bytes(incarnation))
@@ -23,7 +27,7 @@ public final class ProbeService extends ProbeServiceGrpc.ProbeServiceImplBase {
 
     @Override
     public void whoAreYou(WhoAreYouRequest request, StreamObserver<WhoAreYouResponse> response) {
-        response.onNext(answer);
+        response.onNext(answer.toBuilder().setWallClockMs(clock.wallMs()).build());
         response.onCompleted();
     }
 }

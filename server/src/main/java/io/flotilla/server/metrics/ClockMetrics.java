@@ -1,0 +1,21 @@
+package io.flotilla.server.metrics;
+
+import io.flotilla.broker.clock.BrokerClock;
+import java.util.Map;
+
+/** Whether a broker trusts its wall clock. Thread-safe. */
+public record ClockMetrics(BrokerClock clock) implements MetricGroup {
+    @Override
+    public void read(Readings readings) {
+        readings.gauge(
+                "clock_expiry_paused",
+                "1 while nothing expires because the clock has jumped or other brokers do not confirm it.",
+                Map.of(),
+                clock.isExpiryPaused() ? 1 : 0);
+        readings.gauge(
+                "clock_max_skew_seconds",
+                "Largest difference between this broker's clock and that of a broker it polls.",
+                Map.of(),
+                clock.maxSkewMs() / 1e3);
+    }
+}

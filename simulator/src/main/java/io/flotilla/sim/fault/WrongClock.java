@@ -1,0 +1,31 @@
+package io.flotilla.sim.fault;
+
+import io.flotilla.sim.node.Node;
+
+/**
+ * One node's wall clock is a year ahead for a while, far beyond the retention of records. In half of the cases the node
+ * also restarts, so that only its peers can reveal the error.
+ */
+final class WrongClock implements Fault {
+    private static final long YEAR_MS = 365 * 86_400_000L;
+
+    @Override
+    public String kind() {
+        return "wrong-clock";
+    }
+
+    @Override
+    public boolean strike(Site site) {
+        if (site.nodes().stream().anyMatch(node -> node.skewMs() > YEAR_MS / 2)) {
+            return false;
+        }
+        Node node = site.victim();
+        node.jumpClock(YEAR_MS);
+        site.healAfter(site.between(3_000, 30_000), () -> node.jumpClock(-YEAR_MS));
+        if (site.random().nextBoolean() && node.running()) {
+            node.kill();
+            site.healAfter(site.between(10, 1_500), node::start);
+        }
+        return true;
+    }
+}
