@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Sets up the examples with the commands of examples/README.md, then lints and type-checks them and the test clients in
-# chaos-tests/src/test/clients. StubLanguagesTest runs them afterwards.
+# chaos-tests/src/test/clients. StubLanguagesTest and KafkaProgramsTest run them afterwards.
 #
 # Usage: check-examples.sh
 #
-# Installs Debian packages (as root only), npm packages, and with micromamba grpcurl, ruff and mypy into target/.
+# Installs Debian packages (as root only), npm packages, and with micromamba grpcurl, ruff, mypy, confluent-kafka and
+# aiokafka into target/.
 # A step whose tools are missing is reported and skipped, or fails if CI is set.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
@@ -84,7 +85,21 @@ install_grpcurl() {
   fi
 }
 
+# Debian 12 has no aiokafka. One environment each, so that neither holds back the other's version.
+install_kafka_clients() {
+  local package
+  for package in python-confluent-kafka aiokafka; do
+    [ ! -x "target/$package/bin/python" ] || continue
+    if command -v micromamba >/dev/null; then
+      micromamba create -y -p "$PWD/target/$package" -c conda-forge "$package" >/dev/null
+    else
+      skip "$package in KafkaProgramsTest" "micromamba is missing"
+    fi
+  done
+}
+
 check_python
 check_node
+install_kafka_clients
 install_grpcurl
 command -v curl >/dev/null || (ensure_debian_packages curl) || skip "the curl example" "curl is missing"
