@@ -262,7 +262,8 @@ class AuthorizationRulesTest {
     }
 
     private static Reply kafka(TlsClient client, SupportedApi api, String group, String variant) throws IOException {
-        var samples = new KafkaSamples(NAME, api.key() == ApiKeys.FETCH ? topicId() : Uuid.ZERO_UUID, group, SASL_USER);
+        boolean byId = api.key() == ApiKeys.FETCH || api.key() == ApiKeys.PRODUCE;
+        var samples = new KafkaSamples(NAME, byId ? topicId() : Uuid.ZERO_UUID, group, SASL_USER);
         ApiMessage request = samples.request(api.key(), api.maxVersion(), variant);
         try (Socket socket = client.socket(CLUSTER.client())) {
             try {
