@@ -28,7 +28,12 @@ public final class SecurityConfig {
             Map.entry(HOST_CHECK, "https"),
             Map.entry(Login.MECHANISM, "SCRAM-SHA-256"),
             Map.entry(Login.JAAS_CONFIG, ""),
-            Map.entry(Login.TOKEN_URL, ""));
+            Map.entry(Login.TOKEN_URL, ""),
+            Map.entry(Login.CALLBACK_HANDLER, ""),
+            Map.entry(Login.JWT_RETRIEVER, ""),
+            // Kafka's client parses its token with these two; this one sends it unread.
+            Map.entry("sasl.oauthbearer.sub.claim.name", "sub"),
+            Map.entry("sasl.oauthbearer.scope.claim.name", "scope"));
 
     private final Optional<SecureChannels.Settings> tls;
 

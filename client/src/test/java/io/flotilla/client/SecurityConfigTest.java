@@ -25,6 +25,8 @@ class SecurityConfigTest {
             sasl.mechanism                        | GSSAPI                      | is not one of
             sasl.mechanism                        | OAUTHBEARER                 | must be file:/PATH
             sasl.jaas.config                      | M required password=hunter2 | must have username
+            sasl.login.callback.handler.class     | com.example.Vault           | loads no login classes
+            sasl.oauthbearer.jwt.retriever.class  | com.example.Vault           | loads no login classes
             ssl.keystore.pasword                  | hunter2                     | did you mean
             """)
     void aBadValueIsRefusedWithoutQuotingASecret(String key, String value, String message) {

@@ -23,7 +23,10 @@ public record Login(Secret basic, String tokenFile) {
     public static final String MECHANISM = "sasl.mechanism";
     public static final String JAAS_CONFIG = "sasl.jaas.config";
     public static final String TOKEN_URL = "sasl.oauthbearer.token.endpoint.url";
+    public static final String CALLBACK_HANDLER = "sasl.login.callback.handler.class";
+    public static final String JWT_RETRIEVER = "sasl.oauthbearer.jwt.retriever.class";
 
+    private static final String KAFKA_OAUTH = "org.apache.kafka.common.security.oauthbearer.";
     private static final int TOKEN_BYTES_MAX = 8 << 10;
     private static final Pattern OPTION =
             Pattern.compile("(\\w+)\\s*=\\s*(?:\"((?:\\\\.|[^\"\\\\])*+)\"|'((?:\\\\.|[^'\\\\])*+)'|([^\\s;\"']+))");
@@ -31,6 +34,9 @@ public record Login(Secret basic, String tokenFile) {
     /** Throws IllegalArgumentException, without quoting a secret. */
     public static Login of(ConfigValues values) {
         String mechanism = values.choice(MECHANISM, List.of("scram-sha-256", "scram-sha-512", "plain", "oauthbearer"));
+        requireBuiltIn(
+                values, CALLBACK_HANDLER, "OAuthBearerLoginCallbackHandler", "secured.OAuthBearerLoginCallbackHandler");
+        requireBuiltIn(values, JWT_RETRIEVER, "FileJwtRetriever", "DefaultJwtRetriever");
         if (mechanism.equals("oauthbearer")) {
             if (!values.text(TOKEN_URL).startsWith("file:/")) {
                 throw new IllegalArgumentException(
@@ -55,6 +61,15 @@ public record Login(Secret basic, String tokenFile) {
         }
         byte[] pair = (options.get("username") + ":" + options.get("password")).getBytes(StandardCharsets.UTF_8);
         return new Login(new Secret("Basic " + Base64.getEncoder().encodeToString(pair)), "");
+    }
+
+    /** Kafka's client needs these classes to read a token file, so a file for both clients names them. */
+    private static void requireBuiltIn(ConfigValues values, String key, String... classes) {
+        String given = values.text(key);
+        if (!given.isEmpty() && Stream.of(classes).noneMatch(name -> given.equals(KAFKA_OAUTH + name))) {
+            throw new IllegalArgumentException(key + "=" + given + ": this client loads no login classes; remove it,"
+                    + " or name " + KAFKA_OAUTH + classes[0]);
+        }
     }
 
     /** Reads the token each time, so that another program can refresh it. */
