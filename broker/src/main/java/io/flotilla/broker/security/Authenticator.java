@@ -57,8 +57,17 @@ public final class Authenticator {
             .asMap();
     private volatile @Nullable ScramDecoys decoys;
 
-    /** @param mechanisms the enabled SASL mechanisms; unless empty, a TLS client must authenticate */
-    public record Settings(boolean requiresTls, List<String> mechanisms) {}
+    /**
+     * What a listener demands of its clients.
+     *
+     * @param mechanisms the enabled SASL mechanisms; unless empty, a TLS client must authenticate
+     * @param certificateLogin whether a client certificate can take the place of those mechanisms
+     */
+    public record Settings(boolean requiresTls, List<String> mechanisms, boolean certificateLogin) {
+        public Settings(boolean requiresTls, List<String> mechanisms) {
+            this(requiresTls, mechanisms, true);
+        }
+    }
 
     /** @param workers check passwords and tokens */
     public Authenticator(
@@ -98,10 +107,10 @@ public final class Authenticator {
         }
         Optional<Identity> certified = Optional.ofNullable(tls).flatMap(this::ofCertificate);
         if (certified.isEmpty() && tls != null && !mechanisms().isEmpty()) {
-            throw audited(
-                    host,
-                    failed("this listener requires a password, a token or a client certificate")
-                            .error());
+            String logins = settings.certificateLogin()
+                    ? "a password, a token or a client certificate"
+                    : "a password or a token";
+            throw audited(host, failed("this listener requires " + logins).error());
         }
         Identity identity = certified.orElse(Identity.ANONYMOUS);
         if (!identity.isValid()) {
@@ -112,6 +121,9 @@ public final class Authenticator {
     }
 
     private Optional<Identity> ofCertificate(SSLSession tls) {
+        if (!settings.certificateLogin() && !mechanisms().isEmpty()) {
+            return Optional.empty();
+        }
         try {
             var certificate = (X509Certificate) tls.getPeerCertificates()[0];
             @SuppressWarnings("JavaUtilDate") // the type of the JDK's API

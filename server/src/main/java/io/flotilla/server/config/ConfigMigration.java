@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -106,8 +105,7 @@ public final class ConfigMigration {
         }
         Map<String, Endpoint> listeners = KraftFile.listeners(LISTENERS, entries.getOrDefault(LISTENERS, ""));
         // Traffic between nodes stays on the interface that Kafka used for it.
-        String interBroker =
-                entries.getOrDefault("inter.broker.listener.name", "PLAINTEXT").toUpperCase(Locale.ROOT);
+        String interBroker = KraftFile.interBroker(entries);
         Endpoint peers = Optional.ofNullable(listeners.get(interBroker))
                 .or(() -> listeners.values().stream().findFirst())
                 .orElseThrow(() -> new IllegalArgumentException("listeners is empty"));
@@ -125,6 +123,8 @@ public final class ConfigMigration {
         }
         entries.put(LISTENERS, KraftFile.format(listeners, "://"));
         entries.put(KraftFile.CONTROLLER_LISTENER_NAMES, "CONTROLLER");
+        String protocol = KraftFile.mappedProtocols(entries).getOrDefault(interBroker, interBroker);
+        entries.merge(KraftFile.PROTOCOL_MAP, "CONTROLLER:" + protocol, (given, added) -> given + "," + added);
         entries.put(ServerKey.CONTROLLER_QUORUM_VOTERS.key(), KraftFile.format(voters, "@"));
         entries.put(ServerKey.PROCESS_ROLES.key(), voter == null ? "broker" : "broker,controller");
         notes.add("added process.roles: controllers take the place of ZooKeeper");

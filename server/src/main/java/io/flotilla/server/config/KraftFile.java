@@ -28,7 +28,7 @@ final class KraftFile {
     /** KRaft requires this key, and Flotilla's own files do not have it. */
     static final String CONTROLLER_LISTENER_NAMES = "controller.listener.names";
 
-    private static final String PROTOCOL_MAP = "listener.security.protocol.map";
+    static final String PROTOCOL_MAP = "listener.security.protocol.map";
 
     /** What only Kafka has, or writes in a syntax of its own. */
     static final List<String> KEYS = List.of(
@@ -84,6 +84,8 @@ final class KraftFile {
         file.mapListeners();
         file.mapQuorum();
         String protocolMap = file.protocolMap(protocols);
+        file.notes.addAll(new KraftSecurity(entries, protocols, file.clientListener)
+                .translate(mappedProtocols(entries).keySet()));
         KEYS.forEach(entries::remove);
         if (!protocolMap.isEmpty()) {
             file.derive(PROTOCOL_MAP, protocolMap);
@@ -109,19 +111,27 @@ final class KraftFile {
         return listeners;
     }
 
-    /** The protocol of each listener that the file uses. */
-    private Map<String, String> protocols() {
+    /** The entries of listener.security.protocol.map. */
+    static Map<String, String> mappedProtocols(Map<String, String> entries) {
         Map<String, String> protocols = new TreeMap<>();
-        for (String mapping : list(text(PROTOCOL_MAP))) {
+        for (String mapping : list(entries.getOrDefault(PROTOCOL_MAP, ""))) {
             String[] parts = upper(mapping).split("\\s*:\\s*", 2);
             protocols.put(parts[0], parts[parts.length - 1]);
         }
+        return protocols;
+    }
+
+    /** The protocol of each listener that the file uses. */
+    private Map<String, String> protocols() {
+        Map<String, String> protocols = mappedProtocols(entries);
         Set<String> used = new LinkedHashSet<>(kafkaBound.keySet());
         used.addAll(controllerNames());
         used.addAll(list(upper(text("security.inter.broker.protocol"))));
         Map<String, String> resolved = new LinkedHashMap<>();
+        boolean secure = used.stream()
+                .anyMatch(name -> protocols.getOrDefault(name, name).matches("SSL|SASL_.*"));
         for (String name : used) {
-            boolean plainByDefault = controllerNames().contains(name) && !name.matches("SSL|SASL_.*");
+            boolean plainByDefault = controllerNames().contains(name) && !secure; // as in Kafka
             String protocol = protocols.getOrDefault(name, plainByDefault ? PLAINTEXT : name);
             resolved.put(name, protocol);
             if (!protocol.matches("PLAINTEXT|SSL|SASL_SSL")) {
@@ -141,7 +151,7 @@ final class KraftFile {
 
     /** INTERNAL and Raft carry what Kafka's controller and inter-broker listeners do, so those must agree on TLS. */
     private String protocolMap(Map<String, String> protocols) {
-        Set<Boolean> tls = Stream.concat(controllerNames().stream(), Stream.of(interBroker()))
+        Set<Boolean> tls = Stream.concat(controllerNames().stream(), Stream.of(interBroker(entries)))
                 .filter(protocols::containsKey)
                 .map(name -> !PLAINTEXT.equals(protocols.get(name)))
                 .collect(Collectors.toSet());
@@ -155,13 +165,31 @@ final class KraftFile {
         }
         String client = protocols.getOrDefault(clientListener, PLAINTEXT);
         boolean internal = tls.contains(true);
+        if (!internal) {
+            checkPlaintextPeers(client);
+        }
         return client.equals(PLAINTEXT) && !internal
                 ? ""
                 : (clientListener.isEmpty() ? "HTTP:SSL" : "CLIENT:" + client) + ",INTERNAL:"
                         + (internal ? "SSL" : PLAINTEXT);
     }
 
-    private String interBroker() {
+    /** INTERNAL in plaintext gives anyone full access, so the file must do that in Kafka too. */
+    private void checkPlaintextPeers(String clientProtocol) {
+        if (!clientProtocol.equals(PLAINTEXT) && !kafkaBound.containsKey(interBroker(entries))) {
+            throw new IllegalArgumentException("inter.broker.listener.name must name one of listeners: otherwise nodes"
+                    + " would bypass " + clientListener + " in plaintext, and " + KraftSecurity.NEVER_IGNORED);
+        }
+        if (!text(ServerKey.AUTHORIZER_CLASS_NAME.key()).isEmpty()
+                && !list(text(ServerKey.SUPER_USERS.key()).replace(';', ',')).contains("User:ANONYMOUS")) {
+            throw new IllegalArgumentException("authorizer.class.name: ACLs do not apply to plaintext controller and"
+                    + " inter-broker listeners, and " + KraftSecurity.NEVER_IGNORED
+                    + "; give both TLS, or add User:ANONYMOUS to super.users");
+        }
+    }
+
+    /** The name of the listener between brokers. */
+    static String interBroker(Map<String, String> entries) {
         return upper(entries.getOrDefault(
                 "inter.broker.listener.name", entries.getOrDefault("security.inter.broker.protocol", PLAINTEXT)));
     }
@@ -171,7 +199,7 @@ final class KraftFile {
         Optional<String> controller =
                 controllerNames().stream().filter(names::contains).findFirst();
         names.removeAll(controllerNames());
-        String interBroker = interBroker();
+        String interBroker = interBroker(entries);
         boolean separate = names.size() == 2 && names.remove(interBroker);
         if (names.size() > 1) {
             throw new IllegalArgumentException(

@@ -21,6 +21,7 @@ import javax.security.auth.x500.X500Principal;
  * @param nodeSubject the attributes that mark a node's certificate, in the form of RFC 2253
  * @param tlsHosts the hosts that the TLS listeners advertise
  * @param mechanisms of a SASL_SSL listener
+ * @param certificateLogin whether a client certificate can take the place of SASL there
  */
 public record SecurityConfig(
         Protocols protocols,
@@ -30,6 +31,7 @@ public record SecurityConfig(
         String nodeSubject,
         Set<String> tlsHosts,
         List<String> mechanisms,
+        boolean certificateLogin,
         Optional<Jwks> jwks,
         Authorizer.Settings acls) {
     static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
@@ -103,6 +105,7 @@ public record SecurityConfig(
                                 || !name.equals(Authenticator.OAUTHBEARER))
                         .distinct()
                         .toList(),
+                properties.flag(ServerKey.SASL_CERTIFICATE_LOGIN_ENABLE),
                 jwks,
                 new Authorizer.Settings(
                         !properties.text(ServerKey.AUTHORIZER_CLASS_NAME).isEmpty(),

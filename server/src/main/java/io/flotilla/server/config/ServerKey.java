@@ -93,6 +93,12 @@ public enum ServerKey {
             "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN,OAUTHBEARER",
             ValueCheck.listOf("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", "OAUTHBEARER"),
             "mechanisms of a SASL_SSL listener; OAUTHBEARER also needs a JWKS"),
+    SASL_CERTIFICATE_LOGIN_ENABLE(
+            "sasl.certificate.login.enable",
+            "true",
+            ValueCheck.oneOf("true", "false"),
+            "whether a client certificate can take the place of a password or token on a SASL_SSL listener; "
+                    + "false by default in a Kafka file"),
     SASL_OAUTHBEARER_JWKS_ENDPOINT_URL(
             "sasl.oauthbearer.jwks.endpoint.url",
             "",

@@ -60,7 +60,7 @@ public final class ServerProperties {
             renameAliases(renamed);
             entries.putAll(renamed);
             renamed.keySet().stream()
-                    .flatMap(name -> ServerKey.named(name).stream())
+                    .flatMap(name -> ServerKey.named(name.replaceFirst("^listener\\.name\\.[^.]+\\.", "")).stream())
                     .filter(ServerKey::isSecret)
                     .forEach(key -> properties.problems.add("command line: every user can read " + key.key()
                             + " there; put it in the file, or in " + key.environmentVariable()));
@@ -118,6 +118,7 @@ public final class ServerProperties {
             String problem = ErrorMessages.excerpt(ErrorMessages.describe(e));
             problems.add(prefixes.getOrDefault(problem.split("[ =:]", 2)[0], "") + problem);
             KraftFile.KEYS.forEach(entries::remove);
+            entries.keySet().removeIf(KraftSecurity::isKafkas);
             entries.remove(problem.split("[ =:]", 2)[0]);
             entries.putIfAbsent(ServerKey.CLUSTER_ID.key(), "unknown");
             invalid.addAll(List.of(

@@ -67,7 +67,8 @@ public final class NodeSecurity implements MetricGroup {
         Function<SecurityConfig.Protocol, ClientSecurity> listener = protocol -> {
             var settings = new Authenticator.Settings(
                     protocol.isTls() && !protocols.acceptsPlaintext(),
-                    protocol == SecurityConfig.Protocol.SASL_SSL ? config.mechanisms() : List.of());
+                    protocol == SecurityConfig.Protocol.SASL_SSL ? config.mechanisms() : List.of(),
+                    config.certificateLogin());
             return new ClientSecurity(
                     new Authenticator(settings, this::metadata, authorizer, tokens, workers, clock),
                     authorizer,

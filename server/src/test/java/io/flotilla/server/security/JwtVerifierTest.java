@@ -20,6 +20,7 @@ import com.sun.net.httpserver.HttpsServer;
 import io.flotilla.client.internal.security.KeyMaterial;
 import io.flotilla.client.internal.security.Secret;
 import io.flotilla.client.internal.security.StoreFile;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +57,7 @@ class JwtVerifierTest {
 
     JwtVerifierTest(@TempDir Path folder) throws Exception {
         this.folder = folder;
-        endpoint = HttpsServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        endpoint = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         endpoint.setHttpsConfigurator(new HttpsConfigurator(serverTls(folder)));
         endpoint.createContext("/", exchange -> {
             fetches.incrementAndGet();
