@@ -79,6 +79,7 @@ final class Node implements AutoCloseable {
                 config.controller() ? (config.broker() ? " and controller" : "controller") : "");
         config.remarks().forEach(LOG::warn);
         Clock clock = new SystemClock();
+        InternalNetwork network = opened(new InternalNetwork());
         NodeThreads threads = opened(new NodeThreads(faultHandler));
         NodeSecurity security = openSecurity(threads, clock);
         HttpApi httpApi = openHttp(threads, clock, security);
@@ -102,7 +103,8 @@ final class Node implements AutoCloseable {
         // The quorum does not wait for logs: after a power loss of all nodes their recovery may take minutes.
         listen(
                 BrokerRegistration.INTERNAL_LISTENER,
-                builder -> ListenerOptions.configureInternal(security.secureInternal(builder), internal),
+                builder -> ListenerOptions.configureInternal(
+                        security.secureInternal(network.configure(builder)), internal),
                 () -> {});
         counts = true;
         if (holder != null) {

@@ -71,7 +71,8 @@ final class RaftStart {
                         group, own.voters().stream().map(Peers::of).toList()))
                 .setOption(option)
                 .setProperties(RaftSettings.of(own, space.isShort()))
-                .setParameters(runtime.tls().isPresent() ? runtime.tls().get().parameters() : new Parameters())
+                .setParameters(RaftListenerWiring.addTo(
+                        runtime.tls().isPresent() ? runtime.tls().get().parameters() : new Parameters()))
                 .setStateMachine(machine)
                 .build();
         try {

@@ -125,6 +125,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         return memory;
     }
 
+    boolean usesApi() {
+        return memory != null;
+    }
+
+    boolean hasRequest() {
+        return exchange != null;
+    }
+
     /** Queues a part of the response for the next {@link #flush}. */
     void write(HttpObject part, Runnable onWritten) {
         write(Iterators.singletonIterator(new Write(part, onWritten)));

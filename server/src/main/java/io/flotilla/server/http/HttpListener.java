@@ -14,6 +14,9 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -41,8 +44,11 @@ public final class HttpListener implements AutoCloseable {
     private final HttpLimits limits;
     private final Clock clock;
     private final ScheduledExecutorService opening;
-    private final Semaphore connections;
     private final Semaphore apiConnections;
+
+    /** Oldest first. Event loop only. */
+    private final Set<HttpConnection> connections = new LinkedHashSet<>();
+
     private @Nullable EventLoopGroup loop;
     private boolean warned;
     private boolean closed;
@@ -73,7 +79,6 @@ public final class HttpListener implements AutoCloseable {
         this.limits = limits;
         this.clock = clock;
         this.opening = opening;
-        this.connections = new Semaphore(HttpLimits.RESERVED_CONNECTIONS + limits.apiConnectionsMax());
         this.apiConnections = new Semaphore(limits.apiConnectionsMax());
     }
 
@@ -116,17 +121,29 @@ public final class HttpListener implements AutoCloseable {
     }
 
     private void accept(SocketChannel channel, Router router) {
-        if (!connections.tryAcquire()) {
-            var unused = channel.close();
-            return;
+        if (connections.size() >= HttpLimits.RESERVED_CONNECTIONS + limits.apiConnectionsMax()) {
+            makeRoom();
         }
-        channel.closeFuture().addListener(future -> connections.release());
         security.tls().accept(channel);
         RequestDecoder decoder = new RequestDecoder();
-        channel.pipeline()
-                .addLast(decoder, new HttpResponseEncoder())
-                .addLast(new HttpConnection(
-                        channel, decoder, router, limits, apiConnections, clock, security.clients()));
+        HttpConnection connection =
+                new HttpConnection(channel, decoder, router, limits, apiConnections, clock, security.clients());
+        connections.add(connection);
+        channel.closeFuture().addListener(future -> connections.remove(connection));
+        channel.pipeline().addLast(decoder, new HttpResponseEncoder(), connection);
+    }
+
+    /**
+     * Closes the oldest connection that the API does not count, if possible one without a request. Refusing the new
+     * connection would let idle ones lock out health checks.
+     */
+    private void makeRoom() {
+        HttpConnection oldest = connections.stream()
+                .filter(connection -> !connection.usesApi())
+                .min(Comparator.comparing(HttpConnection::hasRequest))
+                .orElseThrow();
+        connections.remove(oldest);
+        oldest.close();
     }
 
     private void retry(@Nullable String reason) {

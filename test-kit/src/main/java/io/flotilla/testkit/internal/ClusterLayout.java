@@ -108,7 +108,7 @@ public final class ClusterLayout {
         return port(id, 1);
     }
 
-    private int raftPort(int id) {
+    public int raftPort(int id) {
         return port(id, 2);
     }
 

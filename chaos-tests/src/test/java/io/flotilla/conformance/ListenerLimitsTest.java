@@ -1,0 +1,136 @@
+package io.flotilla.conformance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Empty;
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.testkit.internal.Await;
+import io.grpc.CallOptions;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ClientCalls;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Idle and silent connections neither use up descriptors nor lock out probes and nodes. */
+class ListenerLimitsTest {
+    @RegisterExtension
+    static final KafkaFixture NODE = KafkaFixture.ofNodes(1, Map.of("http.api.enable", "true"));
+
+    private static final int SILENT_MAX = 256;
+    private static final int READ_TIMEOUT_MS = 30_000;
+
+    private final List<Socket> sockets = new ArrayList<>();
+
+    @AfterEach
+    void disconnect() throws IOException {
+        for (Socket socket : sockets) {
+            socket.close();
+        }
+    }
+
+    @Test
+    void probesAreServedBesideAnyNumberOfIdleHttpConnections() throws IOException {
+        int port = Endpoint.parse(NODE.layout().http(1)).port();
+        for (int i = 0; i < 400; i++) {
+            assertThat(head(connect(port), i < 256 ? "/v1/openapi.yaml" : "/health/live"))
+                    .as("connection %d", i)
+                    .isEqualTo("HTTP/1.1 200 OK");
+        }
+        assertThat(head(sockets.get(0), "/v1/openapi.yaml")).isEqualTo("HTTP/1.1 200 OK");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"INTERNAL, flotilla.v1.LogService/ListOffsets", "Raft, ratis.grpc.RaftServerProtocolService/requestVote"
+    })
+    void silentConnectionsGiveWayToNodesAndTimeOut(String listener, String method) throws IOException {
+        int port = listener.equals("Raft")
+                ? NODE.layout().raftPort(1)
+                : NODE.layout().internalPort(1);
+        ManagedChannel early = channel(port);
+        ManagedChannel late = channel(port);
+        try {
+            assertServed(early, method);
+            for (int i = 0; i < 2 * SILENT_MAX; i++) {
+                connect(port);
+            }
+            assertServed(late, method);
+            Await.until(
+                    "the limit is logged",
+                    Duration.ofSeconds(5),
+                    () -> NODE.log().stream().anyMatch(line -> line.contains(listener + " listener is closing")));
+            for (Socket silent : sockets) {
+                // Those beyond the limit are closed already; the others are after the handshake timeout.
+                silent.setSoTimeout(sockets.indexOf(silent) < SILENT_MAX ? 2_000 : READ_TIMEOUT_MS);
+                silent.getInputStream().readAllBytes();
+            }
+            assertThat(early.getState(false)).isEqualTo(ConnectivityState.READY);
+        } finally {
+            early.shutdownNow();
+            late.shutdownNow();
+        }
+    }
+
+    private static ManagedChannel channel(int port) {
+        return ManagedChannelBuilder.forAddress("127.0.0.1", port)
+                .usePlaintext()
+                .build();
+    }
+
+    /** Sends an empty request, which the service may reject. */
+    private static void assertServed(ManagedChannel channel, String method) {
+        var empty = ProtoUtils.marshaller(Empty.getDefaultInstance());
+        var descriptor = MethodDescriptor.newBuilder(empty, empty)
+                .setType(MethodDescriptor.MethodType.UNARY)
+                .setFullMethodName(method)
+                .build();
+        try {
+            ClientCalls.blockingUnaryCall(
+                    channel,
+                    descriptor,
+                    CallOptions.DEFAULT.withDeadlineAfter(Duration.ofSeconds(30)),
+                    Empty.getDefaultInstance());
+        } catch (StatusRuntimeException e) {
+            assertThat(e.getStatus().getCode())
+                    .isNotIn(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.UNIMPLEMENTED);
+        }
+    }
+
+    private Socket connect(int port) throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        sockets.add(socket);
+        socket.setSoTimeout(READ_TIMEOUT_MS);
+        return socket;
+    }
+
+    /** Returns the status line, and leaves the connection idle. */
+    private static String head(Socket socket, String path) throws IOException {
+        socket.getOutputStream()
+                .write(("HEAD " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n").getBytes(StandardCharsets.UTF_8));
+        StringBuilder response = new StringBuilder();
+        while (response.indexOf("\r\n\r\n", Math.max(0, response.length() - 4)) < 0) {
+            int next = socket.getInputStream().read();
+            if (next < 0) {
+                return "closed";
+            }
+            response.append((char) next);
+        }
+        return response.substring(0, response.indexOf("\r\n"));
+    }
+}
