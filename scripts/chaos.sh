@@ -40,7 +40,7 @@ case "${1:-}" in
     require_java
     require_build
     if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-      (ensure_debian_packages e2fsprogs iptables xfsprogs) || say "network and disk faults may be unavailable"
+      (ensure_debian_packages e2fsprogs iptables libfaketime xfsprogs) || say "network, disk and clock faults may be unavailable"
     fi
     "$FLOTILLA_SCRIPTS/build-image.sh" --cds
     arguments=" $* "

@@ -8,7 +8,8 @@ import java.util.Optional;
 /** What a fault needs from the host besides a container engine. */
 public enum Capability {
     FIREWALL("network faults", "iptables util-linux", "iptables nsenter"),
-    LOOP_DISKS("disk faults", "e2fsprogs util-linux xfsprogs", "mkfs.ext4 fsfreeze fallocate setsid xfs_io");
+    LOOP_DISKS("disk faults", "e2fsprogs util-linux xfsprogs", "mkfs.ext4 fsfreeze fallocate setsid xfs_io"),
+    FAKE_TIME("clock faults", "libfaketime", "");
 
     private final String purpose;
     private final String packages;
@@ -22,6 +23,11 @@ public enum Capability {
 
     /** Returns what this host lacks and how to get it, or empty if it has the capability. */
     public Optional<String> missing() {
+        if (this == FAKE_TIME) {
+            return FakeTime.library().isPresent()
+                    ? Optional.empty()
+                    : Optional.of(purpose + " require libfaketime; run: apt-get install " + packages);
+        }
         if (!Host.run("id", "-u").equals("0")) {
             return Optional.of(purpose + " require root; run as root, or choose a kill, pause or rolling scenario");
         }

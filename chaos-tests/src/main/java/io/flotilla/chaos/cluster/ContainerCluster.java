@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
@@ -32,11 +33,13 @@ public final class ContainerCluster implements AutoCloseable {
      *
      * @param overrides environment variables for every node
      */
-    public synchronized void start(String image, int size, boolean loopDisks, Map<String, String> overrides)
+    public synchronized void start(String image, int size, Set<Capability> capabilities, Map<String, String> overrides)
             throws IOException {
         Runtime.getRuntime().addShutdownHook(new Thread(this::close, "cluster-cleanup"));
         for (int id = 1; id <= size; id++) {
-            nodes.add(new ContainerNode(id, size, network, overrides, loopDisks ? LoopDisk.create() : null));
+            LoopDisk disk = capabilities.contains(Capability.LOOP_DISKS) ? LoopDisk.create() : null;
+            nodes.add(
+                    new ContainerNode(id, size, network, overrides, disk, capabilities.contains(Capability.FAKE_TIME)));
         }
         onAllNodes(node -> node.startFrom(image));
     }

@@ -3,6 +3,7 @@ package io.flotilla.chaos.cluster;
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.InspectContainerResponse.ContainerState;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,16 +33,24 @@ public final class ContainerNode {
     private final PrivateNetwork network;
     private final Map<String, String> overrides;
     private final @Nullable LoopDisk disk;
+    private final boolean fakeTime;
 
     /** One per image that the node has run, oldest first. */
     private final List<GenericContainer<?>> containers = new CopyOnWriteArrayList<>();
 
-    ContainerNode(int id, int size, PrivateNetwork network, Map<String, String> overrides, @Nullable LoopDisk disk) {
+    ContainerNode(
+            int id,
+            int size,
+            PrivateNetwork network,
+            Map<String, String> overrides,
+            @Nullable LoopDisk disk,
+            boolean fakeTime) {
         this.id = id;
         this.size = size;
         this.network = network;
         this.overrides = overrides;
         this.disk = disk;
+        this.fakeTime = fakeTime;
     }
 
     /** Starts the node in a new container of the image, with the data of its stopped container if it has one. */
@@ -56,6 +65,9 @@ public final class ContainerNode {
                 .withCreateContainerCmdModifier(
                         command -> command.withHostName(name(id)).withIpv4Address(address()));
         knowNames(container, size, network);
+        if (fakeTime) {
+            FakeTime.install(container);
+        }
         if (!containers.isEmpty()) {
             container.withVolumesFrom(container(), BindMode.READ_WRITE);
         } else if (disk != null) {
@@ -124,6 +136,11 @@ public final class ContainerNode {
     /** Valid until the node exits. */
     public Firewall firewall() {
         return new Firewall(Objects.requireNonNull(state().getPidLong()));
+    }
+
+    /** Sets how far the node's wall clock is ahead. Requires {@link Capability#FAKE_TIME}. */
+    public void setClockOffset(Duration offset) throws IOException, InterruptedException {
+        FakeTime.setOffset(container(), offset);
     }
 
     /** Sends SIGKILL and waits for the exit. */

@@ -4,6 +4,7 @@ import static io.flotilla.chaos.fault.Target.ACTIVE_CONTROLLER;
 import static io.flotilla.chaos.fault.Target.GROUP_COORDINATOR;
 import static io.flotilla.chaos.fault.Target.PARTITION_LEADER;
 
+import io.flotilla.chaos.fault.ClockJump;
 import io.flotilla.chaos.fault.Corruption;
 import io.flotilla.chaos.fault.Fault;
 import io.flotilla.chaos.fault.FullDisk;
@@ -61,6 +62,7 @@ public enum Scenario {
     LOW_DISK("leave a partition leader less space than log.free.bytes.min", new FullDisk(PARTITION_LEADER, 400)),
     FULL_DISK("fill a partition leader's file system completely", new FullDisk(PARTITION_LEADER, 0)),
     CORRUPT_SEGMENT("flip a byte in a leader's closed segment and reread it", new Corruption()),
+    CLOCK_JUMP("set a partition leader's clock a year ahead; nothing may expire", new ClockJump(PARTITION_LEADER)),
     POWER_LOSS("cut the power of all nodes; a synced topic must lose nothing", new PowerLoss()),
     POWER_LOSS_REPLICATED(
             "cut the power of all nodes; the checker must report loss on a replicated topic", new PowerLoss()),
@@ -111,8 +113,12 @@ public enum Scenario {
     }
 
     Map<String, String> nodeEnvironment() {
-        // The scrubber could repair the segment before a read does.
-        return this == CORRUPT_SEGMENT ? Map.of("FLOTILLA_LOG_SCRUB_BYTES_PER_SECOND", "0") : Map.of();
+        return switch (this) {
+            // The scrubber could repair the segment before a read does.
+            case CORRUPT_SEGMENT -> Map.of("FLOTILLA_LOG_SCRUB_BYTES_PER_SECOND", "0");
+            case CLOCK_JUMP -> ClockJump.ENVIRONMENT;
+            default -> Map.of();
+        };
     }
 
     /**
@@ -131,6 +137,7 @@ public enum Scenario {
                 atLeast(replicas, faults, 0, 0);
             case LOW_DISK, FULL_DISK, CORRUPT_SEGMENT, KAFKA_CLIENTS, KAFKA_KILL_LEADER ->
                 atLeast(replicas, faults, moves, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);
+            case CLOCK_JUMP -> atLeast(replicas, faults, 0, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);
             case POWER_LOSS_REPLICATED -> atLeast(replicas, faults, 0, 0, Rule.LOSS_EXPECTED);
             case REASSIGNMENT ->
                 atLeast(replicas, faults, moves, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL, Rule.NO_CLIENT_ERRORS);

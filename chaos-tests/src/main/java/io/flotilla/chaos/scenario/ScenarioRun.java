@@ -3,7 +3,6 @@ package io.flotilla.chaos.scenario;
 import io.flotilla.chaos.checker.AnomalyKind;
 import io.flotilla.chaos.checker.HistoryChecker;
 import io.flotilla.chaos.checker.Verdict;
-import io.flotilla.chaos.cluster.Capability;
 import io.flotilla.chaos.cluster.ContainerCluster;
 import io.flotilla.chaos.cluster.DriverContainer;
 import io.flotilla.chaos.cluster.Engine;
@@ -122,8 +121,7 @@ public final class ScenarioRun {
         try (ContainerCluster cluster = new ContainerCluster()) {
             try (HistoryWriter faults = new HistoryWriter(folder.faults(), clock)) {
                 faults.write(Nemesis.PROCESS, OpType.INFO, Act.EXPECT, List.of(expectation()));
-                boolean loopDisks = scenario.fault().requires().contains(Capability.LOOP_DISKS);
-                cluster.start(initialImage(), NODES, loopDisks, scenario.nodeEnvironment());
+                cluster.start(initialImage(), NODES, scenario.fault().requires(), scenario.nodeEnvironment());
                 Health health = new Health(cluster, clock);
                 health.await();
                 createTopic(cluster);
