@@ -24,7 +24,6 @@ import java.util.TreeMap;
 final class DescribeConfigsHandler {
     private static final List<String> REPLICATION_FACTORS =
             List.of(BrokerConfigKey.DEFAULT_REPLICATION_FACTOR.key(), "offsets.topic.replication.factor");
-    private static final int REPLICATION_FACTOR_MAX = 3;
 
     private final StaticBrokerConfig own;
 
@@ -152,8 +151,7 @@ final class DescribeConfigsHandler {
 
     /** Tools create topics with the described value, so 0 is replaced with the replication factor that it selects. */
     private static ConfigEntry resolveReplicationFactor(ConfigEntry entry, MetadataImage image) {
-        int automatic = Math.max(
-                1, Math.min(REPLICATION_FACTOR_MAX, image.brokers().all().size()));
+        int automatic = Math.max(1, image.defaultReplicationFactor());
         return entry.getValue().equals("0")
                 ? entry.toBuilder().setValue(Integer.toString(automatic)).build()
                 : entry;
