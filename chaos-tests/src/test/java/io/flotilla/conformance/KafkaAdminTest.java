@@ -82,20 +82,8 @@ class KafkaAdminTest {
     }
 
     @Test
-    void theDescribedReplicationFactorCountsTheRegisteredBrokers() throws Exception {
-        var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
-
-        assertThat(admin.describeConfigs(List.of(broker))
-                        .all()
-                        .get()
-                        .get(broker)
-                        .get("default.replication.factor")
-                        .value())
-                .isEqualTo("3");
-    }
-
-    @Test
-    void theLogDirsOfACordonedBrokerAreCordoned() throws Exception {
+    void aCordonShowsInTheLogDirsAndTheDefaultReplicationFactor() throws Exception {
+        assertThat(defaultReplicationFactor()).isEqualTo("3");
         var cordon = new AlterConfigOp(new ConfigEntry("cordoned.log.dirs", "*"), AlterConfigOp.OpType.SET);
         admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, "2"), List.of(cordon)))
                 .all()
@@ -109,6 +97,7 @@ class KafkaAdminTest {
         assertThat(dirs.get(2).values())
                 .extracting(LogDirDescription::isCordoned)
                 .containsOnly(true);
+        assertThat(defaultReplicationFactor()).isEqualTo("2");
     }
 
     @Test
@@ -162,5 +151,15 @@ class KafkaAdminTest {
 
             assertThat(response.errorCode()).isEqualTo(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
         }
+    }
+
+    private static String defaultReplicationFactor() throws Exception {
+        var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
+        return admin.describeConfigs(List.of(broker))
+                .all()
+                .get()
+                .get(broker)
+                .get("default.replication.factor")
+                .value();
     }
 }
