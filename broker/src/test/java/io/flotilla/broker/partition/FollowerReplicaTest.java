@@ -12,6 +12,7 @@ import io.flotilla.broker.partition.request.DigestParams;
 import io.flotilla.broker.partition.request.DigestRange;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.Durability;
+import io.flotilla.model.image.MetadataImage;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
@@ -138,6 +139,34 @@ class FollowerReplicaTest {
         var partition = PartitionFixture.synced().follows(2, 3).answered(2, 1, TestBatches.stored(0, 3, 1));
         partition.follows(3, EPOCH).diverges(3, EpochEnd.NO_EPOCH, 0);
         assertThat(partition.events).containsExactly("committed truncated at 0 below 1");
+    }
+
+    @Test
+    void recordsFromBeforeAMetadataRecoveryAreNotTruncatedEvenBelowNewerOnes() {
+        var partition = followerAcrossARecovery().diverges(3, 3, 1);
+
+        assertThat(partition.log().logEnd()).isEqualTo(3);
+        assertThat(partition.log().corruption()).isNotNull();
+    }
+
+    @Test
+    void recordsFromAfterAMetadataRecoveryAreTruncated() {
+        var partition = followerAcrossARecovery().diverges(3, 3, 2);
+
+        assertThat(partition.log().logEnd()).isEqualTo(2);
+        assertThat(partition.log().corruption()).isNull();
+    }
+
+    /** Offsets 0 and 1 are from before the recovery, offset 2 from after it. */
+    private static PartitionFixture followerAcrossARecovery() {
+        int recovered = MetadataImage.EPOCHS_OF_A_RECOVERY + 3;
+        return PartitionFixture.synced()
+                .follows(2, 3)
+                .answered(2, 0, TestBatches.stored(0, 3, 1))
+                .answered(2, 0, TestBatches.stored(1, 3, 2))
+                .follows(2, recovered)
+                .answered(2, 0, TestBatches.stored(2, recovered, 3))
+                .follows(3, recovered + 1);
     }
 
     @Test

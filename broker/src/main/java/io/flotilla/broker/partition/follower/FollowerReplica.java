@@ -175,10 +175,11 @@ public final class FollowerReplica implements ReplicaRole {
      */
     private void refuseTruncationAfterRecovery(long offset) {
         PartitionLog log = context.log();
-        int skipped = MetadataImage.EPOCHS_OF_A_RECOVERY;
-        if (offset < log.logEnd() && leaderEpoch() / skipped > log.lastEpoch() / skipped) {
+        int firstEpochSinceRecovery = leaderEpoch() - leaderEpoch() % MetadataImage.EPOCHS_OF_A_RECOVERY;
+        long firstRemoved = Math.max(offset, log.logStart());
+        if (firstRemoved < log.endOffsetForEpoch(firstEpochSinceRecovery - 1).endOffset()) {
             throw new CorruptLogException(
-                    Math.max(offset, log.logStart()),
+                    firstRemoved,
                     "after a metadata recovery, leader " + assignment.leaderId() + " lacks this replica's records up"
                             + " to offset " + (log.logEnd() - 1)
                             + ", which may have been acknowledged (docs/recovery.md,"
