@@ -255,7 +255,7 @@ public final class BrokerLifecycle {
             if (duplicateSinceNanos == Long.MIN_VALUE) {
                 duplicateSinceNanos = now;
             }
-            // No retry delay means that the controller has seen the other process run.
+            // No retry delay means that the controller has identified this process as the duplicate.
             return error.retryAfterMs() == 0 || now - duplicateSinceNanos > settings.duplicateNanosMax();
         }
         duplicateSinceNanos = Long.MIN_VALUE;

@@ -156,10 +156,11 @@ final class RegisterBroker {
             BrokerRegistration earlier, IncarnationId incarnation, RegisterBrokerRequest request) {
         if (earlier.earlierRuns().contains(incarnation)) {
             return refused(
-                    ErrorCode.DUPLICATE_BROKER_REGISTRATION,
-                    "this process of broker " + request.getBrokerId() + " (incarnation " + incarnation
-                            + ") was superseded by a newer registration (incarnation " + earlier.incarnation()
-                            + "); if both processes are running, give one of them a different node.id");
+                            ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+                            "this process of broker " + request.getBrokerId() + " (incarnation " + incarnation
+                                    + ") was superseded by a newer registration (incarnation " + earlier.incarnation()
+                                    + "); if both processes are running, give one of them a different node.id")
+                    .map(error -> error.withRetryAfterMs(1000)); // without a delay the broker would lock its log.dirs
         }
         boolean sameRun = earlier.incarnation().equals(incarnation);
         boolean laterRun = request.getLogDirsList().stream().anyMatch(dir -> marked(dir, earlier.incarnation()));

@@ -17,9 +17,11 @@ import java.util.concurrent.CompletionStage;
  * a restart.
  */
 final class DuplicateBrokerCheck {
+    private static final long RETRY_AFTER_MS = 1000;
+
     private DuplicateBrokerCheck() {}
 
-    /** Completes with an error, which has no retry delay, only if the registered process answers. */
+    /** Completes with an error only if the registered process answers. */
     static CompletionStage<Optional<FlotillaError>> run(
             MetadataImage image, RegisterBrokerRequest request, Prober prober) {
         BrokerRegistration registered =
@@ -28,7 +30,8 @@ final class DuplicateBrokerCheck {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return prober.probe(registered)
-                .thenApply(answer -> answer == ProbeAnswer.ALIVE ? Optional.of(error(registered)) : Optional.empty());
+                .thenApply(answer ->
+                        answer == ProbeAnswer.ALIVE ? Optional.of(error(registered, request)) : Optional.empty());
     }
 
     /** The usual restart, of a fenced broker on its own disks, must not wait for a probe. */
@@ -39,13 +42,23 @@ final class DuplicateBrokerCheck {
         return !incarnation.equals(request.getIncarnation()) && !(registered.fenced() && sameDisks);
     }
 
-    private static FlotillaError error(BrokerRegistration registered) {
+    /**
+     * An error without a retry delay makes the process mark its directories as a duplicate's. A process whose
+     * directories held an earlier registration is spared that: it may be the real broker, replaced while it was down.
+     */
+    private static FlotillaError error(BrokerRegistration registered, RegisterBrokerRequest request) {
+        String inUse = "node.id " + registered.brokerId() + " is in use by the running broker at "
+                + registered.listener(BrokerRegistration.INTERNAL_LISTENER).orElseThrow();
+        long previousEpoch = request.getPreviousBrokerEpoch();
+        if (previousEpoch > 0 && previousEpoch != registered.epoch()) {
+            return FlotillaError.notApplied(
+                            ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+                            inUse + ", which registered after the last run on these log.dirs; stop the one that"
+                                    + " should not have this node.id")
+                    .withRetryAfterMs(RETRY_AFTER_MS);
+        }
         return FlotillaError.notApplied(
                 ErrorCode.DUPLICATE_BROKER_REGISTRATION,
-                "node.id " + registered.brokerId() + " is in use by the running broker at "
-                        + registered
-                                .listener(BrokerRegistration.INTERNAL_LISTENER)
-                                .orElseThrow()
-                        + "; give the new process another node.id and empty log.dirs");
+                inUse + "; give the new process another node.id and empty log.dirs");
     }
 }

@@ -101,7 +101,7 @@ class ControllerServiceTest {
         TestBroker broker = TestBroker.serving(controller, 1);
         controller.probes.put(1, ProbeAnswer.ALIVE);
 
-        assertIsRejectedForGood(new TestBroker(controller, 1, 2).registration());
+        assertIsRejectedForGood(new TestBroker(controller, 1, 2).registration().setPreviousBrokerEpoch(broker.epoch()));
         assertThat(controller.broker(1).epoch()).isEqualTo(broker.epoch());
     }
 
@@ -116,6 +116,31 @@ class ControllerServiceTest {
         controller.probes.put(1, ProbeAnswer.NO_ANSWER);
 
         assertThat(controller.calls().registerBroker(other.build()).hasError()).isFalse();
+    }
+
+    @Test
+    void aBrokerThatWasReplacedWhileItWasDownMayRetry() {
+        TestBroker original = new TestBroker(controller, 1, 1).register();
+        RegisterBrokerRequest.Builder duplicate =
+                new TestBroker(controller, 1, 2).registration().clearLogDirs();
+        controller.probes.put(1, ProbeAnswer.REFUSED);
+        assertThat(controller.calls().registerBroker(duplicate.build()).hasError())
+                .isFalse();
+        RegisterBrokerRequest restarted = new TestBroker(controller, 1, 3)
+                .registration()
+                .setPreviousBrokerEpoch(original.epoch())
+                .build();
+        controller.probes.put(1, ProbeAnswer.ALIVE);
+
+        var error = controller.calls().registerBroker(restarted).getError();
+
+        assertThat(error.getReason()).isEqualTo(ErrorCode.DUPLICATE_BROKER_REGISTRATION.name());
+        assertThat(error.getMessage()).contains("127.0.0.1:9501").doesNotContain("empty log.dirs");
+        assertThat(error.hasRetryAfter()).isTrue();
+        controller.probes.put(1, ProbeAnswer.REFUSED);
+        var superseded = controller.calls().registerBroker(original.registration().build());
+        assertThat(superseded.getError().hasRetryAfter()).isTrue();
+        assertThat(controller.calls().registerBroker(restarted).hasError()).isFalse();
     }
 
     private void assertIsRejectedForGood(RegisterBrokerRequest.Builder request) {
