@@ -273,6 +273,7 @@ public final class BrokerLifecycle {
         boolean caughtUp = image.revision() >= known.revision();
         BrokerHealth health = ports.health().get();
         return new Heartbeat(
+                registration.clusterId(),
                 known.brokerEpoch(),
                 image.revision(),
                 caughtUp && !wantShutdown && !health.getDiskStalled(),

@@ -85,6 +85,7 @@ public interface ControllerClient {
 
     /** A broker's state as it tells the controller. */
     record Heartbeat(
+            String clusterId,
             long brokerEpoch,
             long appliedRevision,
             boolean wantUnfenced,

@@ -42,6 +42,7 @@ final class GrpcControllerMessages {
 
     static HeartbeatRequest heartbeat(int brokerId, Heartbeat heartbeat) {
         HeartbeatRequest.Builder message = HeartbeatRequest.newBuilder()
+                .setClusterId(heartbeat.clusterId())
                 .setBrokerId(brokerId)
                 .setBrokerEpoch(heartbeat.brokerEpoch())
                 .setAppliedRevision(heartbeat.appliedRevision())

@@ -185,13 +185,15 @@ class BrokerLifecycleTest {
     void itAsksToServeOnceItHasAppliedItsRegistrationAndReportedWhatItLost() {
         register();
         logs.lost = List.of(LOST);
-        assertThat(heartbeat()).isEqualTo(new Heartbeat(EPOCH, 0, false, false, List.of(), List.of(), false, health));
+        assertThat(heartbeat())
+                .isEqualTo(new Heartbeat("c1", EPOCH, 0, false, false, List.of(), List.of(), false, health));
 
         MetadataImage image = registeredImage(led(2, 1, 1));
         apply(image);
 
         assertThat(heartbeat())
-                .isEqualTo(new Heartbeat(EPOCH, image.revision(), true, false, List.of(LOST), List.of(), true, health));
+                .isEqualTo(new Heartbeat(
+                        "c1", EPOCH, image.revision(), true, false, List.of(LOST), List.of(), true, health));
         assertThat(lifecycle.ready()).isNotDone();
         assertThat(lifecycle.fenced()).isTrue();
 

@@ -273,6 +273,7 @@ class GrpcControllerClientTest {
     void heartbeatsGoOutAndAnswersComeBack() throws Exception {
         HeartbeatStream stream = client.openHeartbeats(sink());
         stream.send(new Heartbeat(
+                "c1",
                 4,
                 17,
                 true,
@@ -283,6 +284,7 @@ class GrpcControllerClientTest {
                 BrokerHealth.getDefaultInstance()));
 
         HeartbeatRequest request = (HeartbeatRequest) asked.poll(WAIT_S_MAX, TimeUnit.SECONDS);
+        assertThat(request.getClusterId()).isEqualTo("c1");
         assertThat(request.getAppliedRevision()).isEqualTo(17);
         assertThat(request.getWantUnfenced()).isTrue();
         assertThat(request.getRecoveryReported()).isTrue();

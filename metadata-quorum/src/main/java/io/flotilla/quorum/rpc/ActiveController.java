@@ -177,12 +177,18 @@ public final class ActiveController implements LeadershipListener, DeltaListener
                 call.refuse(ports.hints().notController("only the active controller accepts heartbeats"));
             } else {
                 long revision = Math.max(request.getAppliedRevision(), request.getBrokerEpoch());
-                if (revision > ports.metadata().image().revision()) {
+                MetadataImage image = ports.metadata().image();
+                if (revision > image.revision() && !isForeign(request, image)) {
                     brokerAhead.accept(request.getBrokerId(), revision);
                 }
                 heartbeat(term, call, request);
             }
         });
+    }
+
+    /** Whether the broker belongs to another cluster, such as one that had these addresses before. */
+    private static boolean isForeign(HeartbeatRequest request, MetadataImage image) {
+        return !request.getClusterId().isEmpty() && !request.getClusterId().equals(image.clusterId());
     }
 
     private static void heartbeat(ControllerTerm term, HeartbeatCall call, HeartbeatRequest request) {

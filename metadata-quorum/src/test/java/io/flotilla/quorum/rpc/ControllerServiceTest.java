@@ -138,9 +138,24 @@ class ControllerServiceTest {
         assertThat(error.getMessage()).contains("127.0.0.1:9501").doesNotContain("empty log.dirs");
         assertThat(error.hasRetryAfter()).isTrue();
         controller.probes.put(1, ProbeAnswer.REFUSED);
-        var superseded = controller.calls().registerBroker(original.registration().build());
+        var superseded =
+                controller.calls().registerBroker(original.registration().build());
         assertThat(superseded.getError().hasRetryAfter()).isTrue();
         assertThat(controller.calls().registerBroker(restarted).hasError()).isFalse();
+    }
+
+    @Test
+    void onlyABrokerOfThisClusterShowsThatTheMetadataIsStale() {
+        TestBroker broker = TestBroker.serving(controller, 1);
+        List<Long> ahead = new ArrayList<>();
+        controller.active.whenBrokerIsAhead((id, revision) -> ahead.add(revision));
+
+        broker.send(broker.state().setClusterId("c1"));
+        broker.send(broker.state().setClusterId("other").setAppliedRevision(1001));
+        broker.send(broker.state().setClusterId("c1").setAppliedRevision(1002));
+        broker.send(broker.state().setAppliedRevision(1003));
+
+        assertThat(ahead).containsExactly(1002L, 1003L);
     }
 
     private void assertIsRejectedForGood(RegisterBrokerRequest.Builder request) {
