@@ -11,6 +11,8 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -20,6 +22,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -44,7 +47,7 @@ class KafkaIsolationTest {
         CLUSTER.awaitFullIsr();
         int broker = CLUSTER.leader(InternalTopics.CONSUMER_OFFSETS, 0);
         int peer = BROKERS.get(1 - BROKERS.indexOf(broker));
-        int writer = CLUSTER.leader("replicated", 0);
+        int partition = CLUSTER.leader("replicated", 0) == broker ? 0 : 1;
 
         CLUSTER.node(CONTROLLER).shutDown();
         long endNanos =
@@ -54,7 +57,9 @@ class KafkaIsolationTest {
             assertThat(brokers(metadata(broker, "replicated"))).isEqualTo(BROKERS);
             return System.nanoTime() - endNanos > 0;
         });
-        assertThat(produce(writer, "replicated")).isEqualTo(Errors.NONE);
+        try (KafkaSocket socket = CLUSTER.connect(broker)) {
+            assertThat(produce(socket, partition)).isEqualTo(Errors.NONE);
+        }
         assertThat(findCoordinator(broker).nodeId()).isEqualTo(broker);
 
         CLUSTER.node(peer).shutDown();
@@ -77,6 +82,31 @@ class KafkaIsolationTest {
         var ofAdminClient = new MetadataRequestData().setTopics(List.of());
         assertThat(brokers(call(broker, ofAdminClient, METADATA_VERSION, MetadataResponseData.class)))
                 .isEqualTo(BROKERS);
+
+        assertThatTheLastBrokerServesReadersAndRedirectsWriters(broker, peer, partition);
+    }
+
+    private static void assertThatTheLastBrokerServesReadersAndRedirectsWriters(int broker, int peer, int partition)
+            throws IOException {
+        Await.until(
+                "the failover window has ended",
+                TIMEOUT,
+                () -> leaders(metadata(broker, "replicated")).contains(broker));
+        assertThat(findCoordinator(broker).nodeId()).isEqualTo(broker);
+        try (KafkaSocket socket = CLUSTER.connect(broker)) {
+            var metadata = KafkaRequests.metadata("replicated");
+            assertThat(brokers(socket.call(metadata, METADATA_VERSION, MetadataResponseData.class)))
+                    .isEqualTo(BROKERS);
+            var fetch = KafkaRequests.fetch("replicated", Uuid.ZERO_UUID, 0);
+            fetch.topics().get(0).partitions().get(0).setPartition(partition);
+            var fetched =
+                    socket.call(fetch, 11, FetchResponseData.class).responses().get(0);
+            assertThat(FetchResponse.recordsSize(fetched.partitions().get(0))).isPositive();
+
+            assertThat(produce(socket, partition)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+            assertThat(brokers(socket.call(metadata, METADATA_VERSION, MetadataResponseData.class)))
+                    .containsExactly(peer);
+        }
     }
 
     private static MetadataResponseData metadata(int broker, String topic) {
@@ -87,9 +117,10 @@ class KafkaIsolationTest {
         return call(broker, KafkaRequests.findCoordinator("readers", 3), 3, FindCoordinatorResponseData.class);
     }
 
-    private static Errors produce(int broker, String topic) {
-        var request = KafkaRequests.produce(topic, -1, KafkaRequests.records(CompressionType.NONE, 1));
-        return Errors.forCode(call(broker, request, 9, ProduceResponseData.class)
+    private static Errors produce(KafkaSocket socket, int partition) throws IOException {
+        var request = KafkaRequests.produce("replicated", -1, KafkaRequests.records(CompressionType.NONE, 1));
+        request.topicData().iterator().next().partitionData().get(0).setIndex(partition);
+        return Errors.forCode(socket.call(request, 9, ProduceResponseData.class)
                 .responses()
                 .iterator()
                 .next()

@@ -92,13 +92,18 @@ final class WriteGuard {
     private boolean isolated(
             long nowNanos, LastContactTimes contacts, CommittedPartition committed, Followers followers) {
         long session = settings.sessionNanos();
-        if (nowNanos - beganAtNanos < session || nowNanos - contacts.controllerHeardAtNanos() < session) {
+        long silentNanos = nowNanos - contacts.controllerHeardAtNanos();
+        if (nowNanos - beganAtNanos < session || silentNanos < session) {
             return false;
         }
         long heard = followers
                 .members(committed)
                 .filter(follower -> follower.heardWithin(session, nowNanos, contacts))
                 .count();
-        return Isolation.hearsTooFewFollowers(heard, committed.isr().size(), committed.isrSizeMin());
+        return Isolation.hearsTooFewFollowers(
+                heard,
+                committed.isr().size(),
+                committed.isrSizeMin(),
+                Isolation.isFailoverWindow(silentNanos, session));
     }
 }

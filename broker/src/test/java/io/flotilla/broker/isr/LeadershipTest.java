@@ -45,6 +45,16 @@ class LeadershipTest {
     }
 
     @Test
+    void r13OnlyMinIsrOneResumesWritesAfterTheFailoverWindow() {
+        var leader = leaderWith(isr(1, 2), 1, 0).fetchedBy(2, 0);
+        assertThat(leader.after(6 * SESSION_MS - 250).mayWrite()).isEqualTo(WriteStatus.ISOLATED);
+        assertThat(leader.after(250).mayWrite()).isEqualTo(WriteStatus.WRITABLE);
+
+        var strict = leaderWith(isr(1, 2), 2, 0).fetchedBy(2, 0);
+        assertThat(strict.after(6 * SESSION_MS).mayWrite()).isEqualTo(WriteStatus.ISOLATED);
+    }
+
+    @Test
     void r13OnlyIsrMemberWithMinIsrOneIsNeverIsolated() {
         assertThat(leaderWith(isr(1), 1, 0).after(SESSION_MS).mayWrite()).isEqualTo(WriteStatus.WRITABLE);
     }

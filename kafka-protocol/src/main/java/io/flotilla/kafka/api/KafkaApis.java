@@ -57,7 +57,10 @@ public final class KafkaApis {
     /** Starts a request. The previous one must have been submitted. */
     public PendingResponse handle(KafkaRequest request, CallContext caller) {
         return switch (request.api()) {
-            case PRODUCE -> produce.handle(request, caller);
+            case PRODUCE -> {
+                staleMetadata.onProduce();
+                yield produce.handle(request, caller);
+            }
             case FETCH -> PendingResponse.of(new PendingFetch(context, fetch, rotation, loop, request, caller).start());
             case LIST_OFFSETS -> PendingResponse.of(new LogOffsetsHandler(context).listOffsets(request, caller));
             case OFFSET_FOR_LEADER_EPOCH ->

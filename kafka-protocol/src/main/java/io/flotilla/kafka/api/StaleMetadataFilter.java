@@ -10,15 +10,20 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Sends the client of an isolated broker to the other brokers (R13). A client keeps refreshing its metadata over a
- * connection that works, so an error is not enough: the broker leaves itself out of the broker list. One per
- * connection; thread-safe.
+ * connection that works, so an error is not enough: the broker leaves itself out of the broker list. After the failover
+ * window it redirects only producers, so that the last running broker serves reads. One per connection; thread-safe.
  */
 final class StaleMetadataFilter {
     private final KafkaContext context;
+    private volatile boolean producer;
     private volatile boolean redirected;
 
     StaleMetadataFilter(KafkaContext context) {
         this.context = context;
+    }
+
+    void onProduce() {
+        producer = true;
     }
 
     /** Whether a response has left this broker out. */
@@ -29,7 +34,8 @@ final class StaleMetadataFilter {
     /** The broker stays listed if it still leads a partition of the response, or if the response has no topics. */
     MetadataResponseData apply(MetadataResponseData response) {
         IsolationDetector isolation = context.apis().isolation();
-        if (response.topics().isEmpty() || !isolation.isControllerSilent()) {
+        boolean mayRedirect = producer ? isolation.isControllerSilent() : isolation.isFailoverWindow();
+        if (response.topics().isEmpty() || !mayRedirect) {
             return response;
         }
         MetadataImage image = context.image();

@@ -21,6 +21,12 @@ public record IsolationDetector(int brokerId, long sessionNanos, LastContactTime
         return isOlder(contacts.controllerHeardAtNanos(), sessionNanos);
     }
 
+    /** See {@link Isolation#isFailoverWindow}. */
+    public boolean isFailoverWindow() {
+        long heardAtNanos = contacts.controllerHeardAtNanos();
+        return heardAtNanos != Long.MIN_VALUE && Isolation.isFailoverWindow(clock.nanos() - heardAtNanos, sessionNanos);
+    }
+
     /** Whether the metadata names this broker as the partition's leader, but it may have been replaced. */
     public boolean isIsolatedLeader(MetadataImage image, String topicName, int partitionNumber) {
         TopicImage topic = image.topics().named(topicName).orElse(null);
@@ -32,24 +38,29 @@ public record IsolationDetector(int brokerId, long sessionNanos, LastContactTime
         return Isolation.hearsTooFewFollowers(
                 partition.isr().stream().filter(this::hearsFollower).count(),
                 partition.isr().size(),
-                topic.settings().minInsyncReplicas(partition.replicationFactor()));
+                topic.settings().minInsyncReplicas(partition.replicationFactor()),
+                isFailoverWindow());
     }
 
-    /** The same for the partition of __consumer_offsets that holds the group. */
+    /** The same for the partition of __consumer_offsets that holds the group, in the failover window. */
     public boolean isIsolatedCoordinator(MetadataImage image, String group) {
-        return image.topics()
-                .named(InternalTopics.CONSUMER_OFFSETS)
-                .filter(offsets -> isIsolatedLeader(
-                        image,
-                        offsets.name(),
-                        OffsetsPartitions.partitionOf(
-                                group, offsets.partitions().size())))
-                .isPresent();
+        return isFailoverWindow()
+                && image.topics()
+                        .named(InternalTopics.CONSUMER_OFFSETS)
+                        .filter(offsets -> isIsolatedLeader(
+                                image,
+                                offsets.name(),
+                                OffsetsPartitions.partitionOf(
+                                        group, offsets.partitions().size())))
+                        .isPresent();
     }
 
-    /** Whether no broker replicates from this one, and the controller has been silent for longer than a failover. */
+    /**
+     * Whether, in the failover window, no broker replicates from this one and the controller has missed two sessions.
+     */
     public boolean hearsNoNode(MetadataImage image) {
-        return isOlder(contacts.controllerHeardAtNanos(), 2 * sessionNanos)
+        return isFailoverWindow()
+                && isOlder(contacts.controllerHeardAtNanos(), 2 * sessionNanos)
                 && image.brokers().all().stream().noneMatch(broker -> hearsFollower(broker.brokerId()));
     }
 
