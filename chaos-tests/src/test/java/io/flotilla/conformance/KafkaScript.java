@@ -36,6 +36,7 @@ public abstract class KafkaScript {
         scripts.add(new ConfigsScript());
         scripts.add(new GroupsScript());
         scripts.add(new ProduceScript());
+        scripts.add(new MigrationScript());
         String only = System.getProperty("flotilla.kafka.script");
         scripts.removeIf(script -> only != null && !script.name.equals(only));
         return scripts;

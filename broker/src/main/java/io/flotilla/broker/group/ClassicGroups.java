@@ -59,12 +59,7 @@ final class ClassicGroups {
 
     Decision<Optional<ClassicResponse>> join(String name, ClassicJoin join, long requestId, EventTime now) {
         Group group = groups.named(name);
-        Optional<FlotillaError> error = GroupRequestValidation.group(name)
-                .or(() -> validate(join))
-                .or(() -> groups.usage().checkGroup(group));
-        if (error.isEmpty() && group != null && group.hasMembers()) {
-            error = Optional.of(MemberValidation.otherProtocol(name));
-        }
+        Optional<FlotillaError> error = groups.usage().checkGroup(group);
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
@@ -85,7 +80,8 @@ final class ClassicGroups {
         return effects.builder.build(effects.response);
     }
 
-    private Optional<FlotillaError> validate(ClassicJoin join) {
+    /** The checks that do not depend on the group. */
+    Optional<FlotillaError> validate(ClassicJoin join) {
         ClassicMember member = join.member();
         ClassicSettings limits = settings.classic();
         int timeoutMs = member.sessionTimeoutMs();

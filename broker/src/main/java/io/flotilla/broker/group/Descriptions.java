@@ -55,6 +55,7 @@ final class Descriptions {
                     new Subscription(topics, Optional.empty()),
                     assigned,
                     assigned,
+                    true,
                     true));
         }
         members.sort(Comparator.comparing(Member::memberId));
@@ -70,11 +71,9 @@ final class Descriptions {
     }
 
     private static List<TopicPartitions> assigned(ClassicMember member, GroupContext context) {
-        List<NamedPartitions> named = new ArrayList<>();
-        ConsumerProtocol.partitions(member.assignment())
-                .ifPresent(topics -> topics.forEach((topic, partitions) ->
-                        named.add(new NamedPartitions(new NamedTopic(topic, Optional.empty()), partitions))));
-        return context.topics().names(context.topics().existing(named));
+        return ConsumerProtocol.partitions(member.assignment())
+                .map(partitions -> context.topics().names(context.topics().existing(NamedPartitions.of(partitions))))
+                .orElse(List.of());
     }
 
     /** A consumer names the same topics for each of its assignors. */
@@ -133,6 +132,7 @@ final class Descriptions {
                 terms.subscription(),
                 context.topics().names(member.held()),
                 context.topics().names(group.target(memberId)),
-                session != null && session.isLive());
+                session != null && session.isLive(),
+                terms.classic());
     }
 }

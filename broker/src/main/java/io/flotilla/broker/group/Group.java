@@ -116,7 +116,12 @@ final class Group {
                 && member.assigned().equals(target(memberId));
     }
 
-    /** Does not count classic members. */
+    /** Whether it is a classic group with members. */
+    boolean hasClassicGeneration() {
+        return classic != null && classic.memberCount() > 0;
+    }
+
+    /** Does not count the members of a classic group. */
     boolean hasMembers() {
         return !members.isEmpty();
     }

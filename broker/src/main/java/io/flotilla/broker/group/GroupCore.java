@@ -9,7 +9,6 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.TopicId;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -87,6 +86,7 @@ public final class GroupCore {
         context = context.with(topics);
         DecisionBuilder builder = new DecisionBuilder(context.groups());
         for (Group group : List.copyOf(context.groups().all())) {
+            new ClassicUpgrade(group, context).rollBackIfIncomplete(builder);
             classic.restore(group, now);
             GroupRefresh.run(group, context, builder, now);
         }
@@ -116,7 +116,7 @@ public final class GroupCore {
      *
      * <p>Refused with INVALID_GROUP_ID, INVALID_REQUEST (ids, epoch, timeouts, names), INVALID_SESSION_TIMEOUT,
      * INVALID_REGULAR_EXPRESSION, UNSUPPORTED_ASSIGNOR, GROUP_MAX_SIZE_REACHED, UNRELEASED_INSTANCE_ID (with a retry
-     * delay where waiting helps), UNKNOWN_MEMBER_ID and FENCED_MEMBER_EPOCH.
+     * delay where waiting helps), UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, and the errors of {@link ClassicUpgrade}.
      */
     public Decision<Assignment> join(JoinParams join, EventTime now) {
         Optional<FlotillaError> refusal = GroupRequestValidation.join(join, context)
@@ -190,32 +190,41 @@ public final class GroupCore {
      */
     public Decision<Optional<ClassicResponse>> joinClassic(
             String group, ClassicJoin join, long requestId, EventTime now) {
-        return classic.join(group, join, requestId, now);
+        Optional<FlotillaError> error = GroupRequestValidation.group(group).or(() -> classic.validate(join));
+        if (error.isPresent()) {
+            return DecisionBuilder.reject(error.get());
+        }
+        return mixed(group, now)
+                .map(mixed -> mixed.join(join))
+                .orElseGet(() -> classic.join(group, join, requestId, now));
     }
 
     /** Kafka's SyncGroup, which may be parked as in {@link #joinClassic}. */
     public Decision<Optional<ClassicResponse>> syncClassic(
             String group, ClassicSync sync, long requestId, EventTime now) {
-        return classic.sync(group, sync, requestId, now);
+        return mixed(group, now)
+                .map(mixed -> mixed.sync(sync))
+                .orElseGet(() -> classic.sync(group, sync, requestId, now));
     }
 
     /** Kafka's Heartbeat. */
     public Decision<Nothing> heartbeatClassic(String group, MemberIdentity member, int generation, EventTime now) {
-        return classic.heartbeat(group, member, generation, now);
+        return mixed(group, now)
+                .map(mixed -> mixed.heartbeat(member, generation))
+                .orElseGet(() -> classic.heartbeat(group, member, generation, now));
     }
 
     /** Kafka's LeaveGroup, with which an admin client removes members of any protocol. The result has their errors. */
     public Decision<List<Optional<FlotillaError>>> leaveClassic(
             String group, List<MemberIdentity> members, EventTime now) {
-        Group known = context.groups().named(group);
-        if (known == null || !known.hasMembers()) {
-            return classic.leave(group, members, now);
-        }
-        DecisionBuilder builder = new DecisionBuilder(context.groups());
-        Membership membership = new Membership(context, builder, now);
-        List<Optional<FlotillaError>> errors = new ArrayList<>();
-        members.forEach(member -> errors.add(membership.remove(known, member)));
-        return builder.build(errors);
+        return mixed(group, now).map(mixed -> mixed.leave(members)).orElseGet(() -> classic.leave(group, members, now));
+    }
+
+    /** The group, if it has members that the coordinator assigns. */
+    private Optional<MixedGroup> mixed(String group, EventTime now) {
+        return Optional.ofNullable(context.groups().named(group))
+                .filter(Group::hasMembers)
+                .map(known -> new MixedGroup(known, context, now));
     }
 
     /**

@@ -44,7 +44,8 @@ public record GroupDescription(
             Subscription subscription,
             List<TopicPartitions> assigned,
             List<TopicPartitions> target,
-            boolean connected) {
+            boolean connected,
+            boolean classic) {
         public Member {
             assigned = List.copyOf(assigned);
             target = List.copyOf(target);

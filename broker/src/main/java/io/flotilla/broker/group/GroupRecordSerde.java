@@ -134,6 +134,7 @@ final class GroupRecordSerde {
                 .setAssignor(terms.assignor())
                 .setSessionTimeoutMs(terms.sessionTimeoutMs())
                 .setRebalanceTimeoutMs(terms.rebalanceTimeoutMs())
+                .setClassic(terms.classic())
                 .setEpoch(member.epoch())
                 .setPreviousEpoch(member.previousEpoch())
                 .addAllAssigned(messages(member.assigned()))
@@ -154,7 +155,8 @@ final class GroupRecordSerde {
                         message.hasSubscribedRegex() ? Optional.of(message.getSubscribedRegex()) : Optional.empty()),
                 message.getAssignor(),
                 message.getSessionTimeoutMs(),
-                message.getRebalanceTimeoutMs());
+                message.getRebalanceTimeoutMs(),
+                message.getClassic());
         return new StoredMember(
                 terms,
                 message.getEpoch(),

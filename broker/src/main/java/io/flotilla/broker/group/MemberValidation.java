@@ -9,8 +9,8 @@ import static io.flotilla.model.error.ErrorCode.UNRELEASED_INSTANCE_ID;
 
 import io.flotilla.broker.group.classic.ClassicGroup;
 import io.flotilla.broker.group.classic.MemberIdentity;
-import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +22,8 @@ final class MemberValidation {
     /** Why a hello that keeps the limits is refused. */
     static Optional<FlotillaError> validateJoin(JoinParams join, GroupContext context, long nowNanos) {
         Group group = context.groups().named(join.group());
-        if (group != null && group.memberCount() > 0 && !group.hasMembers()) {
-            return Optional.of(otherProtocol(join.group()));
+        if (group != null && group.hasClassicGeneration() && join.memberEpoch() == 0) {
+            return validateSize(group, context).or(() -> new ClassicUpgrade(group, context).validate());
         }
         StoredMember member = group == null ? null : group.member(join.memberId());
         if (join.memberEpoch() > 0) {
@@ -32,14 +32,20 @@ final class MemberValidation {
                     : validateRejoin(join, member, context);
         }
         String place = instanceOwner(join, group);
-        if (place != null) {
-            return validateInstanceReleased(join, place, context, nowNanos);
+        if (group != null && place != null) {
+            // A static classic member never says that it leaves; its successor fences it.
+            return Objects.requireNonNull(group.member(place)).config().classic()
+                    ? Optional.empty()
+                    : validateInstanceReleased(join, place, context, nowNanos);
         }
-        int members = group == null ? 0 : group.members().size();
-        return member == null && members >= context.settings().membersMax()
+        return group == null || member != null ? Optional.empty() : validateSize(group, context);
+    }
+
+    private static Optional<FlotillaError> validateSize(Group group, GroupContext context) {
+        return group.memberCount() >= context.settings().membersMax()
                 ? Optional.of(GroupRequestValidation.error(
                         GROUP_MAX_SIZE_REACHED,
-                        "group " + join.group() + " has " + members
+                        "group " + group.name() + " has " + group.memberCount()
                                 + " members, the limit set by group.consumer.max.size"))
                 : Optional.empty();
     }
@@ -74,6 +80,9 @@ final class MemberValidation {
         if (member == null) {
             return Optional.of(unknownMember(commit.group(), commit.memberId()));
         }
+        if (member.config().classic()) {
+            return ClassicGroup.validateGeneration(member.epoch(), commit.memberEpoch());
+        }
         // A commit can cross the heartbeat that raises its member's epoch, and Kafka's consumer does not retry it.
         if (commit.memberEpoch() == member.epoch()
                 || (commit.kafka() && commit.memberEpoch() == member.previousEpoch())) {
@@ -91,26 +100,6 @@ final class MemberValidation {
                                 FENCED_MEMBER_EPOCH,
                                 "member " + commit.memberId() + " committed with epoch " + commit.memberEpoch()
                                         + ", ahead of its current epoch " + member.epoch() + "; rejoin with epoch 0"));
-    }
-
-    /** Checks a member that a request of the classic protocol names, in a group that is not classic. */
-    static Optional<FlotillaError> validateIdentity(MemberIdentity named, Group group) {
-        String memberId = named.instanceId().isPresent()
-                ? group.memberOfInstance(named.instanceId().get())
-                : named.memberId();
-        if (memberId == null || group.member(memberId) == null) {
-            return Optional.of(ClassicGroup.unknownMember());
-        }
-        return memberId.equals(named.memberId())
-                ? Optional.empty()
-                : Optional.of(ClassicGroup.fenced(named.memberId()));
-    }
-
-    static FlotillaError otherProtocol(String group) {
-        return GroupRequestValidation.error(
-                ErrorCode.INCONSISTENT_GROUP_PROTOCOL,
-                "Kafka clients with group.protocol=classic cannot share group " + group
-                        + " with other clients; stop its members first, or use another group");
     }
 
     static FlotillaError unknownMember(String group, String memberId) {

@@ -1,6 +1,5 @@
 package io.flotilla.broker.group;
 
-import io.flotilla.broker.group.classic.MemberIdentity;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.Objects;
@@ -25,10 +24,16 @@ final class Membership {
 
     /** A hello that nothing speaks against. */
     Assignment handleJoin(JoinParams join) {
+        return handleJoin(join, StoredMember.MemberConfig.of(join, context.settings()));
+    }
+
+    Assignment handleJoin(JoinParams join, StoredMember.MemberConfig terms) {
         String group = join.group();
         String memberId = join.memberId();
-        StoredMember.MemberConfig terms = StoredMember.MemberConfig.of(join, context.settings());
         Group before = context.groups().named(group);
+        if (before != null && before.hasClassicGeneration()) {
+            new ClassicUpgrade(before, context).run(builder, now);
+        }
         StoredMember known = before == null ? null : before.member(memberId);
         String place = join.memberEpoch() > 0 ? null : MemberValidation.instanceOwner(join, before);
         if (before != null && place != null && known == null) {
@@ -85,19 +90,6 @@ final class Membership {
         Reconciliation.run(builder, group, context, now.nanos());
     }
 
-    /** Removes a member that LeaveGroup names; a static one may be named by its instance id alone. */
-    Optional<FlotillaError> remove(Group group, MemberIdentity named) {
-        String memberId = named.memberId().isEmpty()
-                ? named.instanceId().map(group::memberOfInstance).orElse("")
-                : named.memberId();
-        Optional<FlotillaError> error =
-                MemberValidation.validateIdentity(new MemberIdentity(memberId, named.instanceId()), group);
-        if (error.isEmpty()) {
-            remove(group, memberId, MemberValidation.unknownMember(group.name(), memberId));
-        }
-        return error;
-    }
-
     /** A dynamic member whose stream broke has a short time to come back, a static one as long as if it were silent. */
     void disconnect(Session session) {
         StoredMember member = member(group(session), session);
@@ -109,10 +101,11 @@ final class Membership {
     }
 
     /** Begins the session of a member that the log knows: it has its session timeout to be heard. */
-    void restoreSession(Group group, String memberId, StoredMember member) {
+    Session restoreSession(Group group, String memberId, StoredMember member) {
         Session session = context.sessions().begin(group.name(), memberId, now.nanos());
         session.expireAt(deadlineAfter(member.config().sessionTimeoutMs()));
         context.sessions().schedule(session);
+        return session;
     }
 
     /** Removes a member whose time is over. */
@@ -202,7 +195,7 @@ final class Membership {
         }
     }
 
-    private void remove(Group group, String memberId, FlotillaError reason) {
+    void remove(Group group, String memberId, FlotillaError reason) {
         StoredHeader next = Objects.requireNonNull(group.header()).nextEpoch();
         boolean last = group.members().size() == 1;
         builder.add(new StateChange.Header(group.name(), last ? next.emptySince(now.wallMs()) : next));

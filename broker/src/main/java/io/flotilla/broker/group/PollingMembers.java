@@ -26,7 +26,10 @@ record PollingMembers(GroupContext context, EventTime now) {
         Group group = context.groups().named(heartbeat.group());
         StoredMember member = group == null ? null : group.member(heartbeat.memberId());
         Session session = context.sessions().of(heartbeat.group(), heartbeat.memberId());
-        if (member == null || session == null || session.isConnected()) {
+        if (member == null
+                || session == null
+                || session.isConnected()
+                || member.config().classic()) {
             return DecisionBuilder.reject(MemberValidation.unknownMember(heartbeat.group(), heartbeat.memberId()));
         }
         var builder = new DecisionBuilder(context.groups());

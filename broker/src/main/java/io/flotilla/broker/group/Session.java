@@ -71,8 +71,11 @@ final class Session {
         onAssignmentSent(member, false);
     }
 
-    boolean polls() {
-        return polls;
+    /** A classic member was heard, in a request that cannot change its assignment. */
+    void onPolled(String peerHost) {
+        host = peerHost;
+        heard = true;
+        polls = true;
     }
 
     void endPoll() {

@@ -1,5 +1,7 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.classic.ClassicMember;
+import io.flotilla.broker.group.classic.ConsumerProtocol;
 import java.util.Optional;
 
 /**
@@ -16,6 +18,7 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
      * What a member asks for.
      *
      * @param assignor empty when it names none
+     * @param classic whether it uses Kafka's classic protocol; see {@link MixedGroup}
      */
     record MemberConfig(
             Optional<String> instanceId,
@@ -24,7 +27,8 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
             Subscription subscription,
             String assignor,
             int sessionTimeoutMs,
-            int rebalanceTimeoutMs) {
+            int rebalanceTimeoutMs,
+            boolean classic) {
         static MemberConfig of(JoinParams join, GroupSettings settings) {
             return new MemberConfig(
                     join.instanceId(),
@@ -33,7 +37,20 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
                     join.subscription(),
                     join.assignor(),
                     join.sessionTimeoutMs() == 0 ? settings.sessionTimeoutMs() : join.sessionTimeoutMs(),
-                    join.rebalanceTimeoutMs() == 0 ? GroupSettings.REBALANCE_TIMEOUT_MS : join.rebalanceTimeoutMs());
+                    join.rebalanceTimeoutMs() == 0 ? GroupSettings.REBALANCE_TIMEOUT_MS : join.rebalanceTimeoutMs(),
+                    false);
+        }
+
+        static MemberConfig of(ClassicMember member, ConsumerProtocol.Subscription sent) {
+            return new MemberConfig(
+                    member.instanceId(),
+                    sent.rack(),
+                    member.client().id(),
+                    new Subscription(sent.topics(), Optional.empty()),
+                    "",
+                    member.sessionTimeoutMs(),
+                    member.rebalanceTimeoutMs(),
+                    true);
         }
 
         /** Whether a target made for these terms is one for the others too. */
@@ -45,7 +62,8 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
         }
 
         MemberConfig withSubscription(Subscription now) {
-            return new MemberConfig(instanceId, rack, clientId, now, assignor, sessionTimeoutMs, rebalanceTimeoutMs);
+            return new MemberConfig(
+                    instanceId, rack, clientId, now, assignor, sessionTimeoutMs, rebalanceTimeoutMs, classic);
         }
     }
 

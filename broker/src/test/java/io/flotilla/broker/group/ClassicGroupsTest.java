@@ -156,7 +156,7 @@ class ClassicGroupsTest {
     }
 
     @Test
-    void aGroupChangesProtocolOnlyWhileEmptyAndKeepsItsOffsets() {
+    void aGroupWithoutConsumerSubscriptionsChangesProtocolOnlyWhileEmptyAndKeepsItsOffsets() {
         stable("a");
         story.commits("a", 1, Story.offset("orders", 0, 5));
         assertThat(Story.refusal(story.core().join(story.hello("n", 0, "orders"), story.now()))

@@ -48,6 +48,7 @@ import org.apache.kafka.common.utils.Utils;
  */
 record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     private static final short NOT_FOUND_VERSION = 6;
+    private static final byte CLASSIC_MEMBER = 0;
     private static final byte CONSUMER_MEMBER = 1;
 
     CompletionStage<? extends ApiMessage> handle() {
@@ -233,7 +234,7 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
                 .setMembers(group.members().stream()
                         .map(member -> new ConsumerGroupDescribeResponseData.Member()
                                 .setMemberId(member.memberId())
-                                .setMemberType(CONSUMER_MEMBER)
+                                .setMemberType(member.classic() ? CLASSIC_MEMBER : CONSUMER_MEMBER)
                                 .setInstanceId(member.instanceId().orElse(null))
                                 .setRackId(member.rack().orElse(null))
                                 .setMemberEpoch(member.memberEpoch())

@@ -142,9 +142,13 @@ record MembershipHandler(KafkaContext context, KafkaRequest request, CallContext
         return response.whenComplete((result, failure) -> {
             FlotillaError error = failure == null ? null : KafkaErrors.of(failure);
             if (error != null && !error.code().retriable() && !ROUTINE.contains(error.code())) {
-                context.warn("Rejected a member at " + caller.host() + " of group '" + group + "': " + error.message());
+                warnRejected(group, error);
             }
         });
+    }
+
+    private void warnRejected(String group, FlotillaError error) {
+        context.warn("Rejected a member at " + caller.host() + " of group '" + group + "': " + error.message());
     }
 
     private CompletionStage<HeartbeatResponseData> heartbeat(HeartbeatRequestData body) {
@@ -214,7 +218,21 @@ record MembershipHandler(KafkaContext context, KafkaRequest request, CallContext
                                         new NamedTopic("", Optional.of(TopicIds.of(topic.topicId()))),
                                         topic.partitions()))
                                 .toList()));
-        return api().poll(heartbeat, caller).thenApply(assignment -> polled(memberId, assignment));
+        return api().poll(heartbeat, caller)
+                .handle((assignment, failure) ->
+                        failure == null ? polled(memberId, assignment) : rejected(body.groupId(), failure));
+    }
+
+    /** librdkafka retries INCONSISTENT_GROUP_PROTOCOL silently. It reports INVALID_REQUEST, but not the message. */
+    private ConsumerGroupHeartbeatResponseData rejected(String group, Throwable failure) {
+        FlotillaError error = KafkaErrors.of(failure);
+        if (error.code() != ErrorCode.INCONSISTENT_GROUP_PROTOCOL) {
+            throw error.exception();
+        }
+        warnRejected(group, error);
+        return new ConsumerGroupHeartbeatResponseData()
+                .setErrorCode(Errors.INVALID_REQUEST.code())
+                .setErrorMessage(KafkaErrors.message(error));
     }
 
     private static ConsumerGroupHeartbeatResponseData polled(String memberId, Assignment assignment) {

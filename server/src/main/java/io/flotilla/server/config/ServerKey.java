@@ -441,7 +441,7 @@ public enum ServerKey {
             "offset.metadata.max.bytes",
             "4096",
             ValueCheck.between(0, 65_536),
-            "maximum size of the metadata in an offset commit"),
+            "maximum size of the metadata in an offset commit, in characters as in Kafka"),
     GROUP_INITIAL_REBALANCE_DELAY_MS(
             "group.initial.rebalance.delay.ms",
             "200",
@@ -451,7 +451,8 @@ public enum ServerKey {
             "group.consumer.session.timeout.ms",
             "10000",
             ValueCheck.between(1, Integer.MAX_VALUE),
-            "a member that sends no heartbeat for this long is removed, unless it requests its own timeout"),
+            "a member that sends no heartbeat for this long is removed, unless it requests its own timeout; "
+                    + "if unset, Kafka's KIP-848 consumers get 45000"),
     GROUP_CONSUMER_MIN_SESSION_TIMEOUT_MS(
             "group.consumer.min.session.timeout.ms",
             "6000",

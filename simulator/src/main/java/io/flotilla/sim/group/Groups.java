@@ -25,6 +25,7 @@ public final class Groups {
     private static final String POLLING = "polling";
     private static final int KAFKA_ONE_IN = 3;
     private static final int KAFKA_MEMBERS = 3;
+    private static final int FIRST_POLL_MS_MAX = 15_000;
 
     private static final int HOST = 200;
     private static final int ONLOOKER_HOST = 300;
@@ -99,10 +100,26 @@ public final class Groups {
     private Member start(MemberId id) {
         return switch (id.group()) {
             case CLASSIC -> new ClassicConsumer(load, fence, id);
-            case POLLING -> new PollingMember(load, judge, id);
+            case POLLING -> migrating(id);
             default ->
                 withStubs && random.nextInt(3) > 0 ? new StubMember(load, judge, id) : new GroupMember(load, judge, id);
         };
+    }
+
+    /**
+     * One machine always runs a KIP-848 member, which starts late so that it finds a classic group. The others start as
+     * classic members, and change protocol at each restart.
+     */
+    private Member migrating(MemberId id) {
+        boolean alwaysPolls = id.host() % KAFKA_MEMBERS == 0;
+        if (!alwaysPolls && id.life() % 2 == 0) {
+            return new MigratingConsumer(load, judge, id);
+        }
+        var member = new PollingMember(load, judge, id);
+        if (id.life() == 0) {
+            member.stall(member.random.nextInt(FIRST_POLL_MS_MAX) * World.MS);
+        }
+        return member;
     }
 
     /** Assignments that reached members of the classic group. */

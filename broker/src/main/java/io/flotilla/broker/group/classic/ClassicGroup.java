@@ -429,12 +429,16 @@ public final class ClassicGroup {
     }
 
     private Optional<FlotillaError> validate(MemberIdentity member, int memberGeneration) {
-        return validateMember(member)
-                .or(() -> memberGeneration == generation
-                        ? Optional.empty()
-                        : error(
-                                ErrorCode.ILLEGAL_GENERATION,
-                                "the generation is " + generation + ", not " + memberGeneration + "; rejoin"));
+        return validateMember(member).or(() -> validateGeneration(generation, memberGeneration));
+    }
+
+    /** Rejects a request that is not of the current generation. */
+    public static Optional<FlotillaError> validateGeneration(int generation, int memberGeneration) {
+        return memberGeneration == generation
+                ? Optional.empty()
+                : error(
+                        ErrorCode.ILLEGAL_GENERATION,
+                        "the generation is " + generation + ", not " + memberGeneration + "; rejoin");
     }
 
     private Optional<FlotillaError> validateMember(MemberIdentity member) {
