@@ -10,12 +10,18 @@ import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.OffsetSpec;
+import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.Record;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordSet;
 import io.flotilla.proto.v1.TopicRef;
 import io.flotilla.testkit.internal.Await;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +35,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class DecompressionLimitsTest {
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.ofNodes(1, Map.of("log.cleaner.backoff.ms", "200"));
+    static final TestCluster CLUSTER =
+            TestCluster.ofNodes(1, Map.of("log.cleaner.backoff.ms", "200", "http.api.enable", "true"));
 
     static {
         CLUSTER.node(1).withJvmOptions(List.of("-Xmx256m", "-Djava.io.tmpdir=/dev/null"));
@@ -84,6 +91,34 @@ class DecompressionLimitsTest {
                 Duration.ofSeconds(30),
                 () -> client.fetch("headers", 0).getBatchesList().stream()
                         .anyMatch(batch -> batch.getBaseOffset() == 0 && batch.getRecordCount() == 0));
+    }
+
+    @Test
+    void theGatewayReadsRecordsWhoseObjectsOrJsonWouldExceedTheHeap() throws Exception {
+        create("wide", Map.of());
+        produce("wide", zstd(Record.newBuilder().setValue(ByteString.copyFrom(new byte[63 << 20]))));
+        produce(
+                "wide",
+                zstd(Record.newBuilder().addAllHeaders(Collections.nCopies(2_000_000, Header.getDefaultInstance()))));
+
+        var request =
+                ReadRequest.newBuilder().setTopic("wide").setStopAtEnd(true).setMaxMessageBytes(65 << 20);
+        List<Integer> sizes = new ArrayList<>();
+        client.streams()
+                .withMaxInboundMessageSize(65 << 20)
+                .read(request.build())
+                .forEachRemaining(response -> response.getRecordsList()
+                        .forEach(record -> sizes.add(record.getValue().size() + record.getHeadersCount())));
+        assertThat(sizes).containsExactly(63 << 20, 2_000_000);
+        assertThat(pageBytes("wide", 0)).isGreaterThan(84 << 20);
+        assertThat(pageBytes("wide", 1)).isGreaterThan(48_000_000);
+    }
+
+    private static long pageBytes(String topic, long offset) throws IOException {
+        URI page = URI.create("http://" + CLUSTER.http(1) + "/v1/topics/" + topic + "/records?offset=" + offset);
+        try (InputStream body = page.toURL().openStream()) {
+            return body.transferTo(OutputStream.nullOutputStream());
+        }
     }
 
     private void create(String topic, Map<String, String> configs) {

@@ -11,6 +11,7 @@ import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.Record;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordSet;
+import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.TopicRef;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
@@ -42,6 +43,10 @@ final class StubClient implements AutoCloseable {
 
     LogServiceGrpc.LogServiceBlockingStub log() {
         return LogServiceGrpc.newBlockingStub(channel).withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS);
+    }
+
+    StreamServiceGrpc.StreamServiceBlockingStub streams() {
+        return StreamServiceGrpc.newBlockingStub(channel).withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS);
     }
 
     MetadataServiceGrpc.MetadataServiceBlockingStub metadata() {
