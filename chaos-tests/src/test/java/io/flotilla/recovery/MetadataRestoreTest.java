@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import io.flotilla.client.ElectionKind;
 import io.flotilla.client.NewPartitions;
+import io.flotilla.client.TopicPartition;
 import io.flotilla.server.MetadataRecovery;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
@@ -111,21 +113,8 @@ class MetadataRestoreTest {
     @Test
     void aReplicaSetsAsideTheRecordsThatAStaleLeaderLacks() throws IOException {
         try (RecoveryCluster cluster = new RecoveryCluster(folder.resolve("cluster"), 2, 3)) {
-            cluster.start(1, 2, 3);
-            cluster.createTopic("orders", 2);
-            cluster.produce("orders", 0, "on both");
-            cluster.awaitFullIsr();
-            int stale = cluster.leader("orders", 0);
+            int stale = restoreWithAStaleIsr(cluster);
             int complete = 5 - stale;
-            cluster.stop(complete);
-            backUp(cluster.data(1));
-            cluster.start(complete);
-            cluster.awaitFullIsr();
-            cluster.stop(stale);
-            cluster.produce("orders", 0, "on one");
-            cluster.stop(complete, 1);
-
-            restore(cluster.data(1));
             cluster.start(1);
             assertThat(RecoveryCluster.refusal(cluster.node(complete))).contains(REMEDY);
             cluster.stop(1);
@@ -139,6 +128,47 @@ class MetadataRestoreTest {
                     () -> segments(cluster.data(complete), ".damaged-1").contains("on one"));
             cluster.stop(2, 3);
         }
+    }
+
+    @Test
+    void anUncleanElectionWhileTheStaleBrokerIsDownKeepsEveryRecord() throws IOException {
+        try (RecoveryCluster cluster = new RecoveryCluster(folder.resolve("cluster"), 2, 3)) {
+            int stale = restoreWithAStaleIsr(cluster);
+            int complete = 5 - stale;
+
+            MetadataRecovery.recover(cluster.data(1));
+            cluster.start(1, complete);
+            Await.until("the complete replica leads", RecoveryCluster.TIMEOUT, () -> {
+                cluster.admin().electLeaders(ElectionKind.UNCLEAN, List.of(new TopicPartition("orders", 0)));
+                return cluster.partition("orders", 0).leader() == complete;
+            });
+            cluster.start(stale);
+            cluster.awaitFullIsr();
+            cluster.stop(complete);
+
+            assertThat(cluster.consume("orders", 0)).containsExactly("on both", "on one");
+            cluster.stop(stale);
+        }
+    }
+
+    /** Leaves all nodes stopped. Returns the only broker in the restored ISR, which lacks the last record. */
+    private int restoreWithAStaleIsr(RecoveryCluster cluster) throws IOException {
+        cluster.start(1, 2, 3);
+        cluster.createTopic("orders", 2);
+        cluster.produce("orders", 0, "on both");
+        cluster.awaitFullIsr();
+        int stale = cluster.leader("orders", 0);
+        int complete = 5 - stale;
+        cluster.stop(complete);
+        backUp(cluster.data(1));
+        cluster.start(complete);
+        cluster.awaitFullIsr();
+        cluster.stop(stale);
+        cluster.produce("orders", 0, "on one");
+        cluster.stop(complete, 1);
+
+        restore(cluster.data(1));
+        return stale;
     }
 
     private void backUp(Path metadata) throws IOException {
