@@ -56,7 +56,8 @@ final class ConfigsScript extends KafkaScript {
         admin.createTopics(List.of(topic)).all().get();
         alter("delete.retention.ms", "1", OpType.SET);
         List<ConfigEntry> entries = describe(TOPIC).entries().stream()
-                .filter(entry -> !entry.name().equals("durability"))
+                .filter(entry ->
+                        !List.of("durability", "add.replicas.on.uncordon").contains(entry.name()))
                 .sorted(Comparator.comparing(ConfigEntry::name))
                 .toList();
         entries.forEach(entry -> transcript.add(entry.name() + ": " + entry.type()));

@@ -2,9 +2,12 @@ package io.flotilla.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetAndMetadata;
+import io.flotilla.client.OperationResult;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.id.InternalTopics;
@@ -68,6 +71,27 @@ class AbsentBrokerTest {
         cluster.node(3).start();
         awaitThreeInSyncReplicas("orders");
         awaitThreeInSyncReplicas(InternalTopics.CONSUMER_OFFSETS);
+    }
+
+    @Test
+    void aTopicAndTheFirstGroupStartWhileABrokerIsCordonedAndItCatchesUp() {
+        cluster.nodes().forEach(InProcessNode::start);
+        cluster.awaitReady(3);
+        alterBroker3(ConfigChange.set("cordoned.log.dirs", "*"));
+
+        cluster.createTopic(new NewTopic("orders", 3, 0));
+        commit();
+        assertThat(partitions("orders"))
+                .allSatisfy(partition -> assertThat(partition.replicas()).containsOnly(1, 2));
+        alterBroker3(ConfigChange.delete("cordoned.log.dirs"));
+
+        awaitThreeInSyncReplicas("orders");
+        awaitThreeInSyncReplicas(InternalTopics.CONSUMER_OFFSETS);
+    }
+
+    private void alterBroker3(ConfigChange change) {
+        assertThat(cluster.admin().alterConfigs(Map.of(ConfigResource.broker(3), List.of(change))))
+                .allMatch(OperationResult::succeeded);
     }
 
     @Test

@@ -129,6 +129,7 @@ final class ConfigReference {
                 new TopicDoc(ServerKey.LOG_MESSAGE_TIMESTAMP_BEFORE_MAX_MS, "how far a timestamp may be in the past");
             case MESSAGE_TIMESTAMP_AFTER_MAX_MS ->
                 new TopicDoc(ServerKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS, "how far a timestamp may be in the future");
+            case ADD_REPLICAS_ON_UNCORDON -> new TopicDoc("", "set if a cordon lowered the default replication factor");
             case FLUSH_MESSAGES, FLUSH_MS ->
                 new TopicDoc("", "no effect: a `synced` topic fsyncs every batch; refused on a `replicated` topic");
             case COMPRESSION_TYPE, COMPRESSION_GZIP_LEVEL, COMPRESSION_LZ4_LEVEL, COMPRESSION_ZSTD_LEVEL ->

@@ -46,10 +46,14 @@ final class BrokerConfigs {
             }
         }
         TopicsImage before = draft.image().topics();
+        boolean wasCordoned = draft.image().brokerConfigs().cordons(id);
         for (ConfigChange change : changes) {
             set(draft, id, change.getKey(), change.hasValue() ? Optional.of(change.getValue()) : Optional.empty());
         }
         adjustTopics(draft, before);
+        if (wasCordoned && !draft.image().brokerConfigs().cordons(id)) {
+            AddReplicasOnUncordon.apply(draft);
+        }
         return Optional.empty();
     }
 

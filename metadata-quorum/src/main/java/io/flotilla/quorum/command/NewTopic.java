@@ -2,6 +2,7 @@ package io.flotilla.quorum.command;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.MetadataImage;
@@ -84,6 +85,9 @@ final class NewTopic {
         }
         configs.putAll(defaults.getConfigsMap());
         configs.keySet().removeAll(image.topics().defaults().keySet());
+        if (usesAutomaticReplicationFactor() && image.cordonLowersDefaultReplicationFactor()) {
+            configs.put(TopicConfigKey.ADD_REPLICAS_ON_UNCORDON.key(), "true");
+        }
         configs.putAll(wish.getConfigsMap());
         return configs;
     }
@@ -105,6 +109,14 @@ final class NewTopic {
 
     private int partitions() {
         return wish.getPartitions() != 0 ? wish.getPartitions() : Math.max(1, defaults.getPartitions());
+    }
+
+    /** The offsets topic grows by {@link GrowOffsetsTopic} instead. */
+    private boolean usesAutomaticReplicationFactor() {
+        return wish.getAssignmentsCount() == 0
+                && wish.getReplicationFactor() == 0
+                && defaults.getReplicationFactor() == 0
+                && !InternalTopics.contains(name());
     }
 
     private int replicationFactor() {

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.proto.v1.Error;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AutomaticAssignmentTest {
     private TestCluster cluster = TestCluster.of(3);
@@ -66,6 +69,70 @@ class AutomaticAssignmentTest {
 
         assertThat(partitions())
                 .allSatisfy(state -> assertThat(state.replicaIds()).containsOnly(1, 2));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTopicCreatedDuringACordonGainsItsReplicaWhenTheCordonEnds(boolean brokerIsDown) {
+        cordon(3);
+        create(0);
+        if (brokerIsDown) {
+            cluster.fence(3);
+        }
+
+        uncordon(3);
+
+        assertThat(partitions())
+                .allSatisfy(state -> assertThat(state.plan().target()).containsExactlyInAnyOrder(1, 2, 3));
+        assertThat(configs()).doesNotContainKey("add.replicas.on.uncordon");
+    }
+
+    @Test
+    void anExplicitReplicationFactorOutlastsTheCordon() {
+        cordon(3);
+        create(2);
+
+        uncordon(3);
+
+        assertThat(partitions())
+                .allSatisfy(state -> assertThat(state.replicaIds()).containsOnly(1, 2));
+    }
+
+    @Test
+    void aTopicWaitsForTheSecondCordonToEnd() {
+        cordon(2);
+        cordon(3);
+        create(0);
+
+        uncordon(2);
+
+        assertThat(partitions())
+                .allSatisfy(state -> assertThat(state.plan().target()).containsExactly(1, 2));
+        assertThat(configs()).containsEntry("add.replicas.on.uncordon", "true");
+    }
+
+    @Test
+    void uncordoningRespectsThePartitionLimit() {
+        cordon(3);
+        create(0);
+        Operations.run(cluster, Operations.brokerConfig(-1, "max.broker.partitions", "4"));
+
+        uncordon(3);
+
+        assertThat(partitions()).filteredOn(state -> state.plan().reassigns()).hasSize(4);
+        assertThat(configs()).containsEntry("add.replicas.on.uncordon", "true");
+    }
+
+    private void cordon(int broker) {
+        Operations.run(cluster, Operations.brokerConfig(broker, "cordoned.log.dirs", "*"));
+    }
+
+    private void uncordon(int broker) {
+        Operations.run(cluster, Operations.deleting(Operations.brokerConfig(broker, "cordoned.log.dirs", "*")));
+    }
+
+    private Map<String, String> configs() {
+        return cluster.image().topics().named("orders").orElseThrow().configs();
     }
 
     @Test

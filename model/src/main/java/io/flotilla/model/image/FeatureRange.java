@@ -33,7 +33,8 @@ public record FeatureRange(int min, int max) {
      *   <li>Topics store all of Kafka's configs, with Kafka's ranges.
      *   <li>The names of SCRAM users may contain a colon, and ACLs may name transactional ids.
      *   <li>New partitions may have replicas on brokers that are out of service.
-     *   <li>The default replication factor does not count cordoned brokers, and the offsets topic grows to it.
+     *   <li>The default replication factor does not count cordoned brokers, and the offsets topic grows to it. Topics
+     *       created during a cordon gain their replicas when it ends.
      *   <li>The offsets topic holds negative offsets, and classic members of groups that are not classic.
      *   <li>Log directories record the applied metadata revision, and a broker with newer logs than the metadata cannot
      *       register. Partitions added after a recovery start at a raised epoch.

@@ -217,6 +217,12 @@ public record MetadataImage(
         return Math.min(DEFAULT_REPLICATION_FACTOR_MAX, usable);
     }
 
+    /** Whether {@link #defaultReplicationFactor} would be higher if no broker were cordoned. */
+    public boolean cordonLowersDefaultReplicationFactor() {
+        return defaultReplicationFactor()
+                < Math.min(DEFAULT_REPLICATION_FACTOR_MAX, brokers.all().size());
+    }
+
     /**
      * How many replicas can be added to the partition now, on placeable brokers, without exceeding the default
      * replication factor; 0 during a reassignment.

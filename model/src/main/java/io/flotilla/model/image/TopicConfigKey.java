@@ -12,7 +12,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The topic configs: {@code durability}, and all of Kafka 4.3's. Some of those are stored but have no effect. */
+/**
+ * The topic configs: {@code durability}, {@code add.replicas.on.uncordon}, and all of Kafka 4.3's. Some of those are
+ * stored but have no effect.
+ */
 @SuppressWarnings("ImmutableEnumChecker") // the predicates of ValidValues are stateless
 public enum TopicConfigKey {
     DURABILITY("durability", Durability.SYNCED.configValue(), oneOf("synced", "replicated")),
@@ -34,6 +37,7 @@ public enum TopicConfigKey {
             "message.timestamp.before.max.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.CLUSTER_DEFAULTS),
     MESSAGE_TIMESTAMP_AFTER_MAX_MS(
             "message.timestamp.after.max.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.CLUSTER_DEFAULTS),
+    ADD_REPLICAS_ON_UNCORDON("add.replicas.on.uncordon", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
 
     // The following keys have no effect.
     FLUSH_MESSAGES("flush.messages", Values.UNLIMITED, longsFrom(1), FeatureRange.KAFKA_PARITY),
