@@ -7,13 +7,13 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,6 +23,13 @@ import java.util.TreeSet;
  * and an older version would replay those of the higher level as unknown ones.
  */
 final class UpdateFeatures {
+    /**
+     * The built-in defaults when topics began to inherit these keys. Commands in old logs must replay unchanged, so
+     * these do not follow today's defaults.
+     */
+    private static final Map<String, String> PINNED_DEFAULTS = Map.of(
+            "max.message.bytes", "1048576", "min.insync.replicas", "2", "unclean.leader.election.enable", "false");
+
     private UpdateFeatures() {}
 
     static Administration.Answer decide(Draft draft, UpdateFeaturesRequest request) {
@@ -51,8 +58,7 @@ final class UpdateFeatures {
         for (TopicImage topic : before.byName().values()) {
             for (String key : newlyInherited) {
                 if (!topic.configs().containsKey(key)) {
-                    draft.add(new TopicConfigSet(
-                            topic.id(), key, TopicConfigKey.named(key).map(TopicConfigKey::defaultValue)));
+                    draft.add(new TopicConfigSet(topic.id(), key, Optional.ofNullable(PINNED_DEFAULTS.get(key))));
                 }
             }
         }

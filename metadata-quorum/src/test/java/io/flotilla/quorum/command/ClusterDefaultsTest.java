@@ -96,12 +96,16 @@ class ClusterDefaultsTest {
         Operations.run(cluster, Operations.deleting(Operations.topicConfig("orders", MIN_ISR, "")));
         cluster.shrinkOrExpand(topic, 1);
         setDefault(MIN_ISR, "1");
-        TopicSettings before = settings(topic);
 
         Operations.run(cluster, Operations.upgrade());
         cluster.accepted(publish(Map.of("unclean.leader.election.enable", "true", "message.max.bytes", "2048")));
 
-        assertThat(settings(topic)).isEqualTo(before);
+        assertThat(cluster.topicImage(topic).configs())
+                .as("what released voters store for the same commands")
+                .containsEntry(MIN_ISR, "2")
+                .containsEntry("unclean.leader.election.enable", "false")
+                .containsEntry("max.message.bytes", "1048576");
+        assertThat(settings(topic)).isEqualTo(TopicSettings.of(Map.of("max.message.bytes", "1048576")));
         assertThat(cluster.partition(topic).elr()).containsExactly(2, 3);
     }
 
