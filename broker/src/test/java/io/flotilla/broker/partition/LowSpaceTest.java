@@ -8,6 +8,7 @@ import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.broker.partition.request.Acks;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.Outcome;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A directory that is nearly full takes nothing new, and does everything else. */
@@ -39,6 +40,25 @@ class LowSpaceTest {
         assertThat(partition.produce(Acks.ALL, 1).code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
         find(partition, 2 * FREE_BYTES_MIN);
         assertThat(partition.produce(Acks.ALL, 1).get().baseOffset()).isZero();
+    }
+
+    @Test
+    void r20OnAFullDiskTheWholePipelineGetsAStorageError() {
+        var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
+        partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1));
+        find(partition, 0);
+        var duplicate = partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1));
+        var next = partition.produce(Acks.ALL, TestBatches.idempotent(5, 1, 2));
+        var afterTheGap = partition.produce(Acks.ALL, TestBatches.idempotent(5, 2, 3));
+        var ofAnUnknownProducer = partition.produce(Acks.ALL, TestBatches.idempotent(6, 1, 4));
+        assertThat(duplicate.get().duplicate()).isTrue();
+        assertThat(List.of(next.code(), afterTheGap.code(), ofAnUnknownProducer.code()))
+                .containsOnly(ErrorCode.KAFKA_STORAGE_ERROR);
+
+        find(partition, 2 * FREE_BYTES_MIN);
+        var stillAGap = partition.produce(Acks.ALL, TestBatches.idempotent(5, 2, 3));
+        assertThat(stillAGap.code()).isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertThat(partition.log().logEnd()).isEqualTo(1);
     }
 
     @Test
