@@ -182,9 +182,12 @@ final class KraftFile {
         }
         if (!text(ServerKey.AUTHORIZER_CLASS_NAME.key()).isEmpty()
                 && !list(text(ServerKey.SUPER_USERS.key()).replace(';', ',')).contains("User:ANONYMOUS")) {
-            throw new IllegalArgumentException("authorizer.class.name: ACLs do not apply to plaintext controller and"
-                    + " inter-broker listeners, and " + KraftSecurity.NEVER_IGNORED
-                    + "; give both TLS, or add User:ANONYMOUS to super.users");
+            String risk = "authorizer.class.name: ACLs do not apply to plaintext controller and inter-broker listeners";
+            if (!text(ServerKey.ALLOW_EVERYONE_IF_NO_ACL_FOUND.key()).equalsIgnoreCase("true")) {
+                throw new IllegalArgumentException(risk + ", and " + KraftSecurity.NEVER_IGNORED
+                        + "; give both TLS, or add User:ANONYMOUS to super.users");
+            }
+            notes.add(risk + "; give both TLS, or let only nodes reach them");
         }
     }
 

@@ -195,6 +195,15 @@ class KraftSecurityTest {
     }
 
     @Test
+    void plaintextPeersThatKafkaAdmitsWithoutAnAclGetAWarning() throws Exception {
+        NodeConfig config = load(SECURE + PLAINTEXT_PEERS + "allow.everyone.if.no.acl.found=true\n"
+                + "authorizer.class.name=" + SecurityConfig.AUTHORIZER);
+
+        assertThat(config.security().acls().enabled()).isTrue();
+        assertThat(config.remarks()).anyMatch(remark -> remark.contains("ACLs do not apply to plaintext"));
+    }
+
+    @Test
     void aPrefixedPasswordIsRefusedOnTheCommandLine() {
         var overrides = Map.of(
                 "listener.name.external.ssl.key.password", "secret",
