@@ -71,6 +71,9 @@ class KafkaIsolationTest {
             MetadataResponseData redirect =
                     socket.call(KafkaRequests.metadata("replicated"), METADATA_VERSION, MetadataResponseData.class);
             assertThat(leaders(redirect)).containsExactlyInAnyOrder(-1, peer);
+            assertThat(redirect.topics().find("replicated").partitions())
+                    .as("kafkajs discards a response in which a partition has an error")
+                    .allMatch(reported -> reported.errorCode() == Errors.NONE.code());
             assertThat(brokers(redirect)).containsExactly(peer);
             assertThat(redirect.controllerId()).isEqualTo(peer);
             assertThat(socket.awaitClosed()).isZero();

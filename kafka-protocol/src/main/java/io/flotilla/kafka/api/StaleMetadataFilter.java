@@ -6,7 +6,6 @@ import io.flotilla.model.image.PartitionState;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
-import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Sends the client of an isolated broker to the other brokers (R13). A client keeps refreshing its metadata over a
@@ -47,7 +46,8 @@ final class StaleMetadataFilter {
                     continue;
                 }
                 if (isolation.isIsolatedLeader(image, topic.name(), partition.partitionIndex())) {
-                    partition.setLeaderId(PartitionState.NO_LEADER).setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
+                    // No error code: kafkajs would discard the broker list too, and ask this broker again.
+                    partition.setLeaderId(PartitionState.NO_LEADER);
                     isolated = true;
                 } else {
                     leads = true;
