@@ -11,31 +11,44 @@ import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.broker.security.Identity;
 import io.flotilla.broker.security.TokenVerifier;
 import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
+import io.flotilla.model.delta.Replay;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.security.ScramMechanism;
+import io.flotilla.model.security.ScramUser;
 import io.flotilla.model.time.Clock;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.CallbackHandler;
+import javax.security.auth.callback.NameCallback;
+import javax.security.auth.callback.PasswordCallback;
+import javax.security.sasl.SaslClient;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.RequestUtils;
+import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Session lifetimes and re-authentication (KIP-368). A token here is "user.expiresAtMs". */
 class SaslSessionTest {
     private static final String BEARER = Authenticator.OAUTHBEARER;
+    private static final ScramMechanism SCRAM = ScramMechanism.SCRAM_SHA_256;
 
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private long nowMs = 1_000;
+    private MetadataImage image = MetadataImage.EMPTY;
 
     @AfterEach
     void closeChannel() {
@@ -99,6 +112,47 @@ class SaslSessionTest {
         assertThat(session.hasFailed()).isTrue();
     }
 
+    @Test
+    void aScramSessionIsRenewedOnlyWithTheCurrentPassword() throws Exception {
+        SaslSession session = session(500);
+        setPassword("first");
+        assertThat(logInWithScram(session, "first").sessionLifetimeMs()).isEqualTo(500);
+
+        nowMs += 400;
+        setPassword("second");
+        assertThat(logInWithScram(session, "second").sessionLifetimeMs()).isEqualTo(500);
+        nowMs += 400;
+        assertThat(session.principal()).isEqualTo("User:alice");
+
+        assertThat(logInWithScram(session, "first").errorCode()).isEqualTo(Errors.SASL_AUTHENTICATION_FAILED.code());
+        assertThat(session.hasFailed()).isTrue();
+    }
+
+    private void setPassword(String password) {
+        byte[] salt = {1, 2, 3};
+        var credential = SCRAM.credential(salt, SCRAM.saltedPassword(password, salt, 4_096), 4_096);
+        image = Replay.one(image, new ScramCredentialSet(new ScramUser("alice", SCRAM), Optional.of(credential)));
+    }
+
+    private static SaslAuthenticateResponseData logInWithScram(SaslSession session, String password) throws Exception {
+        CallbackHandler alice = callbacks -> {
+            for (Callback callback : callbacks) {
+                if (callback instanceof NameCallback name) {
+                    name.setName("alice");
+                } else if (callback instanceof PasswordCallback secret) {
+                    secret.setPassword(password.toCharArray());
+                }
+            }
+        };
+        SaslClient client = new ScramSaslClient.ScramSaslClientFactory()
+                .createSaslClient(new String[] {SCRAM.saslName()}, null, "kafka", "localhost", Map.of(), alice);
+        assertThat(handshake(session, SCRAM.saslName())).isEqualTo(Errors.NONE);
+        var challenge =
+                session.authenticate(client.evaluateChallenge(new byte[0])).join();
+        return session.authenticate(client.evaluateChallenge(challenge.authBytes()))
+                .join();
+    }
+
     private SaslSession session(long reauthMs) throws NoSuchAlgorithmException {
         Clock clock = new Clock() {
             @Override
@@ -116,8 +170,8 @@ class SaslSessionTest {
             return new TokenVerifier.Claims(token.substring(0, dot), Long.parseLong(token.substring(dot + 1)));
         };
         var authenticator = new Authenticator(
-                new Authenticator.Settings(true, List.of(BEARER, Authenticator.PLAIN)),
-                () -> Optional.of(MetadataImage.EMPTY),
+                new Authenticator.Settings(true, List.of(BEARER, Authenticator.PLAIN, SCRAM.saslName())),
+                () -> Optional.of(image),
                 Authorizer.DISABLED,
                 Optional.of(tokens),
                 Runnable::run,
