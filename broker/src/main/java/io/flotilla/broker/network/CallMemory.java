@@ -3,6 +3,7 @@ package io.flotilla.broker.network;
 import io.grpc.Attributes;
 import io.grpc.ServerCall;
 import java.util.Objects;
+import java.util.function.LongUnaryOperator;
 
 /** Lets a streaming service count what it keeps after {@code onMessage} returns against the {@link MemoryBudget}. */
 public interface CallMemory {
@@ -29,6 +30,24 @@ public interface CallMemory {
      */
     default Runnable retainRequest() {
         return () -> {};
+    }
+
+    /**
+     * Makes each later request wait until this much can be reserved in addition to its bytes. Only when the call
+     * starts.
+     *
+     * @param overheadBytes for a request's length, the most memory that serving it takes
+     */
+    default void reserveOverhead(LongUnaryOperator overheadBytes) {}
+
+    /**
+     * Reduces the overhead that is reserved for the current request to what it needs. Only within {@code onMessage},
+     * before {@link #retainRequest}.
+     *
+     * @return the part of {@code overheadBytes} that is not reserved
+     */
+    default long shrinkOverhead(long overheadBytes) {
+        return overheadBytes;
     }
 
     /** Counts memory until it is released or the call ends. Any thread. */

@@ -7,6 +7,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,12 @@ final class RequestReader implements CallMemory {
 
     private ByteBuf prefix = heapBuffer(PREFIX_BYTES);
     private MemoryBudget.@Nullable Reservation reservation;
+    private LongUnaryOperator overheadForLength = length -> 0;
+
+    /** The two parts of {@link #reservation}. */
+    private int requestBytes;
+
+    private long reservedOverheadBytes;
 
     /** Null until a service takes the stream, and after its call has ended; data is then discarded. */
     private @Nullable BudgetedCall call;
@@ -162,7 +169,12 @@ final class RequestReader implements CallMemory {
             return false;
         }
         if (reservation == null) {
-            reservation = connection.memory().reserve((int) length + REQUEST_OVERHEAD_BYTES, this::resume);
+            requestBytes = (int) length + REQUEST_OVERHEAD_BYTES;
+            // A request that is guaranteed admission keeps that guarantee; the service charges its overhead.
+            reservedOverheadBytes =
+                    requestBytes <= MemoryBudget.GUARANTEED_BYTES ? 0 : overheadForLength.applyAsLong(length);
+            reservation =
+                    connection.memory().reserve(Math.toIntExact(requestBytes + reservedOverheadBytes), this::resume);
         }
         if (!reservation.isGranted()) {
             return false;
@@ -245,6 +257,17 @@ final class RequestReader implements CallMemory {
         MemoryBudget.Reservation retained = Objects.requireNonNull(reservation, "no request is being delivered");
         reservation = null;
         return retained::release;
+    }
+
+    @Override
+    public void reserveOverhead(LongUnaryOperator overheadBytes) {
+        overheadForLength = overheadBytes;
+    }
+
+    @Override
+    public long shrinkOverhead(long overheadBytes) {
+        Objects.requireNonNull(reservation, "no request is being delivered").shrink(requestBytes + overheadBytes);
+        return Math.max(0, overheadBytes - reservedOverheadBytes);
     }
 
     /** Whether the service has taken over the reservation of the request being delivered. */

@@ -100,6 +100,10 @@ final class OrderedSession implements PublishSession {
                 .named(name)
                 .map(topic -> Math.min(records, topic.partitions().size()))
                 .orElse(records);
+        return overheadBytes(batches, records);
+    }
+
+    static long overheadBytes(long batches, long records) {
         return (1 + batches) * BATCH_OVERHEAD_BYTES + records * RECORD_OVERHEAD_BYTES;
     }
 

@@ -6,6 +6,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.CreateProducerTokenRequest;
@@ -23,9 +24,16 @@ public final class PublishApi {
             ErrorCode.REQUEST_TIMED_OUT,
             "timed out waiting for the controller to create a producer token; retry, or check the quorum");
 
+    /** The tag and length of an empty record. */
+    private static final int RECORD_BYTES_MIN = 2;
+
     private final GatewayContext context;
     private final PublishRouter router;
     private final AtomicInteger sessions = new AtomicInteger();
+    private volatile WidestTopic widest = new WidestTopic(TopicsImage.EMPTY, 0);
+
+    /** The highest partition count in an image. */
+    private record WidestTopic(TopicsImage topics, int partitions) {}
 
     public PublishApi(GatewayContext context) {
         this.context = context;
@@ -67,6 +75,24 @@ public final class PublishApi {
     /** {@link PublishSession#overheadBytes} of any request with at most this many records. */
     public long overheadBytes(String topic, long records) {
         return OrderedSession.overheadBytes(context, topic, records);
+    }
+
+    /** The most {@link PublishSession#overheadBytes} of a serialized request of this length to an existing topic. */
+    @SuppressWarnings("ReferenceEquality") // images are immutable, and equals would compare every topic
+    public long overheadBytesMax(long requestBytes) {
+        TopicsImage topics = context.image().get().topics();
+        WidestTopic known = widest;
+        if (known.topics() != topics) {
+            known = new WidestTopic(
+                    topics,
+                    topics.byName().values().stream()
+                            .mapToInt(topic -> topic.partitions().size())
+                            .max()
+                            .orElse(0));
+            widest = known;
+        }
+        long records = Math.min(requestBytes / RECORD_BYTES_MIN, PublishValidator.RECORDS_MAX);
+        return OrderedSession.overheadBytes(Math.min(records, known.partitions()), records);
     }
 
     /** The error that fails a unary call with this response: present if it describes the outcome of every record. */

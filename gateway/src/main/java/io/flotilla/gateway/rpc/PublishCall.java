@@ -8,6 +8,7 @@ import io.grpc.ServerCall;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Adapts a Publish or PublishStream call to a {@link PublishSession}. Sends responses in request order, and stops
@@ -29,41 +30,69 @@ final class PublishCall extends ServerCall.Listener<PublishRequest> {
 
     private boolean halfClosed;
 
-    private record InFlight(CompletableFuture<PublishResponse> response, long bytes, long overheadBytes) {}
+    private static final class InFlight {
+        final CompletableFuture<PublishResponse> response;
+        final long bytes;
+        long chargedBytes;
+        boolean responded;
 
-    PublishCall(ServerCall<PublishRequest, PublishResponse> call, PublishSession session) {
+        InFlight(CompletableFuture<PublishResponse> response, long bytes, long chargedBytes) {
+            this.response = response;
+            this.bytes = bytes;
+            this.chargedBytes = chargedBytes;
+        }
+    }
+
+    /** @param overheadBytesMax for a request's length, the most that {@link PublishSession#overheadBytes} can be */
+    PublishCall(
+            ServerCall<PublishRequest, PublishResponse> call,
+            PublishSession session,
+            LongUnaryOperator overheadBytesMax) {
         this.call = call;
         this.sink = new CallSink<>(call);
         this.session = session;
         this.unary = call.getMethodDescriptor().getType().clientSendsOneMessage();
+        // A request waits for all its memory before it is read. A charge after the append could evict the connection.
+        sink.memory().reserveOverhead(overheadBytesMax);
         call.request(1);
     }
 
     @Override
     public void onMessage(PublishRequest request) {
         long overheadBytes = session.overheadBytes(request);
+        long unreservedBytes = sink.memory().shrinkOverhead(overheadBytes);
         InFlight added =
-                new InFlight(session.publish(request), request.getSerializedSize() + overheadBytes, overheadBytes);
+                new InFlight(session.publish(request), request.getSerializedSize() + overheadBytes, unreservedBytes);
         Runnable releaseRequest = sink.memory().retainRequest();
-        sink.memory().charge(overheadBytes);
+        sink.memory().charge(unreservedBytes);
         synchronized (this) {
             inFlight.add(added);
-            inFlightBytes += added.bytes();
+            inFlightBytes += added.bytes;
             reading = false;
         }
-        var unused = added.response().thenRun(() -> {
+        var unused = added.response.thenRun(() -> {
             releaseRequest.run();
-            drain();
+            onCompleted(added, overheadBytes - unreservedBytes);
         });
         drain();
     }
 
+    /** A response that has to wait is charged, so that a client that does not read holds no reservation. */
+    private synchronized void onCompleted(InFlight request, long reservedBytes) {
+        drain();
+        if (!request.responded) {
+            request.chargedBytes += reservedBytes;
+            sink.memory().charge(reservedBytes);
+        }
+    }
+
     private synchronized void drain() {
-        while (!inFlight.isEmpty() && inFlight.element().response().isDone() && (unary || sink.isReady())) {
+        while (!inFlight.isEmpty() && inFlight.element().response.isDone() && (unary || sink.isReady())) {
             InFlight done = inFlight.remove();
-            inFlightBytes -= done.bytes();
-            sink.memory().release(done.overheadBytes());
-            respond(done.response().join());
+            inFlightBytes -= done.bytes;
+            done.responded = true;
+            sink.memory().release(done.chargedBytes);
+            respond(done.response.join());
         }
         if (halfClosed && inFlight.isEmpty()) {
             sink.complete();

@@ -30,7 +30,8 @@ public final class StreamService {
             PublishApi publish, ConsumeApi consume, String listener, Clock clock) {
         ServiceBuilder service = new ServiceBuilder(StreamServiceGrpc.getServiceDescriptor(), listener, clock);
         for (var method : List.of(StreamServiceGrpc.getPublishMethod(), StreamServiceGrpc.getPublishStreamMethod())) {
-            service.stream(method, (call, caller) -> new PublishCall(call, publish.open(caller)));
+            service.stream(
+                    method, (call, caller) -> new PublishCall(call, publish.open(caller), publish::overheadBytesMax));
         }
         service.cancellable(StreamServiceGrpc.getCreateProducerTokenMethod(), publish::createToken);
         service.stream(StreamServiceGrpc.getReadMethod(), (call, caller) -> new ReadCall(call, caller, consume));

@@ -24,7 +24,7 @@ class PublishCallTest {
     private final List<Status> closed = new ArrayList<>();
     private int requested;
     private boolean ready = true;
-    private final PublishCall stream = new PublishCall(new RecordingCall(), new ManualSession());
+    private final PublishCall stream = new PublishCall(new RecordingCall(), new ManualSession(), length -> 1);
 
     @Test
     void responsesKeepTheOrderOfRequestsAndPrecedeTheStatus() {
