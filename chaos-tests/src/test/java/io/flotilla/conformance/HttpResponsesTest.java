@@ -1,8 +1,12 @@
 package io.flotilla.conformance;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.NewTopic;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -64,13 +68,25 @@ class HttpResponsesTest {
 
     @Test
     @Order(Integer.MAX_VALUE)
-    void anEventStreamDisablesProxyBufferingAndEndsWithAnErrorAtShutdown() throws Exception {
+    void atShutdownAnOpenRequestGets503AndAnUnbufferedEventStreamAnError() throws Exception {
         NODE.createTopic(new NewTopic("tailed", 1, 1));
         HttpResponse<Stream<String>> tail = CLIENT.send(
                 to("tailed/records").header("Accept", "text/event-stream").build(), BodyHandlers.ofLines());
 
-        NODE.node(1).shutDown();
+        URI publish = to("tailed/records").build().uri();
+        try (Socket open = new Socket(publish.getHost(), publish.getPort())) {
+            open.getOutputStream()
+                    .write(("POST " + publish.getPath() + " HTTP/1.1\r\nHost: " + publish.getAuthority()
+                                    + "\r\nContent-Length: 100\r\nExpect: 100-continue\r\n\r\n")
+                            .getBytes(UTF_8));
+            var response = new BufferedReader(new InputStreamReader(open.getInputStream(), UTF_8));
+            assertThat(response.readLine()).startsWith("HTTP/1.1 100");
 
+            NODE.node(1).shutDown();
+
+            assertThat(String.join("\n", response.lines().toList()))
+                    .contains("HTTP/1.1 503", "LEADER_NOT_AVAILABLE", "this broker is stopping");
+        }
         assertThat(String.join("\n", tail.body().toList()))
                 .containsPattern("event: error\ndata: [^\n]*LEADER_NOT_AVAILABLE[^\n]*\n$");
         assertThat(tail.headers().firstValue("X-Accel-Buffering")).contains("no");
