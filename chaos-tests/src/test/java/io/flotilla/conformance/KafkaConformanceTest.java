@@ -2,6 +2,10 @@ package io.flotilla.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.testkit.internal.ClusterLayout;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -16,5 +20,15 @@ class KafkaConformanceTest {
     void theTranscriptIsKafkas(KafkaScript script) throws Exception {
         assertThat(script.runAgainst(NODE.address(1))).containsExactlyElementsOf(script.expected());
         assertThat(NODE.log()).noneMatch(line -> line.startsWith("[ERROR]"));
+    }
+
+    @Test
+    void theTranscriptBelowMinIsrIsKafkas() throws Exception {
+        var layout = new ClusterLayout(List.of(1), List.of(1), List.of(1, 2), false);
+        try (KafkaFixture cluster = KafkaFixture.of(layout, Map.of())) {
+            var script = new MinIsrScript(cluster.start().node(2)::shutDown);
+
+            assertThat(script.runAgainst(cluster.address(1))).containsExactlyElementsOf(script.expected());
+        }
     }
 }

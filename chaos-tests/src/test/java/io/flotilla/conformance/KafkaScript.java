@@ -28,12 +28,13 @@ public abstract class KafkaScript {
         this.name = name;
     }
 
-    /** Every script, or the one that the system property flotilla.kafka.script names. */
+    /** Every script for a single broker, or the one that the system property flotilla.kafka.script names. */
     public static List<KafkaScript> all() {
         List<KafkaScript> scripts = new ArrayList<>();
         scripts.add(new AdminScript());
         scripts.add(new BasicScript());
         scripts.add(new ConfigsScript());
+        scripts.add(new FetchScript());
         scripts.add(new GroupsScript());
         scripts.add(new ProduceScript());
         scripts.add(new MigrationScript());

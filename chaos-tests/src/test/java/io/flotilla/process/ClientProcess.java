@@ -50,6 +50,11 @@ final class ClientProcess implements AutoCloseable {
         process.getOutputStream().flush();
     }
 
+    /** Sends SIGTERM and does not wait. */
+    void terminate() {
+        process.destroy();
+    }
+
     void assertRunning() {
         assertThat(process.isAlive()).as(this::toString).isTrue();
     }

@@ -3,6 +3,7 @@ package io.flotilla.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.conformance.KafkaScript;
+import io.flotilla.conformance.MinIsrScript;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -10,13 +11,18 @@ import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The recorded transcripts are those of a real Kafka broker. -Dflotilla.kafka.record=true records them again. */
 @Tag("process")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class KafkaTranscriptTest {
     @TempDir
     static Path folder;
@@ -43,6 +49,19 @@ class KafkaTranscriptTest {
     @ParameterizedTest
     @MethodSource("io.flotilla.conformance.KafkaScript#all")
     void theRecordedTranscriptIsKafkas(KafkaScript script) throws Exception {
+        check(script);
+    }
+
+    /** Last, because the other scripts would see the stopped broker. */
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void theRecordedTranscriptBelowMinIsrIsKafkas(@TempDir Path secondFolder) throws Exception {
+        try (KafkaBroker follower = kafka.startSecond(secondFolder)) {
+            check(new MinIsrScript(follower::shutDown));
+        }
+    }
+
+    private static void check(KafkaScript script) throws Exception {
         List<String> transcript = script.runAgainst(kafka.address());
         if (Boolean.getBoolean("flotilla.kafka.record")) {
             Files.write(script.recording(), transcript);
