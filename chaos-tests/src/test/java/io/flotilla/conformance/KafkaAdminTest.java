@@ -145,6 +145,31 @@ class KafkaAdminTest {
     }
 
     @Test
+    void kafkaClientsManageAclsOfDelegationTokensUsersAndTwoPhaseCommit() throws Exception {
+        List<AclBinding> acls = List.of(
+                allow(ResourceType.DELEGATION_TOKEN, "token", AclOperation.DESCRIBE),
+                allow(ResourceType.USER, "User:owner", AclOperation.CREATE_TOKENS),
+                allow(ResourceType.USER, "User:owner", AclOperation.DESCRIBE_TOKENS),
+                allow(ResourceType.TRANSACTIONAL_ID, "tx", AclOperation.TWO_PHASE_COMMIT),
+                allow(ResourceType.CLUSTER, "kafka-cluster", AclOperation.CREATE_TOKENS));
+
+        admin.createAcls(acls).all().get();
+
+        assertThat(admin.describeAcls(AclBindingFilter.ANY).values().get()).containsExactlyInAnyOrderElementsOf(acls);
+        assertThat(NODES.admin().security().describeAcls(AclFilter.ANY)).isEmpty();
+        assertThat(admin.deleteAcls(acls.stream().map(AclBinding::toFilter).toList())
+                        .all()
+                        .get())
+                .containsExactlyInAnyOrderElementsOf(acls);
+    }
+
+    private static AclBinding allow(ResourceType type, String name, AclOperation operation) {
+        return new AclBinding(
+                new ResourcePattern(type, name, PatternType.LITERAL),
+                new AccessControlEntry("User:a", "*", operation, AclPermissionType.ALLOW));
+    }
+
+    @Test
     void aTransactionalRequestGetsAFatalError() throws Exception {
         try (KafkaSocket socket = NODES.connect(1)) {
             var response = socket.call(new EndTxnRequestData().setTransactionalId("tx"), 5, EndTxnResponseData.class);

@@ -192,7 +192,7 @@ public final class Authorizer {
         ErrorCode code = switch (resource.type()) {
             case TOPIC -> ErrorCode.TOPIC_AUTHORIZATION_FAILED;
             case GROUP -> ErrorCode.GROUP_AUTHORIZATION_FAILED;
-            case CLUSTER, TRANSACTIONAL_ID -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+            case CLUSTER, TRANSACTIONAL_ID, DELEGATION_TOKEN, USER -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
         };
         return FlotillaError.notApplied(
                 code,

@@ -28,6 +28,10 @@ import picocli.CommandLine.Option;
 
 /** Turns the options of kafka-acls.sh into filters. Methods throw IllegalArgumentException for wrong usage. */
 final class AclOptions {
+    private static final Set<AclOperation> OPERATIONS = Stream.of(AclOperation.values())
+            .filter(operation -> !operation.isKafkaOnly())
+            .collect(Collectors.toCollection(() -> EnumSet.noneOf(AclOperation.class)));
+
     @Option(names = "--topic", paramLabel = "NAME", description = "topic, or * for all; repeatable")
     private List<String> topics = new ArrayList<>();
 
@@ -170,18 +174,20 @@ final class AclOptions {
             case TOPIC -> onTopic;
             case GROUP -> consumer ? List.of(READ) : List.of();
             case CLUSTER -> idempotent ? List.of(IDEMPOTENT_WRITE) : List.of();
-            case TRANSACTIONAL_ID -> List.of();
+            case TRANSACTIONAL_ID, DELEGATION_TOKEN, USER -> List.of();
         };
     }
 
     private static Set<AclOperation> supportedOn(Resource.Type type) {
-        return EnumSet.complementOf(
+        Set<AclOperation> supported = EnumSet.complementOf(
                 switch (type) {
                     case TOPIC -> EnumSet.of(CLUSTER_ACTION, IDEMPOTENT_WRITE);
                     case GROUP -> EnumSet.of(WRITE, CREATE, AclOperation.ALTER, CLUSTER_ACTION, IDEMPOTENT_WRITE);
                     case CLUSTER -> EnumSet.of(READ, WRITE, DELETE);
-                    case TRANSACTIONAL_ID -> EnumSet.allOf(AclOperation.class);
+                    case TRANSACTIONAL_ID, DELEGATION_TOKEN, USER -> EnumSet.allOf(AclOperation.class);
                 });
+        supported.retainAll(OPERATIONS);
+        return supported;
     }
 
     private List<AclFilter> entries(Resource resource, AclOperation operation, boolean allow) {
@@ -209,11 +215,11 @@ final class AclOptions {
     }
 
     private static AclOperation operation(String name) {
-        return Stream.of(AclOperation.values())
+        return OPERATIONS.stream()
                 .filter(each -> spelling(each).equalsIgnoreCase(name.trim().replace("_", "")))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException(
-                        "--operation '" + name + "' is not one of " + spelling(EnumSet.allOf(AclOperation.class))));
+                        "--operation '" + name + "' is not one of " + spelling(OPERATIONS)));
     }
 
     private static String spelling(Set<AclOperation> operations) {

@@ -59,12 +59,11 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
                                 acl.operation(),
                                 acl.permissionType())
                         .orElseThrow(() -> new IllegalArgumentException(
-                                "Flotilla has ACLs only for topics, groups, transactional ids and the cluster"))
+                                "an ACL has an empty name, or an unknown resource type, operation or permission"))
                         .toAcl();
-                if (valid.pattern().type() == Resource.Type.TRANSACTIONAL_ID
-                        && context.image().featureLevel() < FeatureRange.KAFKA_PARITY) {
-                    throw new IllegalArgumentException(
-                            "an ACL for a transactional id needs feature level " + FeatureRange.KAFKA_PARITY);
+                if (AclFilter.of(valid).isKafkaOnly() && context.image().featureLevel() < FeatureRange.KAFKA_PARITY) {
+                    throw new IllegalArgumentException("an ACL for " + valid.operation() + " on "
+                            + valid.pattern().type() + " needs feature level " + FeatureRange.KAFKA_PARITY);
                 }
                 create.addAcls(SecurityMessages.toMessage(valid));
             } catch (IllegalArgumentException e) {
@@ -116,9 +115,8 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
                         each.permissionType()))
                 .toList();
         var delete = DeleteAclsRequest.newBuilder();
-        boolean storesTransactionalIds = context.image().featureLevel() >= FeatureRange.KAFKA_PARITY;
-        filters.forEach(filter -> filter.filter(each -> storesTransactionalIds
-                        || !each.resourceType().equals(Optional.of(Resource.Type.TRANSACTIONAL_ID)))
+        boolean storesKafkaOnly = context.image().featureLevel() >= FeatureRange.KAFKA_PARITY;
+        filters.forEach(filter -> filter.filter(each -> storesKafkaOnly || !each.isKafkaOnly())
                 .map(SecurityMessages::toMessage)
                 .ifPresent(delete::addFilters));
         return Chunks.runChanges(
@@ -143,7 +141,7 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
                                 .toList()));
     }
 
-    /** Empty if nothing can match: it has an empty name, or a value that Flotilla lacks, such as a delegation token. */
+    /** Empty if nothing can match: it has an empty name, or an unknown value. */
     private static Optional<AclFilter> filter(
             byte type,
             byte pattern,

@@ -10,7 +10,6 @@ import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.internal.v1.SecurityOperation;
 import io.flotilla.proto.internal.v1.SecurityResult;
 import io.flotilla.proto.v1.AclBinding;
-import io.flotilla.proto.v1.AclResourceType;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -65,13 +64,14 @@ final class AlterSecurity {
     private static void checkKnownToOlderVoters(SecurityOperation operation) {
         boolean colon = operation.getCredentialsList().stream()
                 .anyMatch(credential -> credential.getUser().contains(":"));
-        boolean transactional = Stream.concat(
+        boolean kafkaOnly = Stream.concat(
                         operation.getCreateAclsList().stream(), operation.getDeleteFiltersList().stream())
-                .anyMatch(acl -> acl.getResourceType() == AclResourceType.ACL_RESOURCE_TYPE_TRANSACTIONAL_ID);
-        if (colon || transactional) {
+                .anyMatch(acl -> SecurityMessages.filter(acl).isKafkaOnly());
+        if (colon || kafkaOnly) {
             throw new IllegalArgumentException(
-                    (colon ? "a colon in a user name" : "an ACL for a transactional id") + " needs feature level "
-                            + FeatureRange.KAFKA_PARITY + "; upgrade all nodes, then raise the level");
+                    (colon ? "a colon in a user name" : "an ACL for transactions or delegation tokens")
+                            + " needs feature level " + FeatureRange.KAFKA_PARITY
+                            + "; upgrade all nodes, then raise the level");
         }
     }
 

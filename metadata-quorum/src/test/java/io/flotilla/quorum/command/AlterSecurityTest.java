@@ -9,6 +9,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclFilter;
+import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.ResourcePattern;
@@ -37,11 +38,21 @@ class AlterSecurityTest {
     void whatOlderVotersRejectWaitsForItsFeatureLevel() {
         var transactional =
                 new Acl(new ResourcePattern(Resource.Type.TRANSACTIONAL_ID, false, "tx"), "User:a", "*", READ, true);
+        var user = new Acl(new ResourcePattern(Resource.Type.USER, false, "User:b"), "User:a", "*", READ, true);
+        var twoPhase = new Acl(
+                new ResourcePattern(Resource.Type.TOPIC, false, "t"),
+                "User:a",
+                "*",
+                AclOperation.TWO_PHASE_COMMIT,
+                true);
         var colon = ScramCredentialRecord.newBuilder().setUser("team:a").setMechanism("SCRAM-SHA-256");
 
         for (var operation : List.of(
                 SecurityOperation.newBuilder().addCreateAcls(SecurityMessages.toMessage(transactional)),
                 SecurityOperation.newBuilder().addDeleteFilters(SecurityMessages.toMessage(transactional)),
+                SecurityOperation.newBuilder().addCreateAcls(SecurityMessages.toMessage(user)),
+                SecurityOperation.newBuilder().addCreateAcls(SecurityMessages.toMessage(twoPhase)),
+                SecurityOperation.newBuilder().addDeleteFilters(SecurityMessages.toMessage(twoPhase)),
                 SecurityOperation.newBuilder().addCredentials(colon))) {
             cluster.refused(ErrorCode.INVALID_REQUEST, command(operation));
             TestCluster.atLevel(FeatureRange.KAFKA_PARITY, 1).accepted(command(operation));

@@ -31,7 +31,8 @@ public record FeatureRange(int min, int max) {
      *
      * <ul>
      *   <li>Topics store all of Kafka's configs, with Kafka's ranges.
-     *   <li>The names of SCRAM users may contain a colon, and ACLs may name transactional ids.
+     *   <li>The names of SCRAM users may contain a colon, and ACLs may have all of Kafka's resource types and
+     *       operations.
      *   <li>New partitions may have replicas on brokers that are out of service.
      *   <li>The default replication factor does not count cordoned brokers, and the offsets topic grows to it. Topics
      *       created during a cordon gain their replicas when it ends.

@@ -52,6 +52,12 @@ public record AclFilter(
                 allow.get());
     }
 
+    /** Whether it names a resource type or operation that only Kafka uses, which nodes store from feature level 8. */
+    public boolean isKafkaOnly() {
+        return resourceType.filter(Resource.Type::isKafkaOnly).isPresent()
+                || operation.filter(AclOperation::isKafkaOnly).isPresent();
+    }
+
     public boolean matches(Acl acl) {
         return matches(acl.pattern())
                 && (principal.isEmpty() || principal.equals(acl.principal()))

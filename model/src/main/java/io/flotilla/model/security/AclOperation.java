@@ -12,7 +12,15 @@ public enum AclOperation {
     CLUSTER_ACTION,
     DESCRIBE_CONFIGS,
     ALTER_CONFIGS,
-    IDEMPOTENT_WRITE;
+    IDEMPOTENT_WRITE,
+    CREATE_TOKENS,
+    DESCRIBE_TOKENS,
+    TWO_PHASE_COMMIT;
+
+    /** Whether it belongs to a feature that only Kafka has: its ACLs are stored, and no request checks them. */
+    public boolean isKafkaOnly() {
+        return this == CREATE_TOKENS || this == DESCRIBE_TOKENS || this == TWO_PHASE_COMMIT;
+    }
 
     /** Whether an ACL that allows this operation allows the requested one. */
     public boolean allows(AclOperation requested) {

@@ -9,8 +9,14 @@ public record Resource(Type type, String name) {
         TOPIC,
         GROUP,
         CLUSTER,
-        /** Kafka's tools create ACLs for it; no request checks them. */
-        TRANSACTIONAL_ID
+        TRANSACTIONAL_ID,
+        DELEGATION_TOKEN,
+        USER;
+
+        /** Whether it belongs to a feature that only Kafka has: its ACLs are stored, and no request checks them. */
+        public boolean isKafkaOnly() {
+            return this == TRANSACTIONAL_ID || this == DELEGATION_TOKEN || this == USER;
+        }
     }
 
     public static Resource topic(String name) {

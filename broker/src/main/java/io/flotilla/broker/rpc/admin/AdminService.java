@@ -5,8 +5,8 @@ import io.flotilla.broker.api.admin.SecurityApi;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.rpc.ServiceBuilder;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.v1.AclBinding;
-import io.flotilla.proto.v1.AclResourceType;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.QuorumAdminServiceGrpc;
 import io.flotilla.proto.v1.SecurityServiceGrpc;
@@ -63,10 +63,10 @@ public final class AdminService {
                 .build();
     }
 
-    /** ACLs for transactional ids have no effect, and released clients fail on their resource type. */
+    /** ACLs that only Kafka uses have no effect, and released clients fail on their resource type or operation. */
     private static List<AclBinding> effective(List<AclBinding> acls) {
         return acls.stream()
-                .filter(acl -> acl.getResourceType() != AclResourceType.ACL_RESOURCE_TYPE_TRANSACTIONAL_ID)
+                .filter(acl -> !SecurityMessages.filter(acl).isKafkaOnly())
                 .toList();
     }
 
