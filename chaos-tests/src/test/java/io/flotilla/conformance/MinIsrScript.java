@@ -1,12 +1,17 @@
 package io.flotilla.conformance;
 
+import com.google.common.util.concurrent.Futures;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
@@ -14,44 +19,53 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
-/** The order of a producer's errors below min ISR. Unlike other scripts it needs brokers 1 and 2, and stops 2. */
+/**
+ * The order of a producer's errors below min ISR, and the epochs of records after a failover. Unlike other scripts it
+ * needs brokers 1 and 2, and stops 2.
+ */
 public final class MinIsrScript extends KafkaScript {
     private static final String TOPIC = "min-isr";
+    private static final String FAILOVER = "min-isr-failover";
 
-    private final Runnable stopFollower;
+    private final Runnable stopSecondBroker;
 
-    public MinIsrScript(Runnable stopFollower) {
+    public MinIsrScript(Runnable stopSecondBroker) {
         super("min-isr");
-        this.stopFollower = stopFollower;
+        this.stopSecondBroker = stopSecondBroker;
     }
 
     @Override
     void run() throws Exception {
-        Await.until(
-                "both brokers are registered",
-                TIMEOUT,
-                () -> admin.describeCluster()
-                                .nodes()
-                                .toCompletionStage()
-                                .toCompletableFuture()
-                                .join()
-                                .size()
-                        == 2);
+        Await.until("both brokers are registered", TIMEOUT, () -> brokers().size() == 2);
         admin.createTopics(List.of(
-                        new NewTopic(TOPIC, Map.of(0, List.of(1, 2))).configs(Map.of("min.insync.replicas", "2"))))
+                        new NewTopic(TOPIC, Map.of(0, List.of(1, 2))).configs(Map.of("min.insync.replicas", "2")),
+                        new NewTopic(FAILOVER, Map.of(0, List.of(2, 1))).configs(Map.of("min.insync.replicas", "1"))))
                 .all()
                 .get();
-        Await.until("the first batch is stored", TIMEOUT, () -> error(idempotent(1, 0)) == Errors.NONE);
+        MemoryRecords plain = KafkaRequests.records(CompressionType.NONE, 1);
+        String second = brokers().get(2);
+        Await.until("broker 2 stores a batch", TIMEOUT, () -> error(second, FAILOVER, plain) == Errors.NONE);
+        Await.until("broker 1 stores a batch", TIMEOUT, () -> error(bootstrap, TOPIC, idempotent(1, 0)) == Errors.NONE);
         produce("a gap with a full ISR", idempotent(1, 2));
 
-        stopFollower.run();
-        MemoryRecords plain = KafkaRequests.records(CompressionType.NONE, 1);
-        Await.until("the ISR has shrunk", TIMEOUT, () -> error(plain) == Errors.NOT_ENOUGH_REPLICAS);
+        stopSecondBroker.run();
+        Await.until("the ISR has shrunk", TIMEOUT, () -> error(bootstrap, TOPIC, plain) == Errors.NOT_ENOUGH_REPLICAS);
         produce("the next sequence below min ISR", idempotent(1, 1));
         produce("the sequence after it", idempotent(1, 2));
         produce("a new epoch above sequence 0", idempotent(2, 3));
         produce("an old epoch", idempotent(0, 1));
         // A retry of the stored batch is left out: Flotilla checks for duplicates first, and Kafka checks the ISR.
+
+        Await.until("broker 1 has taken over", TIMEOUT, () -> error(bootstrap, FAILOVER, plain) == Errors.NONE);
+        listOffsets("by timestamp", 0);
+        listOffsets("earliest", -2);
+        listOffsets("latest", -1);
+    }
+
+    /** Their addresses by id. */
+    private Map<Integer, String> brokers() {
+        return Futures.getUnchecked(admin.describeCluster().nodes()).stream()
+                .collect(Collectors.toMap(Node::id, node -> node.host() + ":" + node.port()));
     }
 
     private static MemoryRecords idempotent(int epoch, int sequence) {
@@ -60,13 +74,27 @@ public final class MinIsrScript extends KafkaScript {
     }
 
     private void produce(String what, MemoryRecords records) {
-        transcript.add(what + ": " + error(records));
+        transcript.add(what + ": " + error(bootstrap, TOPIC, records));
     }
 
-    private Errors error(MemoryRecords records) {
+    private void listOffsets(String what, long timestamp) throws IOException {
         try (var socket = new KafkaSocket(bootstrap)) {
+            ListOffsetsPartitionResponse found = socket.call(
+                            KafkaRequests.listOffsets(FAILOVER, timestamp), 7, ListOffsetsResponseData.class)
+                    .topics()
+                    .get(0)
+                    .partitions()
+                    .get(0);
+            transcript.add("ListOffsets after a failover, " + what + ": " + Errors.forCode(found.errorCode())
+                    + " offset " + found.offset() + " of the " + (found.leaderEpoch() == 0 ? "first" : "current")
+                    + " epoch");
+        }
+    }
+
+    private static Errors error(String broker, String topic, MemoryRecords records) {
+        try (var socket = new KafkaSocket(broker)) {
             PartitionProduceResponse result = socket.call(
-                            KafkaRequests.produce(TOPIC, -1, records), 11, ProduceResponseData.class)
+                            KafkaRequests.produce(topic, -1, records), 11, ProduceResponseData.class)
                     .responses()
                     .iterator()
                     .next()
