@@ -13,7 +13,6 @@ import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,14 +22,20 @@ import java.util.TreeSet;
  * and an older version would replay those of the higher level as unknown ones.
  */
 final class UpdateFeatures {
+    private UpdateFeatures() {}
+
     /**
      * The built-in defaults when topics began to inherit these keys. Commands in old logs must replay unchanged, so
      * these do not follow today's defaults.
      */
-    private static final Map<String, String> PINNED_DEFAULTS = Map.of(
-            "max.message.bytes", "1048576", "min.insync.replicas", "2", "unclean.leader.election.enable", "false");
-
-    private UpdateFeatures() {}
+    private static Optional<String> pinnedDefault(String key) {
+        return switch (key) {
+            case "max.message.bytes" -> Optional.of("1048576");
+            case "min.insync.replicas" -> Optional.of("2");
+            case "unclean.leader.election.enable" -> Optional.of("false");
+            default -> Optional.empty();
+        };
+    }
 
     static Administration.Answer decide(Draft draft, UpdateFeaturesRequest request) {
         MetadataImage image = draft.image();
@@ -58,7 +63,7 @@ final class UpdateFeatures {
         for (TopicImage topic : before.byName().values()) {
             for (String key : newlyInherited) {
                 if (!topic.configs().containsKey(key)) {
-                    draft.add(new TopicConfigSet(topic.id(), key, Optional.ofNullable(PINNED_DEFAULTS.get(key))));
+                    draft.add(new TopicConfigSet(topic.id(), key, pinnedDefault(key)));
                 }
             }
         }
