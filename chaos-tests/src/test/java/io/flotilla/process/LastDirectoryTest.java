@@ -25,6 +25,13 @@ class LastDirectoryTest {
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodesWithLogDirs(1, 2);
 
+    static {
+        // By default it lies in the first log directory, and a voter halts when it cannot fsync its Raft log.
+        CLUSTER.node(1)
+                .setProperty(
+                        "metadata.log.dir", CLUSTER.home(1).resolve("metadata").toString());
+    }
+
     @Test
     void theNodeEndsWithItsLastDirectory() throws IOException {
         NodeProcess node = CLUSTER.node(1);
