@@ -173,6 +173,13 @@ class MembershipTest {
             assertThat(transfer(old, old.id())).isEqualTo(Verdict.NOT_NEEDED);
             assertThat(transfer(old, 9)).isEqualTo(Verdict.UNKNOWN_VOTER);
             assertThat(transfer(next, quorum.followers().get(1).id())).isEqualTo(Verdict.NOT_LEADER);
+            // The leader is ready as soon as either follower has responded.
+            Await.until(
+                    "the successor has responded",
+                    () -> old.raft().status().members().stream()
+                            .anyMatch(member -> member.voter().id() == next.id()
+                                    && member.matchIndex() >= 0
+                                    && member.lastContactMs() < 100));
             assertThat(transfer(old, next.id())).isEqualTo(Verdict.DONE);
             assertThat(quorum.leader()).isSameAs(next);
 
