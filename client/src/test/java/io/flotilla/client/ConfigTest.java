@@ -60,6 +60,9 @@ class ConfigTest {
 
     /** As it would be written in a file: no class is nothing, as is an empty list. */
     private static String text(@Nullable Object kafkas) {
+        if (kafkas instanceof Class<?> type) {
+            return type.getName();
+        }
         if (kafkas instanceof List<?> list) {
             return list.stream().map(String::valueOf).collect(Collectors.joining(","));
         }
