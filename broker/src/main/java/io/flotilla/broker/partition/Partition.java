@@ -242,6 +242,11 @@ public final class Partition implements FollowerPartition {
         dispatch(ReplicaRole::drain);
     }
 
+    /** Runs the task on the loop once no append awaits its acknowledgement. */
+    public void afterPendingAcks(Runnable task) {
+        dispatch(current -> current.afterPendingAcks(task));
+    }
+
     /** Drains for a planned leader change. Writes resume while no controller is available to complete it (R13). */
     public void drainAsPlanned() {
         dispatch(ReplicaRole::drainAsPlanned);

@@ -377,7 +377,7 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
         return context.logManager().offlineDirectories();
     }
 
-    /** Does not wait for partitions that have no other in-sync replica. */
+    /** Partitions that have no other in-sync replica accept writes until the other leaderships have moved. */
     @Override
     public CompletionStage<Void> drain() {
         CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -392,9 +392,26 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
 
     private void completeDrains() {
         if (!drains.isEmpty() && transferableLeaderships().isEmpty()) {
-            drains.forEach(drained -> drained.complete(null));
+            CompletionStage<Void> acknowledged = drainRemainingLeaders();
+            drains.forEach(drained -> acknowledged.thenRun(() -> drained.complete(null)));
             drains.clear();
         }
+    }
+
+    /** Fencing would fail their pending appends, and producers without idempotence would store those again. */
+    private CompletionStage<Void> drainRemainingLeaders() {
+        List<CompletableFuture<Void>> pending = new ArrayList<>();
+        for (Role role : roles.values()) {
+            if (role instanceof BecomeLeader) {
+                context.registry().find(role.id()).ifPresent(partition -> {
+                    var acknowledged = new CompletableFuture<Void>();
+                    pending.add(acknowledged);
+                    partition.drain();
+                    partition.afterPendingAcks(() -> acknowledged.complete(null));
+                });
+            }
+        }
+        return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new));
     }
 
     private Collection<PartitionId> transferableLeaderships() {

@@ -17,6 +17,7 @@ import io.flotilla.broker.partition.request.OffsetSearchParams;
 import io.flotilla.broker.partition.request.OffsetSpec;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.Outcome;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** A leader towards its followers, its consumers and the controller. */
@@ -256,6 +257,21 @@ class LeaderReplicaTest {
         partition.fetchedBy(2, 1, EPOCH);
         assertThat(pending.get().baseOffset()).isZero();
         assertThat(partition.proposals.get(0).resign()).isTrue();
+    }
+
+    @Test
+    void r14AShutdownLearnsWhenTheLastPendingAckHasCompleted() {
+        var partition = PartitionFixture.synced().leads(1, 2);
+        var pending = partition.produce(Acks.ALL, 1);
+        var drained = new CompletableFuture<Void>();
+        partition.partition.afterPendingAcks(() -> drained.complete(null));
+
+        partition.fetchedBy(2, 0, EPOCH);
+        assertThat(drained).isNotDone();
+        partition.fetchedBy(2, 1, EPOCH);
+
+        assertThat(pending.get().baseOffset()).isZero();
+        assertThat(drained).isCompleted();
     }
 
     // ---- reading -------------------------------------------------------------------------------------------------

@@ -837,6 +837,9 @@ class ReplicaManagerTest {
 
         apply(created, led(2, 1, 1));
         assertThat(drained).isCompleted();
+        assertThat(refusalOfAnAppend(1))
+                .as("fencing must find no pending append")
+                .contains("is being transferred");
     }
 
     @Test

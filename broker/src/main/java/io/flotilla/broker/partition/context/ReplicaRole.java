@@ -72,6 +72,10 @@ public interface ReplicaRole {
 
     default void drain() {}
 
+    default void afterPendingAcks(Runnable task) {
+        task.run();
+    }
+
     default void drainAsPlanned() {}
 
     default void cancelDrain() {}

@@ -543,6 +543,11 @@ public final class LeaderReplica implements ReplicaRole {
     }
 
     @Override
+    public void afterPendingAcks(Runnable task) {
+        acks.whenEmpty(task);
+    }
+
+    @Override
     public void drainAsPlanned() {
         state.drainAsPlanned(context.nowNanos());
         context.markDirty();

@@ -7,6 +7,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.ArrayDeque;
 import java.util.Iterator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Appends that await acknowledgement in one leader epoch (R14). All fail when the epoch ends, so that a later leader's
@@ -24,6 +25,8 @@ final class PendingAcks {
     /** A lower bound of all pending deadlines. */
     private long firstDeadlineNanos = Long.MAX_VALUE;
 
+    private @Nullable Runnable onEmpty;
+
     PendingAcks(int sizeMax) {
         this.sizeMax = sizeMax;
     }
@@ -40,6 +43,26 @@ final class PendingAcks {
         return forLeader.size() + forAll.size();
     }
 
+    /** Runs the task once, when no append is left. */
+    void whenEmpty(Runnable task) {
+        Runnable earlier = onEmpty;
+        onEmpty = earlier == null
+                ? task
+                : () -> {
+                    earlier.run();
+                    task.run();
+                };
+        notifyIfEmpty();
+    }
+
+    private void notifyIfEmpty() {
+        Runnable task = onEmpty;
+        if (task != null && isEmpty()) {
+            onEmpty = null;
+            task.run();
+        }
+    }
+
     /** Queues an append. A duplicate of older records queues too, so that responses keep the request order. */
     void add(Acks acks, long deadlineNanos, AppendResult result, AppendCallback callback) {
         ArrayDeque<Pending> queue = acks == Acks.ALL ? forAll : forLeader;
@@ -54,6 +77,7 @@ final class PendingAcks {
     void complete(long ownReported, long highWatermark) {
         complete(forLeader, ownReported);
         complete(forAll, highWatermark);
+        notifyIfEmpty();
     }
 
     /** Fails appends whose deadline has passed. They are in the log, so their outcome is unknown. */
@@ -64,11 +88,13 @@ final class PendingAcks {
         firstDeadlineNanos = Long.MAX_VALUE;
         expire(forLeader, nowNanos);
         expire(forAll, nowNanos);
+        notifyIfEmpty();
     }
 
     void fail(FlotillaError error) {
         fail(forLeader, error);
         fail(forAll, error);
+        notifyIfEmpty();
     }
 
     private static void complete(ArrayDeque<Pending> queue, long reached) {
