@@ -1,7 +1,7 @@
 # Divides the long suites into shares, so that one run of test.sh takes about 30 minutes; sourced, never run.
 # shellcheck shell=bash
 
-SHARES=6
+SHARES=12
 
 # Every share has these.
 fixed_classes='AuthorizationRulesTest|ReleasedDataTest|ScenarioChaosTest' fixed_scenarios='kill-leader|power-loss'
@@ -33,10 +33,11 @@ take() {
   awk -v share="$1" -v shares="$SHARES" -v fixed="(^|/)(${2:-/})([.]java)?$" '$0 ~ fixed || others++ % shares == share - 1'
 }
 
-# list_share SHARE: a line "KIND NAME" for everything in the share. The packages take the longest, so no other check joins them.
+# list_share SHARE: a line "KIND NAME" for everything in the share.
 list_share() {
   long_classes | take "$1" "$fixed_classes" | sed 's/^/class /'
   all_scenarios | take "$1" "$fixed_scenarios" | sed 's/^/scenario /'
   all_mutants | take "$1" | sed 's/^/mutant /'
-  printf '%s\n' packages console | take "$1" | sed 's/^/check /'
+  # The last shares have the fewest classes, scenarios and mutants.
+  printf '%s\n' packages console | take $((SHARES + 1 - $1)) | sed 's/^/check /'
 }

@@ -6,11 +6,11 @@
 # Usage: test.sh [--all | --share [N] [--list] | --fast] [--no-containers] [--minutes M] [--seeds N] [--mutants] [--kafka]
 #                [--packages] [--jdk DIR]
 #
-# The full suite adds the slow Raft tests, all multi-process tests, the examples, the web console, the container tests and the simulator.
+# The full suite adds the slow tests, all multi-process tests, the examples, the web console, the container tests and the simulator.
 # It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
 #
 #   --all            everything: the full suite with every scenario and mutant, 240 seeds, --kafka, --packages and the quickstart
-#   --share [N]      what CI runs: the essential checks, and share N of the rest of --all (1 to 6; default: from the commit hash)
+#   --share [N]      what CI runs: the essential checks, and share N of the rest of --all (1 to 12; default: from the commit hash)
 #   --list           with --share, print what the share holds and run nothing
 #   --fast           leave out the smoke tests; overrides the options that select the full suite
 #   --no-containers  the full suite without the image and the chaos scenarios
@@ -60,7 +60,7 @@ $full || containers=false
 console=$full first_seed=1 scenarios='' selected_mutants=()
 if [ -n "$share" ]; then
   ! $all || die "--all and --share exclude each other"
-  if ! [[ $share =~ ^[1-9]$ ]] || [ "$share" -gt "$SHARES" ]; then die "--share $share: must be a number, 1 to $SHARES"; fi
+  if ! [[ $share =~ ^[1-9][0-9]?$ ]] || [ "$share" -gt "$SHARES" ]; then die "--share $share: must be a number, 1 to $SHARES"; fi
   plan=$(list_share "$share")
   if $list; then say "$plan"; exit 0; fi
   kafka=true seeds=${seeds:-$((240 / SHARES))} first_seed=$((240 * (share - 1) / SHARES + 1))
@@ -170,7 +170,7 @@ report_times() {
 report_left_out() {
   command -v shellcheck >/dev/null || say "left out: shellcheck, which is not installed"
   if $fast; then say "left out: multi-process smoke tests"; fi
-  $full || say "left out: slow Raft tests, the full multi-process suite (with ssh hosts), the examples, the console, the simulator"
+  $full || say "left out: slow tests, the full multi-process suite (with ssh hosts), the examples, the console, the simulator"
   $with_packages || say "left out: packages"
   grep '^left out: ' "$log" || true
   $containers || say "left out: container tests"
@@ -224,7 +224,7 @@ start_engine() {
 }
 
 check_format() {
-  maven -q spotless:check || { say "run: mvn spotless:apply" && false; }
+  maven -q -T 2 spotless:check || { say "run: mvn spotless:apply" && false; }
 }
 
 build_and_test() {

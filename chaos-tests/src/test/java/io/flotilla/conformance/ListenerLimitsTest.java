@@ -23,12 +23,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Idle and silent connections neither use up descriptors nor lock out probes and nodes. */
+@Tag("slow")
 class ListenerLimitsTest {
     @RegisterExtension
     static final KafkaFixture NODE = KafkaFixture.ofNodes(1, Map.of("http.api.enable", "true"));

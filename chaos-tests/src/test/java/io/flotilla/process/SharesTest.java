@@ -24,7 +24,7 @@ class SharesTest {
 
     @BeforeAll
     static void listShares() throws Exception {
-        for (int share = 1; share <= 6; share++) {
+        for (int share = 1; share <= 12; share++) {
             Shell.Run listed = list(share);
             assertThat(listed.code()).as(listed.output()).isZero();
             SHARES.add(listed.output().lines().toList());
@@ -58,7 +58,7 @@ class SharesTest {
 
     @Test
     void aShareThatDoesNotExistIsRejected() throws Exception {
-        assertThat(list(7)).isEqualTo(new Shell.Run(1, "test.sh: --share 7: must be a number, 1 to 6\n"));
+        assertThat(list(13)).isEqualTo(new Shell.Run(1, "test.sh: --share 13: must be a number, 1 to 12\n"));
     }
 
     private static Shell.Run list(int share) throws Exception {

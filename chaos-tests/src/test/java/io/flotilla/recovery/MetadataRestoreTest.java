@@ -16,10 +16,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A sole voter's metadata directory is replaced by an older copy (docs/recovery.md). */
+@Tag("slow")
 class MetadataRestoreTest {
     private static final String REMEDY = "flotilla metadata-quorum recover";
 
