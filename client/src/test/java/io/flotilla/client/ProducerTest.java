@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -293,6 +294,10 @@ class ProducerTest {
             get(producer.send(ProducerRecord.of(TOPIC, null, "x")));
             cluster.fault(TOPIC, 0, refusals);
             var waiting = producer.send(ProducerRecord.of(TOPIC, null, "y"));
+            // A record that is not routed yet would wait for a topic of that name instead.
+            Awaitility.await()
+                    .atMost(Duration.ofMinutes(1))
+                    .until(() -> cluster.pendingFaults(TOPIC, 0) < refusals.length);
             cluster.deleteTopic(TOPIC);
             assertThat(failure(waiting).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_ID);
         }
