@@ -57,7 +57,7 @@ done
 
 if $fast; then all=false full=false share=''; fi
 $full || containers=false
-console=$full first_seed=1 scenarios='' selected_mutants=()
+console=$full first_seed=1 scenarios='' selected_mutants=() mutant_options=()
 if [ -n "$share" ]; then
   ! $all || die "--all and --share exclude each other"
   if ! [[ $share =~ ^[1-9][0-9]?$ ]] || [ "$share" -gt "$SHARES" ]; then die "--share $share: must be a number, 1 to $SHARES"; fi
@@ -66,6 +66,7 @@ if [ -n "$share" ]; then
   kafka=true seeds=${seeds:-$((240 / SHARES))} first_seed=$((240 * (share - 1) / SHARES + 1))
   scenarios=$(sed -n 's/^scenario //p' <<<"$plan" | paste -sd, -)
   mapfile -t selected_mutants < <(sed -n 's/^mutant //p' <<<"$plan")
+  mutant_options=(--minutes 3 --least 1) # some take a hundred seeds; those that are left are reported as undecided
   grep -qx 'check console' <<<"$plan" || console=false
   if $containers && grep -qx 'check packages' <<<"$plan"; then with_packages=true; fi
 elif $list; then
@@ -265,7 +266,7 @@ step "compatibility with the releases" logged scripts/check-compatibility.sh
 if $console; then step "web console and monitoring files" logged scripts/check-console.sh; fi
 if $with_packages; then step "packages" logged scripts/check-packages.sh; fi
 if $full; then step "simulator" logged scripts/simulate.sh --seeds "$seeds" --from "$first_seed"; fi
-if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}"; fi
+if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}" "${mutant_options[@]}"; fi
 # About half of them are caught in this time.
 if $mutants && ! $all; then step "mutants for 3.5 minutes" logged scripts/mutants.sh --minutes 3.5 --least 15; fi
 if $all || [ -n "$share" ]; then step "quickstart" logged scripts/check-quickstart.sh; fi
