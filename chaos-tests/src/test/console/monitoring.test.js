@@ -58,8 +58,8 @@ test("every alert reads a metric that exists, and names a section of the docs", 
   const all = await rules();
   assert.equal(all.length, read("monitoring/alerts.yml").match(/- alert:/g).length);
   for (const { name, query, annotations } of all) {
-    // SecureClusterTest covers the TLS metrics, which a plaintext cluster lacks.
-    for (const metric of query.match(/flotilla_(?!tls_)\w+/g) ?? []) assert.ok(exported.includes(metric), `${name}: ${metric}`);
+    // SecureClusterTest and JwtVerifierTest cover the TLS and JWKS metrics, which a plaintext cluster lacks.
+    for (const metric of query.match(/flotilla_(?!tls_|jwks_refresh_failing\b)\w+/g) ?? []) assert.ok(exported.includes(metric), `${name}: ${metric}`);
     const [file, anchor] = annotations.runbook.split("#");
     const anchors = read(file).match(/^#+ .*/gm).map((heading) => heading.replace(/^#+ /, "").toLowerCase().replaceAll(" ", "-"));
     assert.ok(anchors.includes(anchor), `${name}: ${annotations.runbook}`);
