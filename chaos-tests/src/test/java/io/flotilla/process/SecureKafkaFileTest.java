@@ -37,7 +37,9 @@ class SecureKafkaFileTest {
     private static final String SCRAM = "SCRAM-SHA-256";
     private static final int RAFT_PORT_OFFSET = 1_000;
 
-    private final List<Integer> ports = FreePorts.take(RAFT_PORT_OFFSET + 20);
+    /** Holds two ports at that distance even if the range wraps around. */
+    private final List<Integer> ports = FreePorts.take(2 * RAFT_PORT_OFFSET + 20);
+
     private final String address = "127.0.0.1:" + ports.get(0);
     private final String http = "127.0.0.1:" + ports.get(1);
 
