@@ -3,7 +3,7 @@ package io.flotilla.model.image;
 /** Feature levels that a process understands, both ends included. */
 public record FeatureRange(int min, int max) {
     /** What this version understands. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 8);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 9);
 
     /** From this level on: planned changes of partitions, and configs of brokers that change while they run. */
     public static final int OPERATIONS = 2;
@@ -42,6 +42,15 @@ public record FeatureRange(int min, int max) {
      * </ul>
      */
     public static final int KAFKA_PARITY = 8;
+
+    /**
+     * From this level on, the data path has new formats.
+     *
+     * <ul>
+     *   <li>Logs hold the batches of Kafka producers in Kafka's encoding.
+     * </ul>
+     */
+    public static final int KAFKA_BATCHES = 9;
 
     public FeatureRange {
         if (min < 1 || max < min) {

@@ -27,7 +27,15 @@ public final class BatchCheck {
         if (defect == null) {
             defect = FieldCheck.assigned(batch);
         }
-        return defect == null ? FieldCheck.common(batch) : defect;
+        if (defect == null) {
+            defect = FieldCheck.common(batch);
+        }
+        if (defect == null && batch.isKafkaEncoded() && !KafkaBatch.matchesAssignedFields(batch)) {
+            return new BatchDefect(
+                    BatchDefect.Kind.BAD_FIELD,
+                    "the Kafka batch has another base offset or leader epoch than " + batch);
+        }
+        return defect;
     }
 
     /**

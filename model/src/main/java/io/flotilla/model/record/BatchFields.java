@@ -44,16 +44,24 @@ final class BatchFields {
      * checksums. Fields 1 to 3 are 0.
      */
     void writeAround(byte[] bytes, int start, int payloadLength) {
+        var buffer = ByteBuffer.wrap(bytes);
+        writePrefix(buffer, start, payloadLength);
+        var batch = BatchView.at(buffer, start);
+        BatchPatch.sign(batch);
+        BatchPatch.assignFields(batch, 0, 0, 0);
+    }
+
+    /** Writes tag, length and fields 6 to 14 from {@code start} on. Fields 1 to 5 keep whatever the buffer held. */
+    void writePrefix(ByteBuffer buffer, int start, int payloadLength) {
         int bodyLength = BatchLayout.PAYLOAD_LENGTH + Varint.widthOf(payloadLength) + payloadLength;
-        bytes[start] = BatchLayout.ENTRY_TAG;
-        int body = Varint.write(bytes, start + 1, bodyLength);
+        buffer.put(start, BatchLayout.ENTRY_TAG);
+        int body = Varint.write(buffer, start + 1, bodyLength);
         for (int number = 1; number <= BatchLayout.fixedFieldCount(); number++) {
             var field = BatchLayout.fixedField(number);
-            bytes[body + field.tagPosition()] = field.tag();
+            buffer.put(body + field.tagPosition(), field.tag());
         }
-        bytes[body + BatchLayout.PAYLOAD_TAG] = BatchLayout.PAYLOAD_TAG_BYTE;
-        Varint.write(bytes, body + BatchLayout.PAYLOAD_LENGTH, payloadLength);
-        var buffer = ByteBuffer.wrap(bytes);
+        buffer.put(body + BatchLayout.PAYLOAD_TAG, BatchLayout.PAYLOAD_TAG_BYTE);
+        Varint.write(buffer, body + BatchLayout.PAYLOAD_LENGTH, payloadLength);
         LittleEndian.writeInt(buffer, body + BatchLayout.ATTRIBUTES, attributes);
         LittleEndian.writeInt(buffer, body + BatchLayout.LAST_OFFSET_DELTA, lastOffsetDelta);
         LittleEndian.writeInt(buffer, body + BatchLayout.RECORD_COUNT, recordCount);
@@ -63,8 +71,5 @@ final class BatchFields {
         LittleEndian.writeInt(buffer, body + BatchLayout.BASE_SEQUENCE, baseSequence);
         LittleEndian.writeLong(buffer, body + BatchLayout.BASE_TIMESTAMP_MS, baseTimestampMs);
         LittleEndian.writeLong(buffer, body + BatchLayout.MAX_TIMESTAMP_MS, maxTimestampMs);
-        int end = body + bodyLength;
-        LittleEndian.writeInt(buffer, body + BatchLayout.CRC, Crc32c.of(buffer, body + BatchLayout.CRC_START, end));
-        BatchPatch.assign(BatchView.at(buffer, start), 0, 0, 0);
     }
 }

@@ -51,7 +51,11 @@ public final class BatchLayout {
     public static final int TRANSACTIONAL = 1 << 4;
     public static final int CONTROL = 1 << 5;
     public static final int DELETE_HORIZON = 1 << 6;
-    public static final int KNOWN_ATTRIBUTES = 0x7F;
+
+    /** The payload is a {@link KafkaBatch} instead of a {@code RecordSet}. */
+    public static final int KAFKA_ENCODING = 1 << 7;
+
+    public static final int KNOWN_ATTRIBUTES = 0xFF;
 
     /** {@code producer_id} of a producer that is not idempotent. */
     public static final long NO_PRODUCER_ID = -1;

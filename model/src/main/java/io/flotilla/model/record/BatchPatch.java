@@ -4,8 +4,20 @@ package io.flotilla.model.record;
 public final class BatchPatch {
     private BatchPatch() {}
 
-    /** Sets {@code base_offset}, {@code leader_epoch} and {@code append_time_ms}, and the checksum over them. */
+    /**
+     * Sets {@code base_offset}, {@code leader_epoch} and {@code append_time_ms}, and the checksum over them. A
+     * Kafka-encoded payload holds the offset and the epoch too, so its {@code crc} is computed as well.
+     */
     public static void assign(BatchView batch, long baseOffset, int leaderEpoch, long appendTimeMs) {
+        assignFields(batch, baseOffset, leaderEpoch, appendTimeMs);
+        if (batch.isKafkaEncoded()) {
+            KafkaBatch.assign(batch.payload(), baseOffset, leaderEpoch);
+            sign(batch);
+        }
+    }
+
+    /** Sets fields 1 to 4 only, so the payload may be unchecked. */
+    static void assignFields(BatchView batch, long baseOffset, int leaderEpoch, long appendTimeMs) {
         var buffer = batch.buffer();
         int body = batch.bodyPosition();
         LittleEndian.writeLong(buffer, body + BatchLayout.BASE_OFFSET, baseOffset);
@@ -34,6 +46,9 @@ public final class BatchPatch {
         LittleEndian.writeInt(
                 buffer, body + BatchLayout.ATTRIBUTES, batch.attributes() | BatchLayout.APPEND_TIMESTAMPS);
         LittleEndian.writeLong(buffer, body + BatchLayout.MAX_TIMESTAMP_MS, appendTimeMs);
+        if (batch.isKafkaEncoded()) {
+            KafkaBatch.setMaxTimestamp(batch.payload(), appendTimeMs, true);
+        }
         sign(batch);
     }
 
@@ -71,7 +86,8 @@ public final class BatchPatch {
         sign(batch);
     }
 
-    private static void sign(BatchView batch) {
+    /** Recomputes {@code crc}. */
+    static void sign(BatchView batch) {
         int body = batch.bodyPosition();
         LittleEndian.writeInt(
                 batch.buffer(),

@@ -3,11 +3,13 @@ package io.flotilla.model.record;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What compaction makes of a stored batch: the same offsets, epoch and producer, with fewer records or none. Only for
- * batches that {@link BatchCheck} has passed; each answer is an entry of its own, from 0 to its limit.
+ * Rewrites a stored batch, keeping its offsets, epoch and producer: with fewer records or none for compaction, or in
+ * the protobuf encoding. Only for batches that {@link BatchCheck} has passed. Each result is a new protobuf-encoded
+ * entry, from 0 to its limit.
  */
 public final class BatchRewrite {
     /** {@code max_timestamp_ms} of a batch without records. */
@@ -52,7 +54,8 @@ public final class BatchRewrite {
         boolean horizon = deleteHorizonMs != NO_HORIZON;
         long baseTimestampMs = horizon ? deleteHorizonMs : batch.baseTimestampMs();
         var target = new Target(batch.uncompressedSize());
-        var records = RecordReader.of(batch);
+        var records = new ProtobufRecordReader(
+                batch.isKafkaEncoded() ? BatchView.at(toProtobuf(batch, Codec.NONE), 0) : batch);
         boolean shifted = baseTimestampMs != batch.baseTimestampMs() && !batch.hasAppendTimestamps();
         long newestMs = Long.MIN_VALUE;
         int count = 0;
@@ -88,6 +91,35 @@ public final class BatchRewrite {
         return assigned(entry(fields, payload.bytes(), payload.end()), batch);
     }
 
+    /**
+     * The records of a Kafka-encoded batch in the protobuf encoding, with its codec where that makes the payload
+     * smaller. The caller checks the size of the result, which may exceed that of the batch.
+     *
+     * @throws CorruptBatchException if the payload is invalid
+     */
+    public static ByteBuffer toProtobuf(BatchView batch) {
+        return toProtobuf(batch, Objects.requireNonNull(batch.codec()));
+    }
+
+    private static ByteBuffer toProtobuf(BatchView batch, Codec codec) {
+        // Tags make a protobuf record about four bytes longer than Kafka's.
+        var builder = new RecordBatchBuilder(Codec.NONE, batch.uncompressedSize() + 4 * batch.recordCount());
+        var records = RecordReader.of(batch);
+        while (records.next()) {
+            builder.addCopy(records);
+        }
+        var plain = builder.records();
+        var compressed = Compression.compress(codec, plain);
+        boolean smaller = compressed.length() < plain.length();
+        var payload = smaller ? compressed : plain;
+        var fields = new BatchFields()
+                .attributes(flags(batch) | (smaller ? codec.id() : Codec.NONE.id()))
+                .counts(batch.lastOffsetDelta(), batch.recordCount(), plain.length())
+                .producer(batch.producerId(), batch.producerEpoch(), batch.baseSequence())
+                .timestamps(batch.baseTimestampMs(), batch.maxTimestampMs());
+        return assigned(entry(fields, payload.bytes(), payload.end()), batch);
+    }
+
     /** A produced batch with another encoding of the same records. */
     static ByteBuffer withPayload(BatchView batch, Compression.Payload payload) {
         var fields = new BatchFields()
@@ -100,7 +132,7 @@ public final class BatchRewrite {
 
     /** What says how the batch came into the log, and not what is in it. */
     private static int flags(BatchView batch) {
-        return batch.attributes() & ~(BatchLayout.CODEC_MASK | BatchLayout.DELETE_HORIZON);
+        return batch.attributes() & ~(BatchLayout.CODEC_MASK | BatchLayout.DELETE_HORIZON | BatchLayout.KAFKA_ENCODING);
     }
 
     private static ByteBuffer entry(BatchFields fields, byte[] bytes, int end) {
@@ -119,7 +151,7 @@ public final class BatchRewrite {
     /** Records behind room for a batch's fields. */
     private static final class Target {
         private static final byte RECORD_TAG = 0x0A;
-        private static final byte TIMESTAMP_DELTA_TAG = RecordReader.TIMESTAMP_DELTA_TAG;
+        private static final byte TIMESTAMP_DELTA_TAG = ProtobufRecordReader.TIMESTAMP_DELTA_TAG;
 
         private byte[] bytes;
         private int end = BatchLayout.MAX_PREFIX_BYTES;
@@ -144,7 +176,7 @@ public final class BatchRewrite {
                 int start = fields.position();
                 int tag = fields.readTag();
                 fields.skip(tag);
-                if (tag != RecordReader.TIMESTAMP_DELTA_TAG) {
+                if (tag != ProtobufRecordReader.TIMESTAMP_DELTA_TAG) {
                     rest.put(record.slice(start, fields.position() - start));
                 }
             }

@@ -131,6 +131,11 @@ public final class BatchView {
         return Codec.withId(attributes() & BatchLayout.CODEC_MASK);
     }
 
+    /** True when the payload is a {@link KafkaBatch}. Needs only the bytes before the payload. */
+    public boolean isKafkaEncoded() {
+        return (attributes() & BatchLayout.KAFKA_ENCODING) != 0;
+    }
+
     public boolean isControl() {
         return (attributes() & BatchLayout.CONTROL) != 0;
     }
@@ -168,6 +173,11 @@ public final class BatchView {
     public ByteBuffer payload() {
         int position = payloadPosition();
         return buffer.slice(position, end - position);
+    }
+
+    /** Absolute position of the records, which may be compressed: the payload without Kafka's header, if it has one. */
+    int recordsPosition() {
+        return payloadPosition() + (isKafkaEncoded() ? KafkaBatch.HEADER_BYTES : 0);
     }
 
     /** The whole entry, a view of the same memory. */

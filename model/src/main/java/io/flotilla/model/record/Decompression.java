@@ -41,7 +41,7 @@ final class Decompression {
             throw CorruptBatchException.records(
                     "uncompressed_size is " + Integer.toUnsignedString(size) + " and codec " + codec);
         }
-        var input = onHeap(batch.payload());
+        var input = onHeap(batch.buffer().slice(batch.recordsPosition(), batch.end() - batch.recordsPosition()));
         var output = new byte[size];
         try {
             boolean portable = switch (codec) {

@@ -13,7 +13,7 @@ final class FieldCheck {
     static @Nullable BatchDefect common(BatchView batch) {
         int attributes = batch.attributes();
         if ((attributes & ~BatchLayout.KNOWN_ATTRIBUTES) != 0) {
-            return bad("attributes is 0x" + Integer.toHexString(attributes) + ", only bits 0 to 6 may be set");
+            return bad("attributes is 0x" + Integer.toHexString(attributes) + ", only bits 0 to 7 may be set");
         }
         var codec = batch.codec();
         if (codec == null) {
@@ -25,6 +25,9 @@ final class FieldCheck {
         if (batch.lastOffsetDelta() < 0) {
             return bad("last_offset_delta is " + Integer.toUnsignedString(batch.lastOffsetDelta())
                     + ", the largest allowed is " + Integer.MAX_VALUE);
+        }
+        if (batch.isKafkaEncoded() && !KafkaBatch.matchesFields(batch)) {
+            return bad("bit 7 of attributes is set, but the payload is not a Kafka batch with the same fields");
         }
         var defect = batch.recordCount() == 0 ? emptied(batch, codec) : filled(batch, codec);
         return defect == null ? producer(batch) : defect;
@@ -50,7 +53,7 @@ final class FieldCheck {
 
     private static @Nullable BatchDefect sizes(BatchView batch, Codec codec) {
         int size = batch.uncompressedSize();
-        int payload = batch.end() - batch.payloadPosition();
+        int payload = batch.end() - batch.recordsPosition();
         if (size < 1 || size > BatchLayout.MAX_UNCOMPRESSED_BYTES) {
             return new BatchDefect(
                     BatchDefect.Kind.TOO_LARGE,
@@ -107,6 +110,10 @@ final class FieldCheck {
     /** What a client may not send although a log may hold it. */
     static @Nullable BatchDefect fromProducer(BatchView batch) {
         int attributes = batch.attributes();
+        if (batch.isKafkaEncoded()) {
+            return bad("attributes is 0x" + Integer.toHexString(attributes)
+                    + ", bit 7 (Kafka encoding) is reserved for the broker; send a RecordSet");
+        }
         int brokersOwn = BatchLayout.APPEND_TIMESTAMPS | BatchLayout.CONTROL | BatchLayout.DELETE_HORIZON;
         if ((attributes & brokersOwn) != 0) {
             return bad("attributes is 0x" + Integer.toHexString(attributes)

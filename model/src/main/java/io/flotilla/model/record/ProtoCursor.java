@@ -26,6 +26,10 @@ final class ProtoCursor {
         return position;
     }
 
+    int remaining() {
+        return limit - position;
+    }
+
     boolean hasMore() {
         return position < limit;
     }

@@ -75,22 +75,44 @@ public final class RecordBatchBuilder {
         return endRecord(headers, headerKeys);
     }
 
+    /** Adds the current record of another batch with its deltas, for {@link #records}; not for {@link #build}. */
+    void addCopy(RecordReader record) {
+        ByteBuffer key = record.key();
+        ByteBuffer value = record.value();
+        List<RecordHeader> headers = record.headers();
+        var headerKeys = encodedKeys(headers);
+        int contentBytes = viewSize(key) + viewSize(value) + headersSize(headers, headerKeys);
+        writeDeltas(record.offsetDelta, record.timestampDeltaMs, contentBytes);
+        writeView(KEY_TAG, key);
+        writeView(VALUE_TAG, value);
+        endRecord(headers, headerKeys);
+    }
+
+    /** The uncompressed records so far. */
+    Compression.Payload records() {
+        return new Compression.Payload(bytes, end);
+    }
+
     private void beginRecord(long timestampMs, int contentBytes) {
         if (recordCount == 0) {
             baseTimestampMs = timestampMs;
             maxTimestampMs = timestampMs;
         }
         maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
-        long timestampDelta = Varint.zigZag(timestampMs - baseTimestampMs);
+        writeDeltas(recordCount, timestampMs - baseTimestampMs, contentBytes);
+    }
+
+    private void writeDeltas(int offsetDelta, long timestampDeltaMs, int contentBytes) {
+        long timestampDelta = Varint.zigZag(timestampDeltaMs);
         int size = contentBytes;
-        size += recordCount == 0 ? 0 : 1 + Varint.widthOf(recordCount);
+        size += offsetDelta == 0 ? 0 : 1 + Varint.widthOf(offsetDelta);
         size += timestampDelta == 0 ? 0 : 1 + Varint.widthOf(timestampDelta);
         reserve(1 + Varint.MAX_LENGTH_BYTES + size);
         bytes[end++] = RECORD_TAG;
         end = Varint.write(bytes, end, size);
-        if (recordCount != 0) {
+        if (offsetDelta != 0) {
             bytes[end++] = OFFSET_DELTA_TAG;
-            end = Varint.write(bytes, end, recordCount);
+            end = Varint.write(bytes, end, offsetDelta);
         }
         if (timestampDelta != 0) {
             bytes[end++] = TIMESTAMP_DELTA_TAG;
@@ -128,7 +150,7 @@ public final class RecordBatchBuilder {
         if (recordCount == 0) {
             throw new IllegalStateException("a batch must have at least one record");
         }
-        var records = new Compression.Payload(bytes, end);
+        var records = records();
         var payload = Compression.compress(codec, records);
         boolean smaller = payload.length() < records.length();
         return smaller ? entry(payload, codec, records.length()) : entry(records, Codec.NONE, records.length());

@@ -7,46 +7,41 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks the records of one batch without an object per record: {@link #next} moves on, the accessors read where it
- * stands. Keys and values are views of the batch's memory, or of the decompressed copy. Accepts any protobuf encoding
- * of the records; one whose inside is not what its fields announce ends in {@link CorruptBatchException}.
+ * Iterates over the records of one batch, in either encoding, without an object per record: {@link #next} advances, and
+ * the accessors read the current record. Keys and values are views of the batch's memory, or of the decompressed copy.
+ * A payload that does not match the batch's fields causes a {@link CorruptBatchException}. Not thread-safe.
  */
-public final class RecordReader {
-    static final int RECORDS_TAG = 1 << 3 | ProtoCursor.WIRE_BYTES;
-    static final int OFFSET_DELTA_TAG = 1 << 3 | ProtoCursor.WIRE_VARINT;
-    static final int TIMESTAMP_DELTA_TAG = 2 << 3 | ProtoCursor.WIRE_VARINT;
-    static final int KEY_TAG = 3 << 3 | ProtoCursor.WIRE_BYTES;
-    static final int VALUE_TAG = 4 << 3 | ProtoCursor.WIRE_BYTES;
-    static final int HEADERS_TAG = 5 << 3 | ProtoCursor.WIRE_BYTES;
-    static final int HEADER_KEY_TAG = 1 << 3 | ProtoCursor.WIRE_BYTES;
-    static final int HEADER_VALUE_TAG = 2 << 3 | ProtoCursor.WIRE_BYTES;
-    private static final int ABSENT = -1;
+public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRecordReader {
+    static final int ABSENT = -1;
 
     private final BatchView batch;
-    private final ByteBuffer payload;
     private final int payloadStart;
     private final int payloadEnd;
-    private final ProtoCursor cursor;
-
     private int nextRecord;
-    private int recordStart;
-    private int recordEnd;
     private int recordsRead;
-    private int offsetDelta = ABSENT;
-    private long timestampDeltaMs;
-    private int keyPosition;
-    private int keyLength;
-    private int valuePosition;
-    private int valueLength;
-    private int headerCount;
 
-    private RecordReader(BatchView batch, ByteBuffer payload, int position, int end) {
+    final ByteBuffer payload;
+    final ProtoCursor cursor;
+
+    // The current record. Positions are absolute in the payload buffer.
+    int recordStart;
+    int recordEnd;
+    int offsetDelta = ABSENT;
+    long timestampDeltaMs;
+    int keyPosition;
+    int keyLength;
+    int valuePosition;
+    int valueLength;
+    int headerCount;
+
+    RecordReader(BatchView batch) {
+        boolean compressed = batch.codec() != Codec.NONE;
         this.batch = batch;
-        this.payload = payload;
-        this.payloadStart = position;
-        this.payloadEnd = end;
-        this.nextRecord = position;
-        this.cursor = new ProtoCursor(payload, position, end);
+        this.payload = compressed ? Decompression.of(batch).records() : batch.buffer();
+        this.payloadStart = compressed ? 0 : batch.recordsPosition();
+        this.payloadEnd = compressed ? payload.limit() : batch.end();
+        this.nextRecord = payloadStart;
+        this.cursor = new ProtoCursor(payload, payloadStart, payloadEnd);
     }
 
     /**
@@ -54,12 +49,14 @@ public final class RecordReader {
      * {@code uncompressed_size} that it announces.
      */
     public static RecordReader of(BatchView batch) {
-        if (batch.codec() == Codec.NONE) {
-            return new RecordReader(batch, batch.buffer(), batch.payloadPosition(), batch.end());
-        }
-        var records = Decompression.of(batch).records();
-        return new RecordReader(batch, records, 0, records.limit());
+        return batch.isKafkaEncoded() ? new KafkaRecordReader(batch) : new ProtobufRecordReader(batch);
     }
+
+    /** Reads what precedes a record at the cursor, and returns the record's length, checked to fit the payload. */
+    abstract int readRecordLength();
+
+    /** Sets the fields of the record that the cursor spans, and returns its unchecked offset delta. */
+    abstract long parseRecord();
 
     /** Moves to the next record; false after the last one. */
     public boolean next() {
@@ -71,16 +68,18 @@ public final class RecordReader {
             return false;
         }
         cursor.move(nextRecord, payloadEnd);
-        int tag = cursor.readTag();
-        if (tag != RECORDS_TAG) {
-            throw CorruptBatchException.records("found field " + (tag >>> 3) + " where a record was expected");
-        }
-        int length = cursor.readLength();
+        int length = readRecordLength();
         recordStart = cursor.position();
         recordEnd = recordStart + length;
         nextRecord = recordEnd;
         recordsRead++;
-        parseRecord();
+        cursor.move(recordStart, recordEnd);
+        long delta = parseRecord();
+        if (delta <= offsetDelta || delta > batch.lastOffsetDelta()) {
+            throw CorruptBatchException.records("offset_delta " + delta + " follows " + offsetDelta
+                    + ", it must increase and not exceed last_offset_delta " + batch.lastOffsetDelta());
+        }
+        offsetDelta = (int) delta;
         return true;
     }
 
@@ -91,41 +90,6 @@ public final class RecordReader {
         offsetDelta = ABSENT;
     }
 
-    private void parseRecord() {
-        int previousDelta = offsetDelta;
-        long delta = 0;
-        timestampDeltaMs = 0;
-        keyPosition = ABSENT;
-        valuePosition = ABSENT;
-        headerCount = 0;
-        cursor.move(recordStart, recordEnd);
-        while (cursor.hasMore()) {
-            int tag = cursor.readTag();
-            switch (tag) {
-                case OFFSET_DELTA_TAG -> delta = cursor.readVarint() & 0xFFFF_FFFFL;
-                case TIMESTAMP_DELTA_TAG -> timestampDeltaMs = Varint.unZigZag(cursor.readVarint());
-                case KEY_TAG -> {
-                    keyLength = cursor.readLength();
-                    keyPosition = cursor.advance(keyLength);
-                }
-                case VALUE_TAG -> {
-                    valueLength = cursor.readLength();
-                    valuePosition = cursor.advance(valueLength);
-                }
-                case HEADERS_TAG -> {
-                    cursor.advance(cursor.readLength());
-                    headerCount++;
-                }
-                default -> cursor.skip(tag);
-            }
-        }
-        if (delta <= previousDelta || delta > batch.lastOffsetDelta()) {
-            throw CorruptBatchException.records("offset_delta " + delta + " follows " + previousDelta
-                    + ", it must increase and not exceed last_offset_delta " + batch.lastOffsetDelta());
-        }
-        offsetDelta = (int) delta;
-    }
-
     public long offset() {
         return batch.baseOffset() + offsetDelta;
     }
@@ -133,11 +97,6 @@ public final class RecordReader {
     /** The encoded size of the record. */
     public int sizeBytes() {
         return recordEnd - recordStart;
-    }
-
-    /** The record as it is encoded, without its length, a view of the same memory. */
-    ByteBuffer encoded() {
-        return payload.slice(recordStart, recordEnd - recordStart);
     }
 
     /** Milliseconds since the Unix epoch: the producer's, or the leader's on topics with append timestamps. */
@@ -194,19 +153,7 @@ public final class RecordReader {
     }
 
     /** Visits the headers in their order, as views of the same memory; uses constant memory. */
-    public void forEachHeader(HeaderVisitor visitor) {
-        cursor.move(recordStart, recordEnd);
-        while (headerCount > 0 && cursor.hasMore()) {
-            int tag = cursor.readTag();
-            if (tag == HEADERS_TAG) {
-                int length = cursor.readLength();
-                int start = cursor.advance(length);
-                visitHeader(start, start + length, visitor);
-            } else {
-                cursor.skip(tag);
-            }
-        }
-    }
+    public abstract void forEachHeader(HeaderVisitor visitor);
 
     /** Receives one header. */
     @FunctionalInterface
@@ -214,59 +161,14 @@ public final class RecordReader {
         void visit(ByteBuffer key, @Nullable ByteBuffer value);
     }
 
-    /** Whether the current records of both readers have identically encoded headers. Uses constant memory. */
+    /**
+     * Whether the current records of both readers have identically encoded headers. Uses constant memory if both are
+     * protobuf-encoded.
+     */
     public boolean hasSameHeaderBytes(RecordReader other) {
-        cursor.move(recordStart, recordEnd);
-        other.cursor.move(other.recordStart, other.recordEnd);
-        boolean same = headerCount == other.headerCount;
-        for (int i = 0; same && i < headerCount; i++) {
-            same = nextHeaderBytes().equals(other.nextHeaderBytes());
-        }
-        return same;
-    }
-
-    private ByteBuffer nextHeaderBytes() {
-        for (int tag = cursor.readTag(); tag != HEADERS_TAG; tag = cursor.readTag()) {
-            cursor.skip(tag);
-        }
-        int length = cursor.readLength();
-        return payload.slice(cursor.advance(length), length);
+        return headerCount == other.headerCount && headers().equals(other.headers());
     }
 
     /** Throws where {@link #headers} would, without allocating: a record can have millions of headers. */
-    public void checkHeaders() {
-        cursor.move(recordStart, recordEnd);
-        while (headerCount > 0 && cursor.hasMore()) {
-            int tag = cursor.readTag();
-            if (tag == HEADERS_TAG) {
-                int start = cursor.advance(cursor.readLength());
-                cursor.move(start, cursor.position());
-                while (cursor.hasMore()) {
-                    cursor.skip(cursor.readTag());
-                }
-                cursor.move(cursor.position(), recordEnd);
-            } else {
-                cursor.skip(tag);
-            }
-        }
-    }
-
-    private void visitHeader(int start, int end, HeaderVisitor visitor) {
-        var fields = new ProtoCursor(payload, start, end);
-        ByteBuffer key = payload.slice(start, 0);
-        ByteBuffer value = null;
-        while (fields.hasMore()) {
-            int tag = fields.readTag();
-            if (tag == HEADER_KEY_TAG) {
-                int length = fields.readLength();
-                key = payload.slice(fields.advance(length), length);
-            } else if (tag == HEADER_VALUE_TAG) {
-                int length = fields.readLength();
-                value = payload.slice(fields.advance(length), length);
-            } else {
-                fields.skip(tag);
-            }
-        }
-        visitor.visit(key, value);
-    }
+    public abstract void checkHeaders();
 }

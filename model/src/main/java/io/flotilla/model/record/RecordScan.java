@@ -80,24 +80,24 @@ final class RecordScan {
         int length = shortVarint(start + 1);
         int at = start + 1 + width(length);
         int end = at + value(length);
-        if (bytes.get(start) != RecordReader.RECORDS_TAG || end > limit) {
+        if (bytes.get(start) != ProtobufRecordReader.RECORDS_TAG || end > limit) {
             return UNUSUAL;
         }
         int offsetDelta = 0;
         int timestampDelta = 0;
-        if (at < end && bytes.get(at) == RecordReader.OFFSET_DELTA_TAG) {
+        if (at < end && bytes.get(at) == ProtobufRecordReader.OFFSET_DELTA_TAG) {
             offsetDelta = shortVarint(at + 1);
             at += 1 + width(offsetDelta);
         }
-        if (at < end && bytes.get(at) == RecordReader.TIMESTAMP_DELTA_TAG) {
+        if (at < end && bytes.get(at) == ProtobufRecordReader.TIMESTAMP_DELTA_TAG) {
             timestampDelta = shortVarint(at + 1);
             at += 1 + width(timestampDelta);
         }
-        boolean hasKey = at < end && bytes.get(at) == RecordReader.KEY_TAG;
+        boolean hasKey = at < end && bytes.get(at) == ProtobufRecordReader.KEY_TAG;
         if (hasKey) {
             at = endOfField(at);
         }
-        if (at < end && bytes.get(at) == RecordReader.VALUE_TAG) {
+        if (at < end && bytes.get(at) == ProtobufRecordReader.VALUE_TAG) {
             at = endOfField(at);
         }
         if (timestampDelta == UNUSUAL || value(offsetDelta) != count || (at != end && !usualHeaders(at, end))) {
@@ -110,17 +110,17 @@ final class RecordScan {
     /** Whether the range is exactly a run of headers with ASCII keys. */
     private boolean usualHeaders(int start, int limit) {
         int at = start;
-        while (at < limit && bytes.get(at) == RecordReader.HEADERS_TAG) {
+        while (at < limit && bytes.get(at) == ProtobufRecordReader.HEADERS_TAG) {
             int end = endOfField(at);
             int key = startOfValue(at);
-            if (end > limit || key >= end || bytes.get(key) != RecordReader.HEADER_KEY_TAG) {
+            if (end > limit || key >= end || bytes.get(key) != ProtobufRecordReader.HEADER_KEY_TAG) {
                 return false;
             }
             at = endOfField(key);
             if (at > end || !isAscii(startOfValue(key), at)) {
                 return false;
             }
-            if (at < end && (bytes.get(at) != RecordReader.HEADER_VALUE_TAG || endOfField(at) != end)) {
+            if (at < end && (bytes.get(at) != ProtobufRecordReader.HEADER_VALUE_TAG || endOfField(at) != end)) {
                 return false;
             }
             at = end;
@@ -164,7 +164,7 @@ final class RecordScan {
 
     private int anyRecord(int start, int limit) {
         cursor.move(start, limit);
-        if (tag() != RecordReader.RECORDS_TAG) {
+        if (tag() != ProtobufRecordReader.RECORDS_TAG) {
             throw CorruptBatchException.records("expected field 1; the payload must be a serialised RecordSet");
         }
         int length = length();
@@ -175,13 +175,13 @@ final class RecordScan {
         boolean hasKey = false;
         while (cursor.hasMore()) {
             int tag = tag();
-            hasKey |= tag == RecordReader.KEY_TAG;
+            hasKey |= tag == ProtobufRecordReader.KEY_TAG;
             switch (tag) {
-                case RecordReader.OFFSET_DELTA_TAG -> offsetDelta = varint();
-                case RecordReader.TIMESTAMP_DELTA_TAG -> timestampDelta = varint();
-                case RecordReader.KEY_TAG, RecordReader.VALUE_TAG -> cursor.advance(length());
-                case RecordReader.HEADERS_TAG -> header(length(), end);
-                default -> skipUnknown(tag, RecordReader.HEADERS_TAG);
+                case ProtobufRecordReader.OFFSET_DELTA_TAG -> offsetDelta = varint();
+                case ProtobufRecordReader.TIMESTAMP_DELTA_TAG -> timestampDelta = varint();
+                case ProtobufRecordReader.KEY_TAG, ProtobufRecordReader.VALUE_TAG -> cursor.advance(length());
+                case ProtobufRecordReader.HEADERS_TAG -> header(length(), end);
+                default -> skipUnknown(tag, ProtobufRecordReader.HEADERS_TAG);
             }
         }
         if (offsetDelta != count) {
@@ -197,9 +197,9 @@ final class RecordScan {
         while (cursor.hasMore()) {
             int tag = tag();
             switch (tag) {
-                case RecordReader.HEADER_KEY_TAG -> checkUtf8(cursor.advance(length()), cursor.position());
-                case RecordReader.HEADER_VALUE_TAG -> cursor.advance(length());
-                default -> skipUnknown(tag, RecordReader.HEADER_VALUE_TAG);
+                case ProtobufRecordReader.HEADER_KEY_TAG -> checkUtf8(cursor.advance(length()), cursor.position());
+                case ProtobufRecordReader.HEADER_VALUE_TAG -> cursor.advance(length());
+                default -> skipUnknown(tag, ProtobufRecordReader.HEADER_VALUE_TAG);
             }
         }
         cursor.move(cursor.position(), recordEnd);

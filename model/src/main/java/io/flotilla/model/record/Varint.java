@@ -54,6 +54,18 @@ final class Varint {
         return at;
     }
 
+    /** Writes a value below 2^31 at an absolute position and returns the position after it. */
+    static int write(ByteBuffer target, int position, int value) {
+        int at = position;
+        int rest = value;
+        while (rest > 0x7F) {
+            target.put(at++, (byte) (rest | 0x80));
+            rest >>>= 7;
+        }
+        target.put(at++, (byte) rest);
+        return at;
+    }
+
     static long zigZag(long value) {
         return value << 1 ^ value >> 63;
     }

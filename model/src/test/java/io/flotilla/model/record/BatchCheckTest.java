@@ -163,7 +163,8 @@ class BatchCheckTest {
 
     @Test
     void fieldsThatMakeNoSenseAreNamedWithValueAndLimit() {
-        assertDefect(producedWith(int32(BatchLayout.ATTRIBUTES, 0x80)), Kind.BAD_FIELD, "0x80", "bits 0 to 6");
+        assertDefect(producedWith(int32(BatchLayout.ATTRIBUTES, 0x100)), Kind.BAD_FIELD, "0x100", "bits 0 to 7");
+        assertDefect(producedWith(int32(BatchLayout.ATTRIBUTES, 0x80)), Kind.BAD_FIELD, "bit 7");
         assertDefect(producedWith(int32(BatchLayout.ATTRIBUTES, 5)), Kind.UNKNOWN_CODEC, "codec 5");
         assertDefect(producedWith(int32(BatchLayout.ATTRIBUTES, BatchLayout.CONTROL)), Kind.BAD_FIELD, "control");
         assertDefect(

@@ -62,7 +62,8 @@ final class SegmentDump {
                 .with("appendTimeMs", batch.appendTimeMs())
                 .with("isTransactional", batch.isTransactional())
                 .with("isControl", batch.isControl())
-                .with("crc", Integer.toUnsignedLong(batch.crc())));
+                .with("crc", Integer.toUnsignedLong(batch.crc()))
+                .with("encoding", batch.isKafkaEncoded() ? "kafka" : "protobuf"));
         if (deep) {
             dumpRecords(batch);
         }

@@ -1,0 +1,166 @@
+package io.flotilla.kafka.record;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.record.BatchCheck;
+import io.flotilla.model.record.BatchPatch;
+import io.flotilla.model.record.BatchRewrite;
+import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.KafkaBatch;
+import io.flotilla.model.record.RecordReader;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Batches that Kafka's library built, stored in Kafka's encoding, and read by that library and by ours. */
+class KafkaEncodingTest {
+    private static final long BASE_OFFSET = 1000;
+    private static final int LEADER_EPOCH = 7;
+    private static final SimpleRecord[] RECORDS = {
+        new SimpleRecord(5000, bytes("k"), bytes("v".repeat(70_000))),
+        new SimpleRecord(4000, null, bytes("")),
+        new SimpleRecord(6000, bytes(""), null),
+        new SimpleRecord(-1, bytes("k"), bytes("w"), new Header[] {
+            new RecordHeader("größe", bytes("1")), new RecordHeader("", null), new RecordHeader("größe", bytes(""))
+        })
+    };
+
+    @ParameterizedTest
+    @EnumSource(CompressionType.class)
+    void bothLibrariesReadTheSameRecords(CompressionType codec) {
+        BatchView batch = stored(codec);
+
+        assertValid(batch);
+        assertThat(readByUs(batch)).hasSize(RECORDS.length).isEqualTo(readByKafka(batch));
+        assertThat(readByUs(batch).get(1)).isEqualTo("1001 4000 null  []");
+        assertThat(kafka(batch).firstBatch().partitionLeaderEpoch()).isEqualTo(LEADER_EPOCH);
+        assertThat(List.of(batch.producerId(), batch.producerEpoch(), batch.baseSequence()))
+                .isEqualTo(List.of(42L, 3, 9));
+    }
+
+    @ParameterizedTest
+    @EnumSource(CompressionType.class)
+    void conversionKeepsTheRecordsTheCodecAndTheProducer(CompressionType codec) {
+        BatchView batch = stored(codec);
+
+        BatchView converted = BatchView.at(BatchRewrite.toProtobuf(batch), 0);
+
+        assertValid(converted);
+        assertThat(converted.attributes()).isEqualTo(codec.id);
+        assertThat(converted.lastSequence()).isEqualTo(batch.lastSequence());
+        assertThat(converted.leaderEpoch()).isEqualTo(LEADER_EPOCH);
+        assertThat(readByUs(converted)).isEqualTo(readByKafka(batch));
+    }
+
+    @ParameterizedTest
+    @EnumSource(CompressionType.class)
+    void compactionKeepsOffsetsAndTimestamps(CompressionType codec) {
+        BatchView batch = stored(codec);
+
+        BatchView cleaned = BatchView.at(BatchRewrite.keeping(batch, BitSet.valueOf(new long[] {0b1100}), 99_000), 0);
+
+        assertValid(cleaned);
+        assertValid(BatchView.at(BatchRewrite.emptied(batch), 0));
+        assertThat(cleaned.deleteHorizonMs()).isEqualTo(99_000);
+        assertThat(readByUs(cleaned)).isEqualTo(readByKafka(batch).subList(2, 4));
+    }
+
+    @Test
+    void logAppendTimeReachesBothKindsOfConsumer() {
+        BatchView batch = stored(CompressionType.ZSTD);
+
+        BatchPatch.stampAppendTime(batch, 777_000);
+
+        assertValid(batch);
+        assertThat(readByKafka(batch)).allMatch(line -> line.contains(" 777000 "));
+        assertThat(readByUs(batch)).isEqualTo(readByKafka(batch));
+        assertThat(readByUs(BatchView.at(BatchRewrite.toProtobuf(batch), 0))).isEqualTo(readByKafka(batch));
+    }
+
+    @Test
+    void everyFlippedByteIsDetected() {
+        ByteBuffer entry = stored(CompressionType.ZSTD).entry();
+        for (int i = 0; i < entry.limit(); i++) {
+            entry.put(i, (byte) (entry.get(i) ^ 1));
+            assertThat(BatchCheck.storedRegion(entry)).as("byte %d", i).isNotNull();
+            entry.put(i, (byte) (entry.get(i) ^ 1));
+        }
+    }
+
+    @Test
+    void grpcProducersMayNotSendTheEncoding() {
+        assertThat(BatchCheck.producedRegion(stored(CompressionType.NONE).entry())
+                        .message())
+                .contains("bit 7 (Kafka encoding) is reserved");
+    }
+
+    private static BatchView stored(CompressionType codec) {
+        int uncompressedSize = produced(CompressionType.NONE).remaining() - KafkaBatch.HEADER_BYTES;
+        BatchView batch = BatchView.at(KafkaBatch.wrap(produced(codec), uncompressedSize), 0);
+        BatchPatch.assign(batch, BASE_OFFSET, LEADER_EPOCH, 1);
+        return batch;
+    }
+
+    private static ByteBuffer produced(CompressionType codec) {
+        return MemoryRecords.withIdempotentRecords(Compression.of(codec).build(), 42, (short) 3, 9, RECORDS)
+                .buffer();
+    }
+
+    private static void assertValid(BatchView batch) {
+        assertThat(BatchCheck.storedRegion(batch.entry())).isNull();
+    }
+
+    private static MemoryRecords kafka(BatchView batch) {
+        return MemoryRecords.readableRecords(batch.payload());
+    }
+
+    private static List<String> readByKafka(BatchView batch) {
+        kafka(batch).firstBatch().ensureValid();
+        List<String> lines = new ArrayList<>();
+        for (Record record : kafka(batch).records()) {
+            List<String> headers = Arrays.stream(record.headers())
+                    .map(header ->
+                            header.key() + "=" + (header.value() == null ? null : new String(header.value(), UTF_8)))
+                    .toList();
+            lines.add(line(record.offset(), record.timestamp(), record.key(), record.value(), headers));
+        }
+        return lines;
+    }
+
+    private static List<String> readByUs(BatchView batch) {
+        List<String> lines = new ArrayList<>();
+        for (RecordReader record = RecordReader.of(batch); record.next(); ) {
+            record.checkHeaders();
+            List<String> headers = record.headers().stream()
+                    .map(header -> header.key() + "=" + text(header.value()))
+                    .toList();
+            lines.add(line(record.offset(), record.timestampMs(), record.key(), record.value(), headers));
+        }
+        return lines;
+    }
+
+    private static String line(long offset, long timestampMs, ByteBuffer key, ByteBuffer value, List<String> headers) {
+        return offset + " " + timestampMs + " " + text(key) + " " + text(value) + " " + headers;
+    }
+
+    private static String text(ByteBuffer bytes) {
+        return bytes == null ? null : UTF_8.decode(bytes.duplicate()).toString();
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
+    }
+}

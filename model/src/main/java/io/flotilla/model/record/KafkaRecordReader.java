@@ -1,0 +1,90 @@
+package io.flotilla.model.record;
+
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the records of a {@link KafkaBatch}. A record is its length, an unused attributes byte, the timestamp and
+ * offset deltas, the key, the value and the headers. All numbers are zigzag varints, and a negative length means null.
+ */
+final class KafkaRecordReader extends RecordReader {
+    private int headersPosition;
+
+    KafkaRecordReader(BatchView batch) {
+        super(batch);
+    }
+
+    @Override
+    int readRecordLength() {
+        int length = readInt();
+        if (length < 0 || length > cursor.remaining()) {
+            throw CorruptBatchException.records(
+                    "a record declares " + length + " bytes, the payload has " + cursor.remaining() + " left");
+        }
+        return length;
+    }
+
+    @Override
+    long parseRecord() {
+        cursor.advance(1);
+        timestampDeltaMs = Varint.unZigZag(cursor.readVarint());
+        int delta = readInt();
+        keyLength = readInt();
+        keyPosition = keyLength < 0 ? ABSENT : cursor.advance(keyLength);
+        valueLength = readInt();
+        valuePosition = valueLength < 0 ? ABSENT : cursor.advance(valueLength);
+        headerCount = readInt();
+        headersPosition = cursor.position();
+        if (headerCount < 0 || headerCount > cursor.remaining() / 2 || (headerCount == 0 && cursor.hasMore())) {
+            throw CorruptBatchException.records(
+                    "a record declares " + headerCount + " headers in " + cursor.remaining() + " bytes");
+        }
+        return delta;
+    }
+
+    @Override
+    public void forEachHeader(HeaderVisitor visitor) {
+        cursor.move(headersPosition, recordEnd);
+        for (int i = 0; i < headerCount; i++) {
+            int length = readHeaderKeyLength();
+            ByteBuffer key = payload.slice(cursor.advance(length), length);
+            visitor.visit(key, readNullableBytes());
+        }
+        checkRecordEnd();
+    }
+
+    @Override
+    public void checkHeaders() {
+        cursor.move(headersPosition, recordEnd);
+        for (int i = 0; i < headerCount; i++) {
+            cursor.advance(readHeaderKeyLength());
+            cursor.advance(Math.max(0, readInt()));
+        }
+        checkRecordEnd();
+    }
+
+    private int readHeaderKeyLength() {
+        int length = readInt();
+        if (length < 0) {
+            throw CorruptBatchException.records("a header key is null");
+        }
+        return length;
+    }
+
+    private @Nullable ByteBuffer readNullableBytes() {
+        int length = readInt();
+        return length < 0 ? null : payload.slice(cursor.advance(length), length);
+    }
+
+    private void checkRecordEnd() {
+        if (cursor.hasMore()) {
+            throw CorruptBatchException.records(cursor.remaining() + " bytes follow the last header of a record");
+        }
+    }
+
+    /** Like Kafka's readers, drops the bits above the 32nd. */
+    private int readInt() {
+        int encoded = (int) cursor.readVarint();
+        return (encoded >>> 1) ^ -(encoded & 1);
+    }
+}

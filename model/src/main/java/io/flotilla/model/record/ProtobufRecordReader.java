@@ -1,0 +1,137 @@
+package io.flotilla.model.record;
+
+import java.nio.ByteBuffer;
+
+/** Reads a {@code RecordSet}. Accepts any protobuf encoding of it, and skips unknown fields. */
+final class ProtobufRecordReader extends RecordReader {
+    static final int RECORDS_TAG = 1 << 3 | ProtoCursor.WIRE_BYTES;
+    static final int OFFSET_DELTA_TAG = 1 << 3 | ProtoCursor.WIRE_VARINT;
+    static final int TIMESTAMP_DELTA_TAG = 2 << 3 | ProtoCursor.WIRE_VARINT;
+    static final int KEY_TAG = 3 << 3 | ProtoCursor.WIRE_BYTES;
+    static final int VALUE_TAG = 4 << 3 | ProtoCursor.WIRE_BYTES;
+    static final int HEADERS_TAG = 5 << 3 | ProtoCursor.WIRE_BYTES;
+    static final int HEADER_KEY_TAG = 1 << 3 | ProtoCursor.WIRE_BYTES;
+    static final int HEADER_VALUE_TAG = 2 << 3 | ProtoCursor.WIRE_BYTES;
+
+    ProtobufRecordReader(BatchView batch) {
+        super(batch);
+    }
+
+    @Override
+    int readRecordLength() {
+        int tag = cursor.readTag();
+        if (tag != RECORDS_TAG) {
+            throw CorruptBatchException.records("found field " + (tag >>> 3) + " where a record was expected");
+        }
+        return cursor.readLength();
+    }
+
+    @Override
+    long parseRecord() {
+        long delta = 0;
+        timestampDeltaMs = 0;
+        keyPosition = ABSENT;
+        valuePosition = ABSENT;
+        headerCount = 0;
+        while (cursor.hasMore()) {
+            int tag = cursor.readTag();
+            switch (tag) {
+                case OFFSET_DELTA_TAG -> delta = cursor.readVarint() & 0xFFFF_FFFFL;
+                case TIMESTAMP_DELTA_TAG -> timestampDeltaMs = Varint.unZigZag(cursor.readVarint());
+                case KEY_TAG -> {
+                    keyLength = cursor.readLength();
+                    keyPosition = cursor.advance(keyLength);
+                }
+                case VALUE_TAG -> {
+                    valueLength = cursor.readLength();
+                    valuePosition = cursor.advance(valueLength);
+                }
+                case HEADERS_TAG -> {
+                    cursor.advance(cursor.readLength());
+                    headerCount++;
+                }
+                default -> cursor.skip(tag);
+            }
+        }
+        return delta;
+    }
+
+    /** The record as it is encoded, without its length, a view of the same memory. */
+    ByteBuffer encoded() {
+        return payload.slice(recordStart, recordEnd - recordStart);
+    }
+
+    @Override
+    public void forEachHeader(HeaderVisitor visitor) {
+        cursor.move(recordStart, recordEnd);
+        while (headerCount > 0 && cursor.hasMore()) {
+            int tag = cursor.readTag();
+            if (tag == HEADERS_TAG) {
+                int length = cursor.readLength();
+                int start = cursor.advance(length);
+                visitHeader(start, start + length, visitor);
+            } else {
+                cursor.skip(tag);
+            }
+        }
+    }
+
+    @Override
+    public boolean hasSameHeaderBytes(RecordReader reader) {
+        if (!(reader instanceof ProtobufRecordReader other)) {
+            return super.hasSameHeaderBytes(reader);
+        }
+        cursor.move(recordStart, recordEnd);
+        other.cursor.move(other.recordStart, other.recordEnd);
+        boolean same = headerCount == other.headerCount;
+        for (int i = 0; same && i < headerCount; i++) {
+            same = nextHeaderBytes().equals(other.nextHeaderBytes());
+        }
+        return same;
+    }
+
+    private ByteBuffer nextHeaderBytes() {
+        for (int tag = cursor.readTag(); tag != HEADERS_TAG; tag = cursor.readTag()) {
+            cursor.skip(tag);
+        }
+        int length = cursor.readLength();
+        return payload.slice(cursor.advance(length), length);
+    }
+
+    @Override
+    public void checkHeaders() {
+        cursor.move(recordStart, recordEnd);
+        while (headerCount > 0 && cursor.hasMore()) {
+            int tag = cursor.readTag();
+            if (tag == HEADERS_TAG) {
+                int start = cursor.advance(cursor.readLength());
+                cursor.move(start, cursor.position());
+                while (cursor.hasMore()) {
+                    cursor.skip(cursor.readTag());
+                }
+                cursor.move(cursor.position(), recordEnd);
+            } else {
+                cursor.skip(tag);
+            }
+        }
+    }
+
+    private void visitHeader(int start, int end, HeaderVisitor visitor) {
+        var fields = new ProtoCursor(payload, start, end);
+        ByteBuffer key = payload.slice(start, 0);
+        ByteBuffer value = null;
+        while (fields.hasMore()) {
+            int tag = fields.readTag();
+            if (tag == HEADER_KEY_TAG) {
+                int length = fields.readLength();
+                key = payload.slice(fields.advance(length), length);
+            } else if (tag == HEADER_VALUE_TAG) {
+                int length = fields.readLength();
+                value = payload.slice(fields.advance(length), length);
+            } else {
+                fields.skip(tag);
+            }
+        }
+        visitor.visit(key, value);
+    }
+}
