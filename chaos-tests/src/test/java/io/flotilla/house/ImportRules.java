@@ -151,6 +151,8 @@ final class ImportRules {
                     "io.flotilla.sim.cli..", // reads mutants and seeds
                     "io.flotilla.chaos..", // starts nodes and reads what they leave
                     "io.flotilla.bench..") // the same
+            .and()
+            .areNotAssignableTo("io.netty.channel.FileRegion") // sendfile needs the real Disk's descriptor
             .should()
             .dependOnClassesThat(describe("touch files", ImportRules::touchesFiles))
             .because("the simulator can lose, tear and corrupt only what goes through the Disk port");

@@ -226,6 +226,7 @@ public final class PartitionLog {
 
     /** Makes the log read-only and hides the corrupt suffix. Call {@link #writeCorruptionMarker} next. */
     public void markCorrupt(LogCorruption found) {
+        truncations.forgetVerifiedRanges();
         if (corruption.mark(found)) {
             view = newView();
         }

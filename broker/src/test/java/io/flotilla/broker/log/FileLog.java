@@ -26,8 +26,12 @@ public final class FileLog implements LogStorage.Checkpoint {
     }
 
     FileLog(Path directory, LogConfig config) {
+        this(FileDisk.at(directory), config);
+    }
+
+    public FileLog(Disk disk, LogConfig config) {
         this.config = config;
-        disk = FileDisk.at(directory);
+        this.disk = disk;
         health = new DirectoryHealth(disk.name(), FileLog::unexpected);
         disk.createDirectory("p");
         disk.syncDirectory("");

@@ -281,6 +281,21 @@ final class ChannelFile implements DiskFile {
         users.decrementAndGet();
     }
 
+    @Nullable
+    PinnedChannel tryPinChannel() {
+        var channel = acquire();
+        if (disk.cache().tryPin(this)) {
+            return new PinnedChannel(this, channel);
+        }
+        release();
+        return null;
+    }
+
+    void unpinChannel() {
+        disk.cache().unpin(this);
+        release();
+    }
+
     boolean isIdle() {
         return users.get() == 0;
     }

@@ -3,7 +3,9 @@ package io.flotilla.broker.log.disk;
 import io.flotilla.model.disk.DescriptorExhaustion;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -36,6 +38,9 @@ public final class OpenFileCache {
     /** Guarded by this: the files that hold a descriptor, next eviction candidate first. */
     private final Set<ChannelFile> files = new LinkedHashSet<>();
 
+    /** Guarded by this: the number of {@link PinnedChannel}s of each file that has any. */
+    private final Map<ChannelFile, Integer> pins = new HashMap<>();
+
     /** Guarded by this: slots taken by opens in progress. */
     private int reserved;
 
@@ -58,6 +63,27 @@ public final class OpenFileCache {
 
     public synchronized int openFiles() {
         return files.size();
+    }
+
+    /** Slow readers may pin a quarter of the cache, so that the rest stays evictable and the limit holds. */
+    public int pinnedFilesMax() {
+        return limit / 4;
+    }
+
+    public synchronized int pinnedFiles() {
+        return pins.size();
+    }
+
+    synchronized boolean tryPin(ChannelFile file) {
+        if (pins.size() >= pinnedFilesMax() && !pins.containsKey(file)) {
+            return false;
+        }
+        pins.merge(file, 1, Integer::sum);
+        return true;
+    }
+
+    synchronized void unpin(ChannelFile file) {
+        pins.computeIfPresent(file, (unused, count) -> count == 1 ? null : count - 1);
     }
 
     /** Files closed to make room for others. */

@@ -30,6 +30,7 @@ public final class LogSegment {
     private final String folder;
     private final long baseOffset;
     private final int indexIntervalBytes;
+    private final VerifiedRanges verified = new VerifiedRanges();
 
     /** Null for a rolled segment that was not read recently. */
     private volatile @Nullable OffsetIndex index;
@@ -138,6 +139,10 @@ public final class LogSegment {
 
     public int sizeBytes() {
         return sizeBytes;
+    }
+
+    VerifiedRanges verified() {
+        return verified;
     }
 
     long maxTimestampMs() {

@@ -1,5 +1,6 @@
 package io.flotilla.broker.log.segment;
 
+import io.flotilla.broker.log.disk.PinnedChannel;
 import io.flotilla.model.disk.DiskException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -19,7 +20,12 @@ public final class LogSlice implements AutoCloseable {
     private final int length;
     private final long baseOffset;
     private final long nextOffset;
+    private final boolean inActiveSegment;
     private final TruncationTracker.Generation current;
+
+    /** Taken before any byte is read, so that a report of corruption also voids a verification in progress. */
+    private final int verificationEpoch;
+
     private boolean open;
 
     /** Takes over the caller's reference to the segment. */
@@ -29,18 +35,21 @@ public final class LogSlice implements AutoCloseable {
             int length,
             long baseOffset,
             long nextOffset,
+            boolean inActiveSegment,
             TruncationTracker.Generation current) {
         this.segment = segment;
         this.position = position;
         this.length = length;
         this.baseOffset = baseOffset;
         this.nextOffset = nextOffset;
+        this.inActiveSegment = inActiveSegment;
         this.current = current;
+        this.verificationEpoch = current.verificationEpoch();
         this.open = segment != null;
     }
 
     static LogSlice empty(long offset) {
-        return new LogSlice(null, 0, 0, offset, offset, TruncationTracker.NONE);
+        return new LogSlice(null, 0, 0, offset, offset, false, TruncationTracker.NONE);
     }
 
     public boolean isEmpty() {
@@ -60,6 +69,64 @@ public final class LogSlice implements AutoCloseable {
     /** Offset after the last batch; the requested offset if empty. */
     public long nextOffset() {
         return nextOffset;
+    }
+
+    /**
+     * Whether every byte was appended by this leader or {@linkplain #markVerified verified} in the last minute, with no
+     * truncation or report of corruption since. Such bytes are very likely in the page cache. Does no I/O.
+     *
+     * <p>This is enough to skip verification only for a receiver that checks every CRC and reports a mismatch, such as
+     * a follower. For any other, use {@link #isTrusted}.
+     *
+     * @param nowNanos from the monotonic clock
+     */
+    public boolean isRecentlyVerified(long nowNanos) {
+        return segment == null
+                || (segment.verified().covers(current.verificationEpoch(), position, position + length, nowNanos)
+                        && current.isCurrent());
+    }
+
+    /**
+     * Whether the slice may be sent unverified to a receiver that might check no CRC, such as a Kafka consumer: it was
+     * {@linkplain #isRecentlyVerified recently verified} and lies in the active segment. A closed segment is verified
+     * for every such fetch (R19). Does no I/O.
+     */
+    public boolean isTrusted(long nowNanos) {
+        return inActiveSegment && isRecentlyVerified(nowNanos);
+    }
+
+    /**
+     * Records that the caller has just read the first {@code bytes}, whole batches, from the file, and that their
+     * checksums matched. Never call it for bytes that were only sent: they would then never be verified again.
+     */
+    public void markVerified(int bytes, long nowNanos) {
+        Objects.checkFromIndexSize(0, bytes, length);
+        if (segment != null && bytes > 0 && current.isCurrent()) {
+            segment.verified().add(verificationEpoch, position, position + bytes, nowNanos);
+        }
+    }
+
+    /**
+     * Pins the slice's file for sendfile; see {@code SliceFileRegion}. May reopen an evicted file.
+     *
+     * @return null if the slice is empty or closed, the disk is simulated, too many files are pinned, or the file
+     *     cannot be opened; use {@link #read} then, which also reports the failure
+     */
+    public @Nullable PinnedSlice tryPin() {
+        if (segment == null || !open || !segment.retain()) {
+            return null;
+        }
+        PinnedChannel file;
+        try {
+            file = PinnedChannel.tryPin(segment.file());
+        } catch (DiskException e) {
+            file = null;
+        }
+        if (file == null) {
+            segment.release();
+            return null;
+        }
+        return new PinnedSlice(segment, file, position, current);
     }
 
     /**

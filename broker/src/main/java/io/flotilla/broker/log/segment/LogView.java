@@ -121,7 +121,7 @@ public final class LogView {
         long baseOffset = cursor.batch().baseOffset();
         int start = (int) cursor.position();
         if (upper == logEnd && i == segments.length - 1 && size - start <= maxBytes) {
-            return new LogSlice(segment, start, size - start, baseOffset, logEnd, current);
+            return new LogSlice(segment, start, size - start, baseOffset, logEnd, true, current);
         }
         return upTo(i, cursor, Math.min(size, (long) start + maxBytes), upper);
     }
@@ -157,14 +157,23 @@ public final class LogView {
             end = cursor.nextPosition();
             nextOffset = cursor.batch().nextOffset();
         }
-        return new LogSlice(segment, start, (int) end - start, baseOffset, nextOffset, current);
+        return new LogSlice(
+                segment, start, (int) end - start, baseOffset, nextOffset, i == segments.length - 1, current);
     }
 
     /** Evicts the indexes of idle segments. Any thread, about once a second. */
     public void dropIdleIndexes(long nowNanos) {
         for (int i = 0; i + 1 < segments.length; i++) {
             segments[i].dropIdleIndex(nowNanos);
+            segments[i].verified().dropExpired(nowNanos);
         }
+    }
+
+    /** Marks the last {@code bytes} as verified. The loop calls it after appending batches that it has checksummed. */
+    public void markAppended(int bytes, long nowNanos) {
+        segments[segments.length - 1]
+                .verified()
+                .add(current.verificationEpoch(), lastSegmentBytes - bytes, lastSegmentBytes, nowNanos);
     }
 
     /** Bytes of all segments. */

@@ -1,6 +1,7 @@
 package io.flotilla.broker.log.segment;
 
 import io.flotilla.model.disk.DiskException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
@@ -13,6 +14,8 @@ public final class TruncationTracker {
 
     private volatile int count;
 
+    private final AtomicInteger verificationEpoch = new AtomicInteger();
+
     private volatile Consumer<CorruptLogException> onCorruption = found -> {};
 
     /** Called before any data is removed. */
@@ -20,6 +23,17 @@ public final class TruncationTracker {
     public // one writer: the log's loop thread
     void begin() {
         count++;
+        forgetVerifiedRanges();
+    }
+
+    /** Makes every segment of the log forget its {@link VerifiedRanges}. Any thread. */
+    public void forgetVerifiedRanges() {
+        verificationEpoch.incrementAndGet();
+    }
+
+    private void report(CorruptLogException found) {
+        forgetVerifiedRanges();
+        onCorruption.accept(found);
     }
 
     public Generation currentGeneration() {
@@ -44,6 +58,11 @@ public final class TruncationTracker {
             return truncations.count == count;
         }
 
+        /** The log's current epoch, which every truncation and every report of corruption ends. */
+        int verificationEpoch() {
+            return truncations.verificationEpoch.get();
+        }
+
         /** Maps an I/O error to corruption. Other failures, such as a closed file, are returned unchanged. */
         RuntimeException unreadable(long offset, String path, DiskException cause) {
             return cause.kind() == DiskException.Kind.IO
@@ -52,14 +71,14 @@ public final class TruncationTracker {
         }
 
         void reportCorruption(LogCorruption found) {
-            truncations.onCorruption.accept(new CorruptLogException(found.offset(), found.description()));
+            truncations.report(new CorruptLogException(found.offset(), found.description()));
         }
 
         /** Reports and returns corruption, or throws if a concurrent truncation explains the invalid data. */
         CorruptLogException corrupt(long offset, String message) {
             check();
             var found = new CorruptLogException(offset, message);
-            truncations.onCorruption.accept(found);
+            truncations.report(found);
             return found;
         }
     }

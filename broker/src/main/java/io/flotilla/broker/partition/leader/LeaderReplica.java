@@ -175,6 +175,7 @@ public final class LeaderReplica implements ReplicaRole {
             context.log().checkOnline();
             begun = true;
             range = context.log().appendAsLeader(request.batches(), state.leaderEpoch(), appendTimeMs);
+            context.log().view().markAppended(range.bytes(), context.nowNanos());
         } catch (DiskException failure) {
             Outcome outcome = begun ? failedWriteOutcome(request, failure) : Outcome.NOT_APPLIED;
             if (outcome == Outcome.NOT_APPLIED) {

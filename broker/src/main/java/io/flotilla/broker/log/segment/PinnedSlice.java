@@ -1,0 +1,46 @@
+package io.flotilla.broker.log.segment;
+
+import io.flotilla.broker.log.disk.PinnedChannel;
+
+/**
+ * The place of a {@link LogSlice} in its open file. It holds its own reference to the segment, so it outlives the slice
+ * and the segment's deletion. The caller closes it exactly once, on any thread.
+ */
+public final class PinnedSlice implements AutoCloseable {
+    private final LogSegment segment;
+    private final PinnedChannel file;
+    private final int position;
+    private final TruncationTracker.Generation current;
+
+    PinnedSlice(LogSegment segment, PinnedChannel file, int position, TruncationTracker.Generation current) {
+        this.segment = segment;
+        this.file = file;
+        this.position = position;
+        this.current = current;
+    }
+
+    public PinnedChannel file() {
+        return file;
+    }
+
+    /** File position of the slice's first byte. */
+    public int position() {
+        return position;
+    }
+
+    /** False once a truncation of the log has begun: the file may then hold other bytes. */
+    public boolean isCurrent() {
+        return current.isCurrent();
+    }
+
+    @Override
+    public void close() {
+        file.close();
+        segment.release();
+    }
+
+    @Override
+    public String toString() {
+        return segment.path();
+    }
+}
