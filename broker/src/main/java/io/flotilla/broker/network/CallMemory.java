@@ -50,6 +50,11 @@ public interface CallMemory {
         return overheadBytes;
     }
 
+    /** How many response bytes the call may buffer now; see {@link MemoryBudget#responseAllowance}. Any thread. */
+    default int responseAllowance() {
+        return Integer.MAX_VALUE;
+    }
+
     /** Counts memory until it is released or the call ends. Any thread. */
     void charge(long bytes);
 

@@ -276,6 +276,11 @@ final class RequestReader implements CallMemory {
     }
 
     @Override
+    public int responseAllowance() {
+        return connection.transport().budget().responseAllowance();
+    }
+
+    @Override
     public void charge(long bytes) {
         account.charge(bytes);
     }

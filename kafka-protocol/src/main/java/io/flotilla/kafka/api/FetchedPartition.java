@@ -58,6 +58,7 @@ final class FetchedPartition {
                 .setTopic(topic)
                 .setPartition(partition.partition())
                 .setOffset(partition.fetchOffset() < 0 ? Long.MAX_VALUE : partition.fetchOffset()) // out of range
+                .setAcceptKafkaEncoding(true)
                 .setMaxMessageBytes(Integer.MAX_VALUE);
         if (partition.currentLeaderEpoch() >= 0) {
             request.setLeaderEpoch(partition.currentLeaderEpoch());

@@ -19,6 +19,7 @@ public final class BrokerTraffic implements MetricGroup {
     private final LongAdder recordsIn = new LongAdder();
     private final LongAdder bytesIn = new LongAdder();
     private final LongAdder bytesOut = new LongAdder();
+    private final LongAdder convertedBatches = new LongAdder();
     private final LongAdder replicatedIn = new LongAdder();
     private final LongAdder replicatedOut = new LongAdder();
     private final LongAdder isrShrinks = new LongAdder();
@@ -53,6 +54,11 @@ public final class BrokerTraffic implements MetricGroup {
             @Override
             public void onSent(long bytes) {
                 bytesOut.add(bytes);
+            }
+
+            @Override
+            public void onConverted(int batches) {
+                convertedBatches.add(batches);
             }
         };
     }
@@ -94,6 +100,10 @@ public final class BrokerTraffic implements MetricGroup {
         readings.counter("messages_in_total", "Records appended by leaders on this broker.", recordsIn.sum());
         readings.counter("bytes_in_total", "Bytes of batches appended by leaders on this broker.", bytesIn.sum());
         readings.counter("bytes_out_total", "Bytes of batches sent to consumers.", bytesOut.sum());
+        readings.counter(
+                "grpc_fetch_converted_batches_total",
+                "Kafka-encoded batches converted for gRPC clients that read only the protobuf encoding.",
+                convertedBatches.sum());
         readings.counter(
                 "replication_bytes_in_total",
                 "Bytes of batches appended by followers on this broker.",

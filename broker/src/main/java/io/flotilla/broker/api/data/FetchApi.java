@@ -95,17 +95,27 @@ public final class FetchApi {
         notNegative("min_bytes", request.getMinBytes());
         notNegative("max_wait_ms", request.getMaxWaitMs());
         notNegative("max_message_bytes", request.getMaxMessageBytes());
-        int messageBytes = orDefault(request.getMaxMessageBytes(), MESSAGE_BYTES_DEFAULT);
-        int batchBytesMax = Math.max(1, messageBytes - FIELDS_BYTES_MAX);
-        int maxBytes = Math.min(
-                orDefault(request.getMaxBytes(), MAX_BYTES_DEFAULT), Math.min(batchBytesMax, settings.fetchBytesMax()));
+        int maxBytes = bytesMax(request);
         return new FetchParams(
                 request.hasLeaderEpoch() ? request.getLeaderEpoch() : Partition.ANY_EPOCH,
                 request.getOffset(),
                 maxBytes,
                 Math.min(maxBytes, orDefault(request.getMinBytes(), 1)),
                 nowNanos + Math.min(request.getMaxWaitMs(), WAIT_MS_MAX) * NANOS_PER_MS,
-                batchBytesMax);
+                // The size of a converted batch is known only to the caller, which enforces the limit.
+                request.getAcceptKafkaEncoding() ? batchBytesMax(request) : Integer.MAX_VALUE);
+    }
+
+    /** The most bytes of batches in the response to a request, unless it has one batch. */
+    public int bytesMax(FetchRequest request) {
+        return Math.min(
+                orDefault(request.getMaxBytes(), MAX_BYTES_DEFAULT),
+                Math.min(batchBytesMax(request), settings.fetchBytesMax()));
+    }
+
+    /** The largest batch that the sender of a request accepts. */
+    public static int batchBytesMax(FetchRequest request) {
+        return Math.max(1, orDefault(request.getMaxMessageBytes(), MESSAGE_BYTES_DEFAULT) - FIELDS_BYTES_MAX);
     }
 
     private static int orDefault(int value, int whenZero) {

@@ -28,4 +28,7 @@ public interface RequestEvents {
 
     /** A response with this many bytes of batches was passed to the transport. */
     default void onSent(long bytes) {}
+
+    /** This many Kafka-encoded batches were converted for a gRPC client that reads only the protobuf encoding. */
+    default void onConverted(int batches) {}
 }

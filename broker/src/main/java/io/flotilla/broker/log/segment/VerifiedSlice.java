@@ -32,6 +32,7 @@ public final class VerifiedSlice implements RegionBytes {
 
     private int validBytes;
     private long nextOffset;
+    private boolean hasKafkaBatches;
 
     private static final class Window {
         /** Direct, so that it replaces the JDK's temporary buffer and adds no copy. */
@@ -82,6 +83,7 @@ public final class VerifiedSlice implements RegionBytes {
         int expected = batch.crc();
         int end = validBytes + batch.sizeBytes();
         long endOffset = batch.nextOffset();
+        hasKafkaBatches |= batch.isKafkaEncoded();
         if (crc(windowStart + batch.bodyPosition() + BatchLayout.CRC_START, end) != expected) {
             throw slice.corrupt(nextOffset, validBytes, "the batch does not match its crc");
         }
@@ -112,6 +114,11 @@ public final class VerifiedSlice implements RegionBytes {
 
     private boolean isInWindow(int position, int bytes) {
         return position >= windowStart && position + bytes <= windowStart + window.bytes.limit();
+    }
+
+    /** False if no batch is Kafka-encoded. Only a read of every header can tell. */
+    public boolean hasKafkaBatches() {
+        return hasKafkaBatches;
     }
 
     @Override

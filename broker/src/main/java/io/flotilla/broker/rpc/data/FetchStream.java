@@ -15,7 +15,9 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.wire.Errors;
+import io.flotilla.model.wire.RegionBytes;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
 import io.grpc.ServerCall;
@@ -37,6 +39,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
     private final ResponseQueue<BatchesResponse> responses;
     private final Set<PendingFetch> waiting = ConcurrentHashMap.newKeySet();
     private final InFlightRequests requests;
+    private final CallMemory memory;
     /** Requests received; call thread only. */
     private long taken;
 
@@ -48,14 +51,18 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
         this.context = context;
         this.api = new FetchApi(path);
         this.responses = new ResponseQueue<>(call, path.readers(), this);
-        this.requests = new InFlightRequests(responses, CallMemory.of(call));
+        this.memory = CallMemory.of(call);
+        this.requests = new InFlightRequests(responses, memory);
     }
 
     @Override
     public void onMessage(FetchRequest request) {
         requests.onRequest();
         long nowNanos = path.clock().nanos();
-        PendingFetch fetch = new PendingFetch(request.getCorrelationId(), taken++, nowNanos);
+        BatchConversion conversion = request.getAcceptKafkaEncoding()
+                ? null
+                : new BatchConversion(request.getOffset(), api.bytesMax(request), FetchApi.batchBytesMax(request));
+        PendingFetch fetch = new PendingFetch(request.getCorrelationId(), taken++, nowNanos, conversion);
         waiting.add(fetch);
         api.fetch(request, context, nowNanos, fetch);
     }
@@ -81,18 +88,26 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
     /** R19: corrupt batches are never served. The client retries, and finds the replica that takes over. */
     @Override
     public BatchesResponse prepare(BatchesResponse response) {
-        if (!response.hasBatches() || !(response.batches() instanceof SliceRegion stored)) {
-            return response;
-        }
         try {
-            return new BatchesResponse(response.fields(), VerifiedSlice.of(stored.slice()));
+            if (response.batches() instanceof ProtobufOnlyRegion region) {
+                region.prepare(path.events());
+            } else if (response.hasBatches() && response.batches() instanceof SliceRegion stored) {
+                return new BatchesResponse(response.fields(), VerifiedSlice.of(stored.slice()));
+            }
+            return response;
         } catch (LogTruncatedException | CorruptLogException | DiskException e) {
-            stored.close();
-            return toResponse(
-                    ((FetchResponse) response.fields()).getCorrelationId(),
+            return failed(
+                    response,
                     FlotillaError.notApplied(
                             ErrorCode.KAFKA_STORAGE_ERROR, "the log could not be read: " + e.getMessage()));
+        } catch (FlotillaException e) {
+            return failed(response, e.error());
         }
+    }
+
+    private static BatchesResponse failed(BatchesResponse response, FlotillaError error) {
+        response.batches().close();
+        return toResponse(((FetchResponse) response.fields()).getCorrelationId(), error);
     }
 
     @Override
@@ -129,9 +144,13 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
         private final long correlationId;
         private final long number;
         private final long arrivedNanos;
+        /** Null if the client reads both encodings. */
+        private final @Nullable BatchConversion conversion;
+
         private volatile @Nullable Cancellation cancellation;
 
-        PendingFetch(long correlationId, long number, long arrivedNanos) {
+        PendingFetch(long correlationId, long number, long arrivedNanos, @Nullable BatchConversion conversion) {
+            this.conversion = conversion;
             this.correlationId = correlationId;
             this.number = number;
             this.arrivedNanos = arrivedNanos;
@@ -154,7 +173,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
 
         @Override
         public void onResult(FetchResult response) {
-            respond(new BatchesResponse(toResponse(correlationId, response), new SliceRegion(response.records())));
+            RegionBytes batches = conversion == null || response.records().isEmpty()
+                    ? new SliceRegion(response.records())
+                    : new ProtobufOnlyRegion(response.records(), conversion, memory);
+            respond(new BatchesResponse(toResponse(correlationId, response), batches));
         }
 
         @Override

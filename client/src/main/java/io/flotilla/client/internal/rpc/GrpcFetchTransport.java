@@ -74,6 +74,7 @@ public final class GrpcFetchTransport implements FetchTransport {
                 .setMinBytes(command.patience().bytesMin())
                 .setMaxWaitMs(command.patience().waitMsMax())
                 .setMaxMessageBytes(command.messageBytesMax())
+                .setAcceptKafkaEncoding(true)
                 .build();
     }
 
