@@ -21,12 +21,12 @@
 #   --jvm-option=OPT  JVM option for the nodes and clients of both systems; repeatable
 #   --output FILE     append one JSON object per round
 #
-# For produce-*, consume-*, ack-*, e2e-*, kafka-produce* and kafka-consume:
+# For produce-*, consume-*, ack-*, e2e-*, kafka-produce*, kafka-consume* and kafka-tail-*:
 #   --warm-up S       seconds of load before measuring (default 60, at most 3600)
 #   --duration S      seconds to measure (default 20, at most 3600)
 #   --partitions N    override the partition count (at most 10000)
 #   --connections N   producers, each with its own connections (default 1, at most 1000); not for consume-*
-#   --rate N          override the records per second of ack-* and e2e-* (at most 1000000)
+#   --rate N          override the records per second of ack-*, e2e-* and kafka-tail-* (at most 1000000)
 #   --secure          mutual TLS on every port, and ACLs; needs openssl
 #   --acls N          with --secure, add this many ACLs of other principals (at most 99000)
 #   --flame-graph DIR write a CPU flame graph per process and round; Maven downloads async-profiler
@@ -54,6 +54,7 @@ if [ "$1" = list ] || [ "$1" = report ]; then
   bench "$@"
   exit 0
 fi
+command -v ss >/dev/null || ensure_debian_packages iproute2 >&2
 with_kafka=true
 case $1 in gateway | machine) with_kafka=false ;; esac
 if [ "$1" = failover ] && [[ " $* " != *[\ =]kafka\ * ]]; then with_kafka=false; fi

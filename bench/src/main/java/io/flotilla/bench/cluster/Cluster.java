@@ -160,6 +160,10 @@ public final class Cluster implements AutoCloseable {
         return process.info().totalCpuDuration().orElse(Duration.ZERO).toMillis() / MILLIS;
     }
 
+    public WireBytes wireBytes() throws IOException {
+        return WireBytes.of(ports.base(), ports.last(size));
+    }
+
     /** Whether later load generators use Kafka's client instead of the system's own. */
     public void useKafkaClient(boolean kafka) {
         client = kafka ? LoadClients.KAFKA : nodes.variant().system();

@@ -9,6 +9,11 @@ public record Ports(int base) {
         return base + PER_NODE * (node - 1) + i;
     }
 
+    /** The last port of a cluster of {@code size} nodes. */
+    int last(int size) {
+        return of(size, PER_NODE - 1);
+    }
+
     /** "127.0.0.1:port" of a node's i-th port. */
     String endpoint(int node, int i) {
         return "127.0.0.1:" + of(node, i);

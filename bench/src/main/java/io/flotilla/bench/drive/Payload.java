@@ -3,7 +3,7 @@ package io.flotilla.bench.drive;
 import java.util.Arrays;
 import java.util.Random;
 
-/** Values made before the clock starts: random bytes of one length, taken in turn. Immutable. */
+/** Values of one length, generated before the clock starts and used in turn. Immutable. */
 final class Payload {
     private static final int POOL_BYTES = 16 << 20;
     private static final long SEED = 42;
@@ -12,11 +12,15 @@ final class Payload {
 
     /** @param valueBytes length of each value, 1 to 1 MiB */
     Payload(int valueBytes) {
+        this(new byte[POOL_BYTES / valueBytes][valueBytes]);
         Random random = new Random(SEED);
-        values = new byte[POOL_BYTES / valueBytes][valueBytes];
         for (byte[] value : values) {
             random.nextBytes(value);
         }
+    }
+
+    private Payload(byte[][] values) {
+        this.values = values;
     }
 
     /** Zeroes the second half of each value, so that batches compress about 2:1. */
@@ -26,6 +30,13 @@ final class Payload {
             Arrays.fill(value, valueBytes / 2, valueBytes, (byte) 0);
         }
         return payload;
+    }
+
+    static Payload json(int valueBytes) {
+        JsonEvents events = new JsonEvents(new Random(SEED));
+        byte[][] values = new byte[POOL_BYTES / valueBytes][];
+        Arrays.setAll(values, i -> events.next(valueBytes));
+        return new Payload(values);
     }
 
     /** The value of the i-th record. */

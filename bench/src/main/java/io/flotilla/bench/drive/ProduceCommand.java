@@ -1,10 +1,13 @@
 package io.flotilla.bench.drive;
 
+import io.flotilla.bench.load.LoadAdmin;
 import io.flotilla.bench.load.LoadClient;
 import io.flotilla.bench.load.LoadProducer;
 import io.flotilla.bench.rpc.StubPublisher;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,8 +23,8 @@ final class ProduceCommand implements Callable<Integer> {
     @Mixin
     private DriveOptions options = new DriveOptions();
 
-    @Option(names = "--record-bytes", defaultValue = "1024")
-    private int recordBytes;
+    @Mixin
+    private RecordOptions recordOptions = new RecordOptions();
 
     @Option(names = "--records", required = true)
     private long records;
@@ -35,11 +38,16 @@ final class ProduceCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         Clock clock = new SystemClock();
-        Payload payload = new Payload(recordBytes);
+        Payload payload = recordOptions.payload();
+        Map<String, String> settings = new HashMap<>(LoadClient.BULK);
+        settings.put("compression.type", recordOptions.compression);
         Failures failures = new Failures();
+        try (LoadAdmin admin = options.system.client().admin(options.bootstrap)) {
+            Creation.awaitServed(admin, options.topic, options.partitions);
+        }
         try (LoadProducer producer = options.stub
                 ? new StubPublisher(options.firstBroker(), options.topic)
-                : options.system.client().producer(options.bootstrap, options.topic, LoadClient.BULK)) {
+                : options.system.client().producer(options.bootstrap, options.topic, settings)) {
             send(producer, payload, warmUpRecords, failures);
             long beganNanos = clock.nanos();
             send(producer, payload, records, failures);

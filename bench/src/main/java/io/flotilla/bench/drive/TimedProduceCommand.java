@@ -28,6 +28,7 @@ final class TimedProduceCommand implements Callable<Integer> {
     private static final int RECORDS_PER_CLOCK_READ = 256;
 
     private final List<LoadProducer> producers = new ArrayList<>();
+    private final List<LoadConsumer> consumers = new ArrayList<>();
     private final Failures failures = new Failures();
     private final Clock clock = new SystemClock();
 
@@ -37,14 +38,14 @@ final class TimedProduceCommand implements Callable<Integer> {
     @Mixin
     private Phases phases = new Phases();
 
-    @Option(names = "--record-bytes", required = true)
-    private int recordBytes;
+    @Mixin
+    private RecordOptions recordOptions = new RecordOptions();
 
     @Option(names = "--batch-bytes", defaultValue = "16384")
     private int batchBytes;
 
-    @Option(names = "--compression", defaultValue = "none")
-    private String compression = "none";
+    @Option(names = "--linger-ms", defaultValue = "0")
+    private int lingerMs;
 
     @Option(names = "--connections", defaultValue = "1")
     private int connections;
@@ -52,19 +53,20 @@ final class TimedProduceCommand implements Callable<Integer> {
     @Option(names = "--rate", description = "records per second; unthrottled by default")
     private int rate;
 
-    @Option(names = "--end-to-end", description = "also consume the records")
-    private boolean endToEnd;
+    @Option(names = "--consumers", description = "with --rate, consumers that each read every record")
+    private int consumerCount;
 
     private Latencies deliveries = new Latencies();
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
         LoadClient client = options.system.client();
-        Payload payload = compression.equals("none") ? new Payload(recordBytes) : Payload.compressible(recordBytes);
-        Map<String, String> settings = new HashMap<>(rate == 0 ? LoadClient.BULK : LoadClient.PROMPT);
+        Payload payload = recordOptions.payload();
+        Map<String, String> settings = new HashMap<>();
+        settings.put("linger.ms", Integer.toString(lingerMs));
         settings.put("batch.size", Integer.toString(batchBytes));
         settings.put("buffer.memory", Integer.toString(Math.max(BUFFER_BYTES / connections, 2 * batchBytes)));
-        settings.put("compression.type", compression);
+        settings.put("compression.type", recordOptions.compression);
         // Kafka's producer stalls until delivery.timeout.ms if a partition appears between its first two batches.
         try (LoadAdmin admin = client.admin(options.bootstrap)) {
             Creation.awaitServed(admin, options.topic, options.partitions);
@@ -73,17 +75,18 @@ final class TimedProduceCommand implements Callable<Integer> {
             for (int i = 0; i < connections; i++) {
                 producers.add(client.producer(options.bootstrap, options.topic, settings));
             }
-            if (endToEnd) {
-                try (LoadConsumer consumer =
-                        client.consumer(options.bootstrap, options.topic, options.partitions, this::onDelivery)) {
-                    consumer.awaitRecords(); // the record written by first-ack
-                    phases.run(seconds -> sendAndConsume(payload, seconds, consumer));
-                }
+            for (int i = 0; i < consumerCount; i++) {
+                consumers.add(client.consumer(options.bootstrap, options.topic, options.partitions, this::onDelivery));
+                consumers.get(i).awaitRecords(); // the record written by first-ack
+            }
+            if (consumerCount > 0) {
+                phases.run(seconds -> sendAndConsume(payload, seconds));
             } else {
                 phases.run(seconds -> rate == 0 ? sendUnthrottled(payload, seconds) : sendAtRate(payload, seconds));
             }
         } finally {
             producers.forEach(LoadProducer::close);
+            consumers.forEach(LoadConsumer::close);
         }
         return 0;
     }
@@ -121,23 +124,33 @@ final class TimedProduceCommand implements Callable<Integer> {
         return metrics;
     }
 
-    private Map<String, Double> sendAndConsume(Payload payload, int seconds, LoadConsumer consumer)
+    private Map<String, Double> sendAndConsume(Payload payload, int seconds)
             throws InterruptedException, ExecutionException {
         deliveries = new Latencies();
-        FutureTask<Map<String, Double>> sender = new FutureTask<>(() -> sendAtRate(payload, seconds));
-        new Thread(sender, "bench-sender").start();
-        long remaining = (long) rate * seconds;
-        while (remaining > 0) {
-            failures.throwFirst();
-            remaining -= consumer.awaitRecords().records();
+        List<FutureTask<Void>> readers = new ArrayList<>();
+        for (LoadConsumer consumer : consumers) {
+            FutureTask<Void> reader = new FutureTask<>(() -> read(consumer, (long) rate * seconds), null);
+            new Thread(reader, "bench-consumer-" + readers.size()).start();
+            readers.add(reader);
         }
-        Map<String, Double> metrics = new HashMap<>(sender.get());
+        Map<String, Double> metrics = new HashMap<>(sendAtRate(payload, seconds));
+        for (FutureTask<Void> reader : readers) {
+            reader.get();
+        }
         metrics.putAll(deliveries.percentiles("e2e"));
         return metrics;
     }
 
+    private void read(LoadConsumer consumer, long records) {
+        long remaining = records;
+        while (remaining > 0) {
+            failures.throwFirst();
+            remaining -= consumer.awaitRecords().records();
+        }
+    }
+
     private void onDelivery(byte[] value) {
-        if (value.length == recordBytes) {
+        if (value.length == recordOptions.bytes) {
             deliveries.record(clock.nanos() - ByteBuffer.wrap(value).getLong());
         }
     }
@@ -151,6 +164,6 @@ final class TimedProduceCommand implements Callable<Integer> {
     private Map<String, Double> flush(long records, long start) {
         producers.forEach(LoadProducer::flush);
         failures.throwFirst();
-        return Phases.throughput(records, records * recordBytes, clock.nanos() - start);
+        return Phases.throughput(records, records * recordOptions.bytes, clock.nanos() - start);
     }
 }

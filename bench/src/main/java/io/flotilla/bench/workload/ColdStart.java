@@ -20,7 +20,7 @@ record ColdStart(String name, int nodes) implements TimedWorkload {
         Clock clock = new SystemClock();
         long beganNanos = clock.nanos();
         cluster.start();
-        Topics.create(cluster, 1);
+        Topics.create(cluster, round.topic(), 1);
         return new Figure((clock.nanos() - beganNanos) / NANOS, cluster.cpuSeconds());
     }
 }

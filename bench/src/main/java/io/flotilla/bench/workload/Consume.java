@@ -5,12 +5,18 @@ import io.flotilla.bench.cluster.Driver;
 import java.io.IOException;
 
 /** Throughput of one consumer that rereads a topic from the page cache. */
-record Consume(String name, int nodes, int recordBytes, long records) implements Workload {
+record Consume(String name, int nodes, Client client, Records records, long count) implements SharedWorkload {
     private static final int PARTITIONS = 6;
 
     @Override
     public String description() {
-        return "consume %,d records of %d bytes from the page cache, %d node(s)".formatted(records, recordBytes, nodes);
+        return "consume %,d %s of %d bytes from the page cache, %d node(s)%s"
+                .formatted(
+                        count,
+                        records.json() ? "zstd-compressed JSON events" : "records",
+                        records.bytes(),
+                        nodes,
+                        client.note);
     }
 
     @Override
@@ -24,19 +30,24 @@ record Consume(String name, int nodes, int recordBytes, long records) implements
     }
 
     @Override
-    public Figure measure(Cluster cluster, Round round) throws IOException {
-        cluster.start();
+    public void prepare(Cluster cluster, Round round) throws IOException {
         int partitions = round.partitions(PARTITIONS);
-        Topics.create(cluster, partitions);
+        Topics.create(cluster, round.topic(), partitions);
+        cluster.useKafkaClient(client == Client.KAFKA);
         try (Driver driver = cluster.drive(
-                "produce",
-                Topics.NAME,
-                "--partitions=" + partitions,
-                "--record-bytes=" + recordBytes,
-                "--records=" + records)) {
+                "produce", round.topic(), records.arguments("--partitions=" + partitions, "--records=" + count))) {
             driver.await("seconds");
         }
+    }
+
+    @Override
+    public Figure run(Cluster cluster, Round round) throws IOException {
+        cluster.useKafkaClient(client == Client.KAFKA);
         return round.measure(
-                cluster, "mb_per_s", "timed-consume", "--partitions=" + partitions, "--records=" + records);
+                cluster,
+                "mb_per_s",
+                "timed-consume",
+                "--partitions=" + round.partitions(PARTITIONS),
+                "--records=" + count);
     }
 }

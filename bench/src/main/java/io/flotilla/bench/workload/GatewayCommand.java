@@ -50,7 +50,7 @@ public final class GatewayCommand implements Callable<Integer> {
         }
         try (Cluster cluster = place.cluster(LoadClients.FLOTILLA, nodes)) {
             cluster.start();
-            Topics.create(cluster, PARTITIONS);
+            Topics.create(cluster, Topics.NAME, PARTITIONS);
             compare(cluster, "produce", "--warm-up-records=" + RECORDS / 2);
             compare(cluster, "consume");
             cluster.measured();

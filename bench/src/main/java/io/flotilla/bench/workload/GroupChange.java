@@ -62,7 +62,7 @@ record GroupChange(String name, Kind kind, KafkaProtocol protocol) implements Wo
     @Override
     public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
-        Topics.create(cluster, PARTITIONS);
+        Topics.create(cluster, Topics.NAME, PARTITIONS);
         Clock clock = new SystemClock();
         List<Driver> members = new ArrayList<>();
         try {

@@ -3,6 +3,8 @@ package io.flotilla.bench.workload;
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Driver;
 import java.io.IOException;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Throughput of Kafka's perf tools with their default client settings, against either system. */
 record KafkaPerfTest(String name, int nodes, boolean consume) implements Workload {
@@ -28,7 +30,7 @@ record KafkaPerfTest(String name, int nodes, boolean consume) implements Workloa
     public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
         int partitions = round.partitions(PARTITIONS);
-        Topics.create(cluster, partitions);
+        Topics.create(cluster, round.topic(), partitions);
         cluster.useKafkaClient(true);
         String records = "--records=" + (consume ? 1_500_000 : 300_000);
         if (consume) {
@@ -37,6 +39,9 @@ record KafkaPerfTest(String name, int nodes, boolean consume) implements Workloa
                 driver.await("seconds");
             }
         }
-        return round.measure(cluster, "mb_per_s", "perf-test", records, "--consume=" + consume);
+        Figure figure = round.measure(cluster, "mb_per_s", "perf-test", records, "--consume=" + consume);
+        Map<String, Double> metrics = new TreeMap<>(figure.metrics());
+        metrics.remove(Round.WIRE_BYTES); // the tools close their connections before they can be counted
+        return new Figure(figure.value(), figure.cpuSeconds(), metrics);
     }
 }

@@ -4,10 +4,9 @@ import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Variant;
 import java.io.IOException;
 import java.util.List;
-import java.util.Objects;
 
 /** Latency of 1 KiB records sent at a fixed rate with acks=all and no linger. */
-record Latency(String name, int nodes, int partitions, int rate, boolean endToEnd) implements Workload {
+record Latency(String name, int nodes, int partitions, int rate, boolean endToEnd) implements SharedWorkload {
     @Override
     public String description() {
         return "median %s latency at %d records/s, RF %d, %d partitions"
@@ -30,9 +29,13 @@ record Latency(String name, int nodes, int partitions, int rate, boolean endToEn
     }
 
     @Override
-    public Figure measure(Cluster cluster, Round round) throws IOException {
-        cluster.start();
-        Topics.create(cluster, round.partitions(partitions));
+    public void prepare(Cluster cluster, Round round) throws IOException {
+        Topics.create(cluster, round.topic(), round.partitions(partitions));
+    }
+
+    @Override
+    public Figure run(Cluster cluster, Round round) throws IOException {
+        cluster.useKafkaClient(false);
         return round.measure(
                 cluster,
                 endToEnd ? "e2e_p50_ms" : "ack_p50_ms",
@@ -40,7 +43,7 @@ record Latency(String name, int nodes, int partitions, int rate, boolean endToEn
                 "--partitions=" + round.partitions(partitions),
                 "--connections=" + round.options().connections,
                 "--record-bytes=1024",
-                "--rate=" + Objects.requireNonNullElse(round.options().rate, rate),
-                "--end-to-end=" + endToEnd);
+                "--rate=" + round.rate(rate),
+                "--consumers=" + (endToEnd ? 1 : 0));
     }
 }

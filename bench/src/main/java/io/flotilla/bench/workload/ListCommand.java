@@ -17,11 +17,11 @@ public final class ListCommand implements Callable<Integer> {
     public Integer call() {
         Workloads.ALL.forEach(workload -> spec.commandLine()
                 .getOut()
-                .printf("%-16s %s (%s)%n", workload.name(), workload.description(), workload.unit()));
+                .printf("%-22s %s (%s)%n", workload.name(), workload.description(), workload.unit()));
         spec.commandLine()
                 .getOut()
                 .printf(
-                        "%-16s %s (ms)%n",
+                        "%-22s %s (ms)%n",
                         "failover",
                         "longest gaps between acks over repeated incidents on one cluster: "
                                 + Arrays.stream(Incident.values())

@@ -6,12 +6,19 @@ import java.io.IOException;
 import java.util.List;
 
 /** Unthrottled producer throughput with acks=all, idempotence and a linger of 5 ms. */
-record Produce(String name, int nodes, int recordBytes, int partitions, int batchKib, String compression)
-        implements Workload {
+record Produce(String name, int nodes, Client client, Records records, int partitions, int batchKib)
+        implements SharedWorkload {
     @Override
     public String description() {
-        return "produce %d-byte records, RF %d, %d partitions, %d KiB batches, compression %s"
-                .formatted(recordBytes, nodes, partitions, batchKib, compression);
+        return "produce %d-byte %s, RF %d, %d partitions, %d KiB batches, compression %s%s"
+                .formatted(
+                        records.bytes(),
+                        records.json() ? "JSON events" : "records",
+                        nodes,
+                        partitions,
+                        batchKib,
+                        records.compression(),
+                        client.note);
     }
 
     @Override
@@ -30,17 +37,21 @@ record Produce(String name, int nodes, int recordBytes, int partitions, int batc
     }
 
     @Override
-    public Figure measure(Cluster cluster, Round round) throws IOException {
-        cluster.start();
-        Topics.create(cluster, round.partitions(partitions));
+    public void prepare(Cluster cluster, Round round) throws IOException {
+        Topics.create(cluster, round.topic(), round.partitions(partitions));
+    }
+
+    @Override
+    public Figure run(Cluster cluster, Round round) throws IOException {
+        cluster.useKafkaClient(client == Client.KAFKA);
         return round.measure(
                 cluster,
                 "mb_per_s",
                 "timed-produce",
-                "--partitions=" + round.partitions(partitions),
-                "--connections=" + round.options().connections,
-                "--record-bytes=" + recordBytes,
-                "--batch-bytes=" + batchKib * 1024,
-                "--compression=" + compression);
+                records.arguments(
+                        "--partitions=" + round.partitions(partitions),
+                        "--connections=" + round.options().connections,
+                        "--batch-bytes=" + batchKib * 1024,
+                        "--linger-ms=5"));
     }
 }

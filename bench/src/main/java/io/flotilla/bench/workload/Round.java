@@ -4,6 +4,7 @@ import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.CpuTime;
 import io.flotilla.bench.cluster.Driver;
 import io.flotilla.bench.cluster.Profiler;
+import io.flotilla.bench.cluster.WireBytes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,9 +15,15 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /** One round of one variant. Samples CPU time and profiles between the end of the warm-up and the end of the load. */
-record Round(String name, LoadOptions options) {
+record Round(String name, String topic, LoadOptions options) {
+    static final String WIRE_BYTES = "wire_bytes_per_byte";
+
     int partitions(int byDefault) {
         return Objects.requireNonNullElse(options.partitions, byDefault);
+    }
+
+    int rate(int byDefault) {
+        return Objects.requireNonNullElse(options.rate, byDefault);
     }
 
     /** Runs a timed load generator; the metric named by {@code headline} becomes the figure's value. */
@@ -24,7 +31,7 @@ record Round(String name, LoadOptions options) {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.add("--warm-up=" + options.warmUp);
         all.add("--duration=" + options.duration);
-        try (Driver driver = cluster.drive(command, Topics.NAME, all.toArray(String[]::new))) {
+        try (Driver driver = cluster.drive(command, topic, all.toArray(String[]::new))) {
             Profiler profiler = new Profiler(options.profiler);
             Map<Long, Path> flameGraphs = flameGraphs(cluster, driver);
             driver.await("warm");
@@ -40,6 +47,7 @@ record Round(String name, LoadOptions options) {
     }
 
     private static Workload.Figure sample(Cluster cluster, Driver driver, String headline) throws IOException {
+        WireBytes wireBefore = cluster.wireBytes();
         CpuTime brokersBefore = CpuTime.of(cluster.pids());
         CpuTime clientBefore = CpuTime.of(List.of(driver.pid()));
         driver.signal();
@@ -56,6 +64,7 @@ record Round(String name, LoadOptions options) {
         metrics.put("broker_compiler_s", brokers.compiler());
         metrics.put("client_cpu_s_per_gb", client.withoutCompiler() / gigabytes);
         metrics.put("client_compiler_s", client.compiler());
+        metrics.put(WIRE_BYTES, cluster.wireBytes().since(wireBefore) / 1e9 / gigabytes);
         return new Workload.Figure(Objects.requireNonNull(metrics.get(headline)), brokers.total(), metrics);
     }
 

@@ -133,8 +133,8 @@ public final class RunCommand implements Callable<Integer> {
 
     private Workload.Figure measure(Workload workload, int round, Variant variant) throws IOException {
         try (Cluster cluster = place.cluster(variant, workload.nodes(), load.security())) {
-            Workload.Figure figure =
-                    workload.measure(cluster, new Round(workload.name() + "-" + variant + "-" + round, load));
+            Workload.Figure figure = workload.measure(
+                    cluster, new Round(workload.name() + "-" + variant + "-" + round, Topics.NAME, load));
             cluster.measured();
             say(
                     "  round %d %-11s %.1f %s (CPU s of the nodes %.1f, load %.1f)",

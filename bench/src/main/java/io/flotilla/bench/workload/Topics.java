@@ -11,10 +11,12 @@ final class Topics {
     private Topics() {}
 
     /** Waits until the cluster has created the topic on all its nodes, and has taken one record. */
-    static void create(Cluster cluster, int partitions) throws IOException {
+    static void create(Cluster cluster, String topic, int partitions) throws IOException {
+        // Only Flotilla's admin client is told the durability.
+        cluster.useKafkaClient(false);
         try (Driver driver = cluster.drive(
                 "first-ack",
-                NAME,
+                topic,
                 "--partitions",
                 Integer.toString(partitions),
                 "--replication-factor",
