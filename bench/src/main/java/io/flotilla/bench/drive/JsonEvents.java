@@ -57,7 +57,7 @@ final class JsonEvents {
                 Locale.ROOT,
                 "{\"event_id\":\"%s\",\"time\":\"%s\",\"type\":\"%s\",\"user_id\":%d,\"country\":\"%s\","
                         + "\"user_agent\":\"%s\",\"url\":\"https://shop.example/%s/%d\",\"price\":%d.99,"
-                        + "\"currency\":\"USD\",\"quantity\":%d,\"logged_in\":%b,\"latency_ms\":%d,\"query\":\"",
+                        + "\"currency\":\"USD\",\"quantity\":%d,\"logged_in\":%b,\"latency_us\":%d,\"query\":\"",
                 new UUID(random.nextLong(), random.nextLong()),
                 time,
                 pick(TYPES),
@@ -69,7 +69,7 @@ final class JsonEvents {
                 random.nextInt(200),
                 1 + random.nextInt(3),
                 random.nextBoolean(),
-                random.nextInt(400)));
+                random.nextInt(400_000)));
         while (event.length() < bytes) {
             event.append(pick(WORDS)).append(' ');
         }
