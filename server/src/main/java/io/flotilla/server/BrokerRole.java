@@ -157,6 +157,7 @@ final class BrokerRole implements AutoCloseable {
                         services.ids, services.groups, services.admin, services.metadata, services.isolation),
                 services.revisions,
                 base.budget,
+                base.ports.messages(),
                 base.security.clients(),
                 threads.onDemand("kafka-converter", KAFKA_CONVERTERS),
                 new ThrottledWarning(KafkaContext.class, base.clock));

@@ -87,12 +87,18 @@ public final class MessagePool {
         return NONE.new Lease(ByteBuffer.wrap(bytes), null);
     }
 
+    /** Returns a lease on bytes with arbitrary content. */
+    public Lease allocate(int bytes) {
+        Lease lease = allocatePooled(bytes);
+        return lease == null ? unpooled(new byte[bytes]) : lease;
+    }
+
     /** Reads the rest of a message. A transport that loses it ends the call with INTERNAL. */
     public Lease read(InputStream message) {
         Lease lease = null;
         try {
             if (message instanceof KnownLength && !MessageBytes.isOnHeap(message)) {
-                lease = allocate(message.available());
+                lease = allocatePooled(message.available());
             }
             if (lease == null) {
                 return unpooled(MessageBytes.owned(message));
@@ -130,7 +136,7 @@ public final class MessagePool {
         }
     }
 
-    private synchronized @Nullable Lease allocate(int bytes) {
+    private synchronized @Nullable Lease allocatePooled(int bytes) {
         if (bytes == 0 || bytes > slabBytes / 2) {
             return null;
         }

@@ -6,6 +6,7 @@ import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchValidator;
+import io.flotilla.model.record.KafkaBatchValidator;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -16,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a partition's appends in arrival order while compressed and large requests are validated off the loop. Other
- * requests are validated on the loop, where that is cheaper than a thread hand-off. Loop thread only.
+ * requests are validated on the loop, where that is cheaper than a thread hand-off. Kafka-encoded batches arrive
+ * validated. Loop thread only.
  */
 final class ValidationQueue {
     private static final int ON_LOOP_BYTES_MAX = 1 << 20;
@@ -26,6 +28,8 @@ final class ValidationQueue {
 
     /** Converting a Kafka batch of nothing but tiny headers more than doubles it. */
     private static final int CONVERSION_GROWTH_MAX = 3;
+
+    private static final BatchValidator.Cost NO_COST = new BatchValidator.Cost(0, false);
 
     private final PartitionContext context;
     private final BooleanSupplier leads;
@@ -106,7 +110,15 @@ final class ValidationQueue {
         Entry(AppendRequest request, AppendCallback callback) {
             this.request = request;
             this.callback = callback;
-            this.cost = BatchValidator.cost(request.batches(), storedBytesMax());
+            AppendRequest.KafkaOrigin kafka = request.kafka();
+            KafkaBatchValidator.Valid valid = kafka == null ? null : kafka.validated();
+            if (valid == null) {
+                this.cost = BatchValidator.cost(request.batches(), storedBytesMax());
+            } else {
+                this.cost = NO_COST;
+                this.result = new BatchValidator.Valid(
+                        request.batches(), valid.minTimestampMs(), valid.maxTimestampMs(), valid.firstKeyless());
+            }
         }
 
         void start() {
@@ -127,16 +139,15 @@ final class ValidationQueue {
         }
 
         private BatchValidator.Result validate() {
-            AppendRequest.Converted converted = request.converted();
-            if (converted != null && converted.receivedBytes() > batchBytesMax) {
-                return new BatchValidator.Invalid(
-                        BatchValidator.batchTooLarge(converted.receivedBytes(), batchBytesMax));
+            AppendRequest.KafkaOrigin kafka = request.kafka();
+            if (kafka != null && kafka.receivedBytes() > batchBytesMax) {
+                return new BatchValidator.Invalid(BatchValidator.batchTooLarge(kafka.receivedBytes(), batchBytesMax));
             }
             return result != null ? result : BatchValidator.validate(request.batches(), storedBytesMax());
         }
 
         private int storedBytesMax() {
-            return request.converted() == null
+            return request.kafka() == null
                     ? batchBytesMax
                     : Math.min(BatchLayout.MAX_ENTRY_BYTES, CONVERSION_GROWTH_MAX * batchBytesMax);
         }

@@ -198,7 +198,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     /** From a Kafka client. */
     RecordingCallback<AppendResult> produceConverted(ByteBuffer batch, boolean mayStartAtAnySequence) {
         RecordingCallback<AppendResult> heard = new RecordingCallback<>();
-        var converted = new AppendRequest.Converted(batch.remaining(), () -> mayStartAtAnySequence);
+        var converted = new AppendRequest.KafkaOrigin(batch.remaining(), null, () -> mayStartAtAnySequence);
         partition.append(
                 new AppendRequest(caller(1_000), Partition.ANY_EPOCH, Acks.ALL, batch, null, converted), heard);
         settle();

@@ -10,6 +10,7 @@ import io.flotilla.broker.api.metadata.IsolationDetector;
 import io.flotilla.broker.api.metadata.MetadataApi;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
@@ -23,7 +24,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * The parts of a broker that serve Kafka requests. Names no Kafka class, so that startup does not wait for them.
  *
- * @param converters converts compressed produce requests, and may block; not owned
+ * @param messages holds produced batches until they are appended
+ * @param converters validates and converts compressed produce requests, and may block; not owned
  * @param warning for failures that a response cannot explain
  */
 public record KafkaContext(
@@ -32,6 +34,7 @@ public record KafkaContext(
         Apis apis,
         RevisionWaiter revisions,
         MemoryBudget budget,
+        MessagePool messages,
         ClientSecurity security,
         Executor converters,
         ThrottledWarning warning) {

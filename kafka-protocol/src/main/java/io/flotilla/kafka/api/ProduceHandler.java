@@ -2,6 +2,7 @@ package io.flotilla.kafka.api;
 
 import io.flotilla.broker.api.data.ProduceApi;
 import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
 import io.flotilla.broker.partition.request.AppendResult;
@@ -16,6 +17,8 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.KafkaBatch;
+import io.flotilla.model.record.KafkaBatchValidator;
 import io.flotilla.proto.v1.Acks;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.TopicRef;
@@ -37,9 +40,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
-/** Converts produce requests and submits their batches. One per connection; handles one request at a time. */
+/** Validates produce requests and submits their batches. One per connection; handles one request at a time. */
 final class ProduceHandler {
-    /** Converting an uncompressed request up to this size costs less than handing it to another thread. */
+    /** Validating an uncompressed request up to this size costs less than handing it to another thread. */
     private static final int ON_LOOP_BYTES_MAX = 1 << 20;
 
     private static final short ZSTD_VERSION = 7;
@@ -168,12 +171,13 @@ final class ProduceHandler {
         /** A view of the frame, which must not stay reachable after {@link #submit}. */
         private ByteBuffer records;
 
-        private @Nullable ByteBuffer converted;
+        private @Nullable ByteBuffer entry;
+        private MessagePool.@Nullable Lease lease;
         private int chargedBytes;
         private boolean hasAppendTime;
         private ProducePipeline.@Nullable Batch pipelined;
 
-        /** While set, the converted batch is kept, to find the records that break them. */
+        /** While set, the entry is kept, to find the records that break them. */
         private @Nullable RecordRules brokenRules;
 
         Append(
@@ -198,9 +202,11 @@ final class ProduceHandler {
                     .setPartition(result.index())
                     .setTimeoutMs(timeoutMs(body));
             ByteBuffer batch;
+            KafkaBatchValidator.Valid valid;
             try {
                 request.setAcks(acks(body));
-                batch = converter.convert(records);
+                valid = converter.validate(records, context.image().featureLevel());
+                batch = valid == null ? converter.convert(records) : wrap(valid);
             } catch (FlotillaException e) {
                 onConsumed();
                 onFailed(e.error());
@@ -208,15 +214,23 @@ final class ProduceHandler {
             } finally {
                 records = ByteBuffer.allocate(0);
             }
-            converted = batch;
+            entry = batch;
             chargedBytes = Math.max(0, batch.remaining() - receivedBytes);
             memory.charge(chargedBytes);
             BatchView header = BatchView.at(batch, 0);
             if (header.isIdempotent()) {
                 pipelined = pipeline.add(topic, result.index(), header);
             }
-            var origin = new AppendRequest.Converted(receivedBytes, () -> !followsRetriableFailure());
-            api.produceConverted(request.build(), batch, origin, caller, arrivedNanos, this);
+            var origin = new AppendRequest.KafkaOrigin(receivedBytes, valid, () -> !followsRetriableFailure());
+            api.produceKafka(request.build(), batch, origin, caller, arrivedNanos, this);
+        }
+
+        /** Copies the batch to direct memory, behind room for the fields of its entry. */
+        private ByteBuffer wrap(KafkaBatchValidator.Valid valid) {
+            int prefix = KafkaBatch.prefixBytes(receivedBytes);
+            lease = context.messages().allocate(prefix + receivedBytes);
+            ByteBuffer copy = lease.bytes().put(prefix, records, records.position(), receivedBytes);
+            return KafkaBatch.wrapInPlace(copy, prefix, receivedBytes, valid.uncompressedSize());
         }
 
         private boolean followsRetriableFailure() {
@@ -236,10 +250,14 @@ final class ProduceHandler {
         }
 
         private void release() {
-            if (converted != null) {
-                hasAppendTime = BatchView.at(converted, 0).hasAppendTimestamps(); // the leader stamps it in place
-                converted = null;
+            if (entry != null) {
+                hasAppendTime = BatchView.at(entry, 0).hasAppendTimestamps(); // the leader stamps it in place
+                entry = null;
                 memory.release(chargedBytes);
+            }
+            if (lease != null) {
+                lease.close();
+                lease = null;
             }
             consumed.complete(null);
         }
@@ -268,8 +286,8 @@ final class ProduceHandler {
                                 .setLeaderId(leader.brokerId())
                                 .setLeaderEpoch(leader.leaderEpoch()));
             }
-            if (brokenRules != null && converted != null) {
-                finishWithRecordErrors(BatchView.at(converted, 0), brokenRules);
+            if (brokenRules != null && entry != null) {
+                finishWithRecordErrors(BatchView.at(entry, 0), brokenRules);
             } else {
                 finish();
             }

@@ -4,9 +4,11 @@ import io.flotilla.broker.log.segment.DecompressionLimit;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchValidator;
 import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.KafkaBatchValidator;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.record.RecordHeader;
 import java.nio.BufferUnderflowException;
@@ -23,17 +25,18 @@ import org.apache.kafka.common.utils.ByteUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts the Kafka batches of one produce request to the stored format. One batch becomes one batch with the same
- * producer id, epoch, sequence and codec, so deduplication works unchanged. Not thread-safe.
+ * Validates the Kafka batches of one produce request, and converts those that cannot be stored as they came. One batch
+ * becomes one batch with the same producer id, epoch, sequence and codec, so deduplication works unchanged. Not
+ * thread-safe.
  */
 public final class ProduceConverter {
     /** Converting holds several copies of a batch, so this is below the 64 MiB of the native API. */
     static final int UNCOMPRESSED_BYTES_MAX = 16 << 20;
 
-    static final int HEADERS_PER_RECORD_MAX = 65_536;
-
     /** A batch that decompresses to more takes turns with the other large batches of the process. */
     private static final int SMALL_BYTES_MAX = 2 << 20;
+
+    private static final ValidatorPool VALIDATORS = new ValidatorPool(DecompressionLimit.SMALL_BYTES_MAX);
 
     private static final int ATTRIBUTES_LOW_BYTE = DefaultRecordBatch.LAST_OFFSET_DELTA_OFFSET - 1;
 
@@ -44,10 +47,63 @@ public final class ProduceConverter {
         this.zstdAllowed = zstdAllowed;
     }
 
-    /** Whether converting these unchecked bytes decompresses them, and so may block. */
+    /** Whether validating or converting these unchecked bytes decompresses them, and so may block. */
     public static boolean isCompressed(ByteBuffer batch) {
+        return codecId(batch) != Codec.NONE.id();
+    }
+
+    private static int codecId(ByteBuffer batch) {
         return batch.remaining() > ATTRIBUTES_LOW_BYTE
-                && (batch.get(batch.position() + ATTRIBUTES_LOW_BYTE) & BatchLayout.CODEC_MASK) != 0;
+                ? batch.get(batch.position() + ATTRIBUTES_LOW_BYTE) & BatchLayout.CODEC_MASK
+                : Codec.NONE.id();
+    }
+
+    /**
+     * Validates the records of one partition, and may correct their header in place.
+     *
+     * @return null unless they can be stored as they are at this feature level; {@link #convert} then accepts or
+     *     rejects them
+     * @throws FlotillaException MESSAGE_TOO_LARGE, NOT_APPLIED
+     */
+    public KafkaBatchValidator.@Nullable Valid validate(ByteBuffer records, int featureLevel) {
+        boolean compressed = isCompressed(records);
+        if (featureLevel < FeatureRange.KAFKA_BATCHES
+                || (compressed && isOverRequestLimit())
+                || (codecId(records) == Codec.ZSTD.id() && !zstdAllowed)) {
+            return null;
+        }
+        KafkaBatchValidator.Result result = VALIDATORS.validate(records);
+        if (result == KafkaBatchValidator.Rejected.TOO_LARGE) {
+            result = DecompressionLimit.run(UNCOMPRESSED_BYTES_MAX, () -> validateLarge(records));
+        }
+        if (result instanceof KafkaBatchValidator.Valid valid) {
+            decompressedBytes += compressed ? valid.uncompressedSize() : 0;
+            return valid;
+        }
+        return null;
+    }
+
+    private KafkaBatchValidator.Result validateLarge(ByteBuffer records) {
+        try (var validator = new KafkaBatchValidator(UNCOMPRESSED_BYTES_MAX)) {
+            KafkaBatchValidator.Result result = validator.validate(records);
+            if (!(result instanceof KafkaBatchValidator.Valid)) {
+                decompressedBytes += UNCOMPRESSED_BYTES_MAX;
+            }
+            if (result == KafkaBatchValidator.Rejected.TOO_LARGE) {
+                throw batchTooLarge();
+            }
+            return result;
+        }
+    }
+
+    private boolean isOverRequestLimit() {
+        return decompressedBytes > BatchValidator.REQUEST_UNCOMPRESSED_BYTES_MAX;
+    }
+
+    private static FlotillaException batchTooLarge() {
+        return error(
+                ErrorCode.MESSAGE_TOO_LARGE,
+                "the batch decompresses to more than " + UNCOMPRESSED_BYTES_MAX + " bytes; lower batch.size");
     }
 
     /**
@@ -97,7 +153,7 @@ public final class ProduceConverter {
     }
 
     private ByteBuffer convertCompressed(DefaultRecordBatch batch, Codec codec, ByteBuffer payload) {
-        if (decompressedBytes > BatchValidator.REQUEST_UNCOMPRESSED_BYTES_MAX) {
+        if (isOverRequestLimit()) {
             throw error(
                     ErrorCode.MESSAGE_TOO_LARGE,
                     "the request decompresses to more than " + BatchValidator.REQUEST_UNCOMPRESSED_BYTES_MAX
@@ -111,10 +167,7 @@ public final class ProduceConverter {
                 UNCOMPRESSED_BYTES_MAX,
                 () -> decompress(codec, payload, UNCOMPRESSED_BYTES_MAX)
                         .map(records -> encode(batch, codec, records))
-                        .orElseThrow(() -> error(
-                                ErrorCode.MESSAGE_TOO_LARGE,
-                                "the batch decompresses to more than " + UNCOMPRESSED_BYTES_MAX
-                                        + " bytes; lower batch.size")));
+                        .orElseThrow(ProduceConverter::batchTooLarge));
     }
 
     private Optional<ByteBuffer> decompress(Codec codec, ByteBuffer payload, int bytesMax) {
@@ -166,10 +219,11 @@ public final class ProduceConverter {
         if (count == 0) {
             return List.of();
         }
-        if (count < 0 || count > HEADERS_PER_RECORD_MAX) {
+        if (count < 0 || count > KafkaBatchValidator.HEADERS_PER_RECORD_MAX) {
             throw error(
                     ErrorCode.INVALID_RECORD,
-                    "a record has " + count + " headers; at most " + HEADERS_PER_RECORD_MAX + " are allowed");
+                    "a record has " + count + " headers; at most " + KafkaBatchValidator.HEADERS_PER_RECORD_MAX
+                            + " are allowed");
         }
         List<RecordHeader> headers = new ArrayList<>();
         for (int i = 0; i < count; i++) {

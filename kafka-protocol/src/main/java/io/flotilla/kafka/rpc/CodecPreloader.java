@@ -2,6 +2,7 @@ package io.flotilla.kafka.rpc;
 
 import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.kafka.record.ProduceConverter;
+import io.flotilla.model.image.FeatureRange;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
@@ -21,8 +22,9 @@ public final class CodecPreloader {
             api.key().messageType.newResponse().size(new ObjectSerializationCache(), api.maxVersion());
         }
         Errors.forCode(Errors.NONE.code());
-        new ProduceConverter(true)
-                .convert(MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[1]))
-                        .buffer());
+        MemoryRecords batch = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[1]));
+        var converter = new ProduceConverter(true);
+        converter.validate(batch.buffer(), FeatureRange.KAFKA_BATCHES);
+        converter.convert(batch.buffer());
     }
 }

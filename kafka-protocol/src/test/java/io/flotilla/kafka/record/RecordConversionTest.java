@@ -11,6 +11,7 @@ import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchValidator;
 import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.KafkaBatchValidator;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -154,7 +155,7 @@ class RecordConversionTest {
 
     @Test
     void headersAreLimited() {
-        Header[] headers = new Header[ProduceConverter.HEADERS_PER_RECORD_MAX + 1];
+        Header[] headers = new Header[KafkaBatchValidator.HEADERS_PER_RECORD_MAX + 1];
         Arrays.fill(headers, new RecordHeader("", null));
 
         assertRefused(

@@ -7,6 +7,7 @@ import io.flotilla.broker.api.data.StreamLimits;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.ClientTransport;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.model.time.SystemClock;
@@ -69,6 +70,7 @@ class SharedPortTest {
                 null,
                 null,
                 budget,
+                MessagePool.NONE,
                 ClientSecurity.none(new SystemClock()),
                 Runnable::run,
                 new ThrottledWarning(KafkaContext.class, data.clock()));

@@ -18,7 +18,7 @@ import org.xerial.snappy.Snappy;
  * {@link BatchLayout#MAX_UNCOMPRESSED_BYTES}; a payload that yields more or less is refused.
  */
 final class Decompression {
-    private static final int ZSTD_MAGIC = 0xFD2FB528;
+    static final int ZSTD_MAGIC = 0xFD2FB528;
     private static final int GZIP_FLAGS_POSITION = 3;
     private static final int GZIP_RESERVED_FLAGS = 0xE0;
 
@@ -78,24 +78,32 @@ final class Decompression {
         return taken;
     }
 
-    /** GZIPInputStream only parses the headers: its read() hides trailing bytes and recurses once per empty member. */
     private static boolean gzip(ByteBuffer input, byte[] output) throws IOException, DataFormatException {
-        input.order(ByteOrder.LITTLE_ENDIAN);
         var target = ByteBuffer.wrap(output);
         int members = 0;
         do {
-            var header =
-                    new ByteArrayInputStream(input.array(), input.arrayOffset() + input.position(), input.remaining());
-            new GZIPInputStream(header, 1).close();
-            input.position(input.limit() - header.available());
-            inflateMember(input, target);
+            gzipMember(input, target);
             members++;
         } while (input.remaining() >= Character.BYTES && input.getChar(input.position()) == GZIPInputStream.GZIP_MAGIC);
         checkSize(target.position(), output.length);
-        return members == 1 && !input.hasRemaining() && (input.get(GZIP_FLAGS_POSITION) & GZIP_RESERVED_FLAGS) == 0;
+        return members == 1 && isWholeGzipPayload(input);
     }
 
-    private static void inflateMember(ByteBuffer input, ByteBuffer target) throws IOException, DataFormatException {
+    /** Whether the first member, which was just consumed, is all there is and has no reserved flags. */
+    static boolean isWholeGzipPayload(ByteBuffer input) {
+        return !input.hasRemaining() && (input.get(GZIP_FLAGS_POSITION) & GZIP_RESERVED_FLAGS) == 0;
+    }
+
+    /**
+     * Consumes one member of a heap buffer. GZIPInputStream only parses the header: its read() hides trailing bytes and
+     * recurses once per empty member.
+     *
+     * @throws CorruptBatchException if the target is too small
+     */
+    static void gzipMember(ByteBuffer input, ByteBuffer target) throws IOException, DataFormatException {
+        var header = new ByteArrayInputStream(input.array(), input.arrayOffset() + input.position(), input.remaining());
+        new GZIPInputStream(header, 1).close();
+        input.order(ByteOrder.LITTLE_ENDIAN).position(input.limit() - header.available());
         int start = target.position();
         var inflater = new Inflater(true);
         try {

@@ -3,6 +3,7 @@ package io.flotilla.model.record;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.OptionalInt;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;
@@ -49,6 +50,20 @@ final class Lz4Frames {
         }
         Decompression.checkSize(frames.written, output.length);
         return frames.portable;
+    }
+
+    /**
+     * Returns the decompressed size if the heap buffer {@code input} is one frame of independent blocks.
+     *
+     * @throws CorruptBatchException if {@code output} is too small
+     */
+    static OptionalInt decompressPortable(ByteBuffer input, byte[] output) throws IOException {
+        var frames = new Lz4Frames(input, output);
+        if ((frames.input.get(Integer.BYTES) & INDEPENDENT_BLOCKS) == 0) {
+            return OptionalInt.empty();
+        }
+        frames.frame();
+        return frames.portable && !frames.input.hasRemaining() ? OptionalInt.of(frames.written) : OptionalInt.empty();
     }
 
     private void frame() throws IOException {

@@ -1,10 +1,6 @@
 package io.flotilla.model.record;
 
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharsetDecoder;
-import java.nio.charset.CoderResult;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,7 +113,7 @@ final class RecordScan {
                 return false;
             }
             at = endOfField(key);
-            if (at > end || !isAscii(startOfValue(key), at)) {
+            if (at > end || !Utf8Check.isAscii(bytes, startOfValue(key), at)) {
                 return false;
             }
             if (at < end && (bytes.get(at) != ProtobufRecordReader.HEADER_VALUE_TAG || endOfField(at) != end)) {
@@ -260,36 +256,15 @@ final class RecordScan {
         return value;
     }
 
-    private boolean isAscii(int from, int to) {
-        for (int at = from; at < to; at++) {
-            if (bytes.get(at) < 0) {
-                return false;
-            }
-        }
-        return true;
-    }
-
     private void checkUtf8(int from, int to) {
-        if (isAscii(from, to)) {
+        if (Utf8Check.isAscii(bytes, from, to)) {
             return;
         }
         if (utf8 == null) {
-            utf8 = new Utf8Check(StandardCharsets.UTF_8.newDecoder(), bytes.duplicate(), CharBuffer.allocate(64));
+            utf8 = new Utf8Check(bytes);
         }
         if (!utf8.isValid(from, to)) {
             throw CorruptBatchException.records("a header key is not valid UTF-8");
-        }
-    }
-
-    private record Utf8Check(CharsetDecoder decoder, ByteBuffer input, CharBuffer scratch) {
-        boolean isValid(int from, int to) {
-            input.limit(to).position(from);
-            decoder.reset();
-            CoderResult result;
-            do {
-                result = decoder.decode(input, scratch.clear(), true);
-            } while (result.isOverflow());
-            return !result.isError();
         }
     }
 }

@@ -57,14 +57,17 @@ public final class ProduceApi {
      */
     public void produce(
             ProduceRequest request, ByteBuffer batches, CallContext caller, long nowNanos, AppendCallback callback) {
-        produceConverted(request, batches, null, caller, nowNanos, callback);
+        produceKafka(request, batches, null, caller, nowNanos, callback);
     }
 
-    /** As {@link #produce}, for a batch of a Kafka client. */
-    public void produceConverted(
+    /**
+     * As {@link #produce}, for a batch of a Kafka client. The caller may pass a Kafka-encoded entry only from feature
+     * level {@code KAFKA_BATCHES} on.
+     */
+    public void produceKafka(
             ProduceRequest request,
             ByteBuffer batches,
-            AppendRequest.@Nullable Converted converted,
+            AppendRequest.@Nullable KafkaOrigin kafka,
             CallContext caller,
             long nowNanos,
             AppendCallback callback) {
@@ -75,7 +78,7 @@ public final class ProduceApi {
             int epoch = request.hasLeaderEpoch() ? request.getLeaderEpoch() : Partition.ANY_EPOCH;
             ByteBuffer canonical = CanonicalBatches.of(batches);
             AppendRequest.Sparse sparse = request.hasSparse() ? sparse(request.getSparse(), acks, canonical) : null;
-            AppendRequest append = new AppendRequest(context, epoch, acks, canonical, sparse, converted);
+            AppendRequest append = new AppendRequest(context, epoch, acks, canonical, sparse, kafka);
             checkProducerIds(append);
             lookup.findToWrite(
                     topic,

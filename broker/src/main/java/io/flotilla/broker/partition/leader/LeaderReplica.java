@@ -146,10 +146,10 @@ public final class LeaderReplica implements ReplicaRole {
 
     private SequenceCheckResult checkSequence(AppendRequest request, BatchRegion batches, long nowMs) {
         SequenceCheckResult verdict = context.log().producers().check(batches, nowMs);
-        AppendRequest.Converted converted = request.converted();
+        AppendRequest.KafkaOrigin kafka = request.kafka();
         if (verdict instanceof SequenceCheckResult.UnknownProducer unknown
-                && converted != null
-                && converted.mayStartAtAnySequence().getAsBoolean()) {
+                && kafka != null
+                && kafka.mayStartAtAnySequence().getAsBoolean()) {
             return context.log().producers().checkCapacity(Set.of(unknown.producerId()), nowMs);
         }
         return verdict;

@@ -2,6 +2,7 @@ package io.flotilla.broker.partition.request;
 
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.record.KafkaBatchValidator;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param batches canonical entries between position and limit; writable, because the leader patches its fields in
  *     place; owned by the partition until {@link AppendCallback#onConsumed}
  * @param sparse null for consecutive sequences
- * @param converted null unless the batch came from a Kafka client
+ * @param kafka null unless the batch came from a Kafka client
  */
 public record AppendRequest(
         CallContext context,
@@ -23,15 +24,17 @@ public record AppendRequest(
         Acks acks,
         ByteBuffer batches,
         @Nullable Sparse sparse,
-        @Nullable Converted converted) {
+        @Nullable KafkaOrigin kafka) {
     /**
-     * A single batch that was converted from Kafka's format.
+     * A single batch of a Kafka client.
      *
      * @param receivedBytes its size as the client sent it; {@code max.message.bytes} applies to that
+     * @param validated set if the entry is Kafka-encoded, and is then trusted; null if the batch was converted
      * @param mayStartAtAnySequence whether it may be the first batch of an unknown producer without starting at
      *     sequence 0 (KIP-360); evaluated on the loop, after the earlier requests were appended or rejected
      */
-    public record Converted(int receivedBytes, BooleanSupplier mayStartAtAnySequence) {}
+    public record KafkaOrigin(
+            int receivedBytes, KafkaBatchValidator.@Nullable Valid validated, BooleanSupplier mayStartAtAnySequence) {}
 
     /**
      * Allows gaps in the sequences. The batches are uncompressed, of one producer and ascending; acks is ALL.
@@ -46,7 +49,7 @@ public record AppendRequest(
     }
 
     public AppendRequest withBatches(ByteBuffer replacement) {
-        return new AppendRequest(context, leaderEpoch, acks, replacement, sparse, converted);
+        return new AppendRequest(context, leaderEpoch, acks, replacement, sparse, kafka);
     }
 
     /** Releases the request's buffer and, unless acks is NONE, reports the error. */

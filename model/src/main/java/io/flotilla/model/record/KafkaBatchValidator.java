@@ -1,0 +1,104 @@
+package io.flotilla.model.record;
+
+import java.nio.ByteBuffer;
+
+/**
+ * Decides whether a Kafka producer's batch can be stored as it came: every Kafka client and {@link RecordReader} must
+ * read the same records from it, and {@link BatchRewrite#toProtobuf} must be able to convert it. Reuses its
+ * decompression buffer and allocates nothing per record. One thread at a time; the owner closes it.
+ */
+public final class KafkaBatchValidator implements AutoCloseable {
+    /** Readers hold an object for each header of a record. */
+    public static final int HEADERS_PER_RECORD_MAX = 65_536;
+
+    /** Leaves room in the largest entry for a codec that expands the records. */
+    private static final int PROTOBUF_BYTES_MAX = BatchLayout.MAX_ENTRY_BYTES / 16 * 15;
+
+    private final KafkaDecompressor decompressor;
+
+    /** The outcome of a validation. */
+    public sealed interface Result {}
+
+    /**
+     * The batch may be passed to {@link KafkaBatch#wrap}. The other fields are those of {@link BatchValidator.Valid}.
+     *
+     * @param uncompressedSize bytes of the records after decompression
+     */
+    public record Valid(int uncompressedSize, long minTimestampMs, long maxTimestampMs, int firstKeyless)
+            implements Result {}
+
+    /** The batch cannot be stored as it came. */
+    public enum Rejected implements Result {
+        /** It decompresses to more than this validator's limit. */
+        TOO_LARGE,
+        /** It is invalid, or is valid only once it has been converted. Conversion tells which. */
+        IRREGULAR
+    }
+
+    /** @param uncompressedBytesMax the size of the buffer, which the first compressed batch allocates */
+    public KafkaBatchValidator(int uncompressedBytesMax) {
+        this.decompressor = new KafkaDecompressor(uncompressedBytesMax);
+    }
+
+    /**
+     * Validates the bytes between the position and the limit of a writable buffer. In the header of a valid batch it
+     * corrects what the broker owns: the largest timestamp, and every attribute but the codec.
+     */
+    public Result validate(ByteBuffer bytes) {
+        ByteBuffer batch = bytes.slice();
+        Codec codec = hasRegularHeader(batch)
+                ? Codec.withId(batch.getShort(KafkaBatch.ATTRIBUTES) & BatchLayout.CODEC_MASK)
+                : null;
+        if (codec == null) {
+            return Rejected.IRREGULAR;
+        }
+        ByteBuffer records = batch.slice(KafkaBatch.HEADER_BYTES, batch.limit() - KafkaBatch.HEADER_BYTES);
+        if (codec != Codec.NONE) {
+            int size = decompressor.decompress(codec, records);
+            if (size < 0) {
+                return size == KafkaDecompressor.TOO_LARGE ? Rejected.TOO_LARGE : Rejected.IRREGULAR;
+            }
+            records = decompressor.output(size);
+        }
+        var scan = new KafkaRecordScan(records, batch.getLong(KafkaBatch.BASE_TIMESTAMP_MS));
+        if (!scan.isRegular(batch.getInt(KafkaBatch.RECORD_COUNT)) || scan.protobufBytesMax() > PROTOBUF_BYTES_MAX) {
+            return Rejected.IRREGULAR;
+        }
+        Valid valid = scan.summary();
+        if (batch.getShort(KafkaBatch.ATTRIBUTES) != codec.id()
+                || batch.getLong(KafkaBatch.MAX_TIMESTAMP_MS) != valid.maxTimestampMs()) {
+            batch.putShort(KafkaBatch.ATTRIBUTES, (short) codec.id());
+            KafkaBatch.setMaxTimestamp(batch, valid.maxTimestampMs(), false);
+        }
+        return valid;
+    }
+
+    private static boolean hasRegularHeader(ByteBuffer batch) {
+        if (batch.limit() <= KafkaBatch.HEADER_BYTES
+                || batch.limit() > PROTOBUF_BYTES_MAX
+                || batch.get(KafkaBatch.MAGIC) != KafkaBatch.MAGIC_VALUE
+                || batch.getInt(KafkaBatch.LENGTH) != batch.limit() - KafkaBatch.LEADER_EPOCH) {
+            return false;
+        }
+        int count = batch.getInt(KafkaBatch.RECORD_COUNT);
+        return count > 0
+                && batch.getInt(KafkaBatch.LAST_OFFSET_DELTA) == count - 1
+                && (batch.getShort(KafkaBatch.ATTRIBUTES) & (BatchLayout.TRANSACTIONAL | BatchLayout.CONTROL)) == 0
+                && hasRegularProducer(batch)
+                && KafkaBatch.crcMatches(batch);
+    }
+
+    /** Without an id, some clients leave the epoch and the sequence at 0. No consumer looks at them then. */
+    private static boolean hasRegularProducer(ByteBuffer batch) {
+        long id = batch.getLong(KafkaBatch.PRODUCER_ID);
+        return id == BatchLayout.NO_PRODUCER_ID
+                || (id >= 0
+                        && batch.getShort(KafkaBatch.PRODUCER_EPOCH) >= 0
+                        && batch.getInt(KafkaBatch.BASE_SEQUENCE) >= 0);
+    }
+
+    @Override
+    public void close() {
+        decompressor.close();
+    }
+}
