@@ -84,16 +84,26 @@ class KafkaDataPathTest {
         assertThat(result.recordErrors().get(0).batchIndexErrorMessage()).contains("cleanup.policy=compact");
     }
 
+    /** The batches are too small for sendfile, and Fetch version 9 gets zstd decompressed. */
     @ParameterizedTest
-    @EnumSource(names = {"NONE", "GZIP"})
+    @EnumSource(names = {"NONE", "ZSTD"})
     void aCappedResponseIsSharedByAllPartitions(CompressionType codec) throws IOException {
         String topic = "shared-" + codec;
-        fill(topic, 5, 12, KafkaRequests.records(codec, 100_000));
+        fill(topic, 5, 24, KafkaRequests.records(codec, 50_000));
 
-        List<Integer> sizes = sizes(fetch(kafka, topic, 5, 50 * MIB));
+        List<Integer> sizes = sizes(kafka.call(fetchRequest(topic, 5, 50 * MIB), 9, FetchResponseData.class));
 
         assertThat(sizes).allMatch(bytes -> bytes >= 300_000);
         assertThat(sizes.stream().mapToInt(bytes -> bytes).sum()).isLessThanOrEqualTo(2 * MIB);
+    }
+
+    @Test
+    void batchesThatAreSentFromTheFileAreNotCapped() throws IOException {
+        fill("uncapped", 5, 12, KafkaRequests.records(CompressionType.NONE, 100_000));
+
+        assertThat(sizes(fetch(kafka, "uncapped", 5, 50 * MIB)))
+                .extracting(bytes -> bytes / 100_000)
+                .containsExactly(10, 10, 10, 10, 10);
     }
 
     @Test
@@ -111,7 +121,9 @@ class KafkaDataPathTest {
 
     @Test
     void partitionsTakeTurnsIfTheirBatchesExceedTheirShare() throws IOException {
-        fill("turns", 6, 1, KafkaRequests.records(CompressionType.NONE, 900_000));
+        // The second batch closes the first one's segment, which is then read into memory.
+        var topic = new NewTopic("turns", 6, 1).withConfigs(Map.of("segment.bytes", String.valueOf(MIB)));
+        fill(topic, 6, 2, KafkaRequests.records(CompressionType.NONE, 900_000));
         List<Integer> served = new ArrayList<>();
 
         for (int i = 0; i < 3; i++) {
@@ -165,9 +177,14 @@ class KafkaDataPathTest {
     }
 
     private void fill(String topic, int partitions, int batches, MemoryRecords records) throws IOException {
-        NODE.createTopic(new NewTopic(topic, partitions, 1));
+        fill(new NewTopic(topic, partitions, 1), partitions, batches, records);
+    }
+
+    private void fill(NewTopic topic, int partitions, int batches, MemoryRecords records) throws IOException {
+        NODE.createTopic(topic);
         for (int i = 0; i < partitions * batches; i++) {
-            assertThat(produce(topic, i % partitions, records).errorCode()).isZero();
+            assertThat(produce(topic.name(), i % partitions, records).errorCode())
+                    .isZero();
         }
     }
 
@@ -190,13 +207,17 @@ class KafkaDataPathTest {
 
     private static FetchResponseData fetch(KafkaSocket socket, String topic, int partitions, int maxBytes)
             throws IOException {
+        return socket.call(fetchRequest(topic, partitions, maxBytes), 12, FetchResponseData.class);
+    }
+
+    private static FetchRequestData fetchRequest(String topic, int partitions, int maxBytes) {
         FetchRequestData request = KafkaRequests.fetch(topic, Uuid.ZERO_UUID, 0).setMaxBytes(maxBytes);
         request.topics()
                 .get(0)
                 .setPartitions(IntStream.range(0, partitions)
                         .mapToObj(i -> new FetchPartition().setPartition(i).setPartitionMaxBytes(MIB))
                         .toList());
-        return socket.call(request, 12, FetchResponseData.class);
+        return request;
     }
 
     private static List<Integer> sizes(FetchResponseData response) {

@@ -6,6 +6,7 @@ import io.flotilla.broker.network.CallMemory;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.SupportedApi;
+import io.flotilla.kafka.record.StoredRecords;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -34,18 +35,24 @@ public final class KafkaApis {
     private final ScheduledExecutorService loop;
     private final ProduceHandler produce;
     private final FetchApi fetch;
+    private final FetchReader reader;
     private final FetchRotation rotation = new FetchRotation();
     private final StaleMetadataFilter staleMetadata;
 
     /** Clients that are not Kafka's own send another name, or none. */
     private boolean javaClient;
 
-    /** @param memory counts what conversion adds to a request */
-    public KafkaApis(KafkaContext context, ScheduledExecutorService loop, CallMemory memory) {
+    /**
+     * @param memory counts what conversion adds to a request
+     * @param records holds the batches of fetch responses
+     */
+    public KafkaApis(
+            KafkaContext context, ScheduledExecutorService loop, CallMemory memory, StoredRecords.Factory records) {
         this.context = context;
         this.loop = loop;
         this.produce = new ProduceHandler(context, memory);
         this.fetch = new FetchApi(context.data());
+        this.reader = new FetchReader(context, records);
         this.staleMetadata = new StaleMetadataFilter(context);
     }
 
@@ -61,7 +68,8 @@ public final class KafkaApis {
                 staleMetadata.onProduce();
                 yield produce.handle(request, caller);
             }
-            case FETCH -> PendingResponse.of(new PendingFetch(context, fetch, rotation, loop, request, caller).start());
+            case FETCH ->
+                PendingResponse.of(new PendingFetch(context, fetch, rotation, reader, loop, request, caller).start());
             case LIST_OFFSETS -> PendingResponse.of(new LogOffsetsHandler(context).listOffsets(request, caller));
             case OFFSET_FOR_LEADER_EPOCH ->
                 PendingResponse.of(new LogOffsetsHandler(context).epochEnds(request, caller));

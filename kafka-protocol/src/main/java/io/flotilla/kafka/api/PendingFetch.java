@@ -7,7 +7,7 @@ import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.TopicIds;
-import io.flotilla.kafka.record.FetchConverter;
+import io.flotilla.kafka.record.StoredRecords;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.QuotaKey;
@@ -23,7 +23,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.IntFunction;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -35,16 +34,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * One fetch request. A native fetch covers one partition, so this polls them all without waiting. If they have less
  * than {@code min_bytes}, it waits on all of them until one grows, then polls again. Confined to the connection's event
- * loop, except for conversion.
+ * loop, except for reads that may block.
  */
 final class PendingFetch {
-    private static final short ZSTD_VERSION = 10;
     private static final short TOPIC_ID_VERSION = 13;
     private static final long MEMORY_RETRY_MS = 50;
 
     private final KafkaContext context;
     private final FetchApi api;
     private final FetchRotation rotation;
+    private final FetchReader reader;
     private final ScheduledExecutorService loop;
     private final FetchRequestData body;
     private final short version;
@@ -61,12 +60,14 @@ final class PendingFetch {
             KafkaContext context,
             FetchApi api,
             FetchRotation rotation,
+            FetchReader reader,
             ScheduledExecutorService loop,
             KafkaRequest request,
             CallContext caller) {
         this.context = context;
         this.api = api;
         this.rotation = rotation;
+        this.reader = reader;
         this.loop = loop;
         this.body = request.body(FetchRequestData.class);
         this.version = request.version();
@@ -102,16 +103,20 @@ final class PendingFetch {
         return result;
     }
 
-    private void poll() {
-        // One second of the quota, so that a response causes only a short pause.
-        long quotaBytes = context.security()
+    /** One second of the quota, so that a response causes only a short pause. */
+    private long quotaBytes() {
+        return context.security()
                 .quotas()
                 .find(caller, QuotaKey.Type.CONSUMER_BYTE_RATE)
                 .map(ClientQuotas.Quota::limit)
                 .orElse(Long.MAX_VALUE);
+    }
+
+    private void poll() {
         int bytesMax = (int) Math.max(
                 1,
-                Math.min(quotaBytes, Math.min(body.maxBytes(), context.budget().responseAllowance())));
+                Math.min(
+                        quotaBytes(), Math.min(body.maxBytes(), context.budget().responseAllowance())));
         poll(bytesMax, bytesMax);
     }
 
@@ -150,12 +155,31 @@ final class PendingFetch {
         } else if (availableBytes == 0) {
             release();
             respond();
+        } else {
+            read(bytesMax, partitionBytesMax);
+        }
+    }
+
+    private void read(int bytesMax, int partitionBytesMax) {
+        var request = new FetchReader.Request(version, body.maxBytes(), rotation::onServed);
+        List<FetchedPartition> ready = partitions.stream()
+                .filter(partition -> partition.availableBytes() > 0)
+                .toList();
+        int bytes =
+                reader.tryRead(request, ready, quotaBytes(), context.budget().responseAllowance());
+        if (bytes != FetchReader.DECLINED) {
+            onRead(bytes);
         } else if (isCapped(bytesMax) && partitionBytesMax == bytesMax && shareBytes(bytesMax) < bytesMax) {
             int shareBytes = shareBytes(bytesMax);
             release(); // slices are read whole, so get smaller ones
             poll(bytesMax, shareBytes);
         } else if (context.budget().makeRoom(expectedBytes(bytesMax))) {
-            continueOn(context.data().readers(), () -> convert(bytesMax));
+            boolean shared = isCapped(bytesMax);
+            List<FetchedPartition> ordered = shared ? rotation.leastRecentlyServedFirst(ready) : ready;
+            continueOn(context.data().readers(), () -> {
+                int read = reader.read(request, ordered, bytesMax, shared);
+                continueOn(loop, () -> onRead(read));
+            });
         } else {
             release();
             var unused =
@@ -203,52 +227,20 @@ final class PendingFetch {
         }
     }
 
-    private void convert(int bytesMax) {
-        List<FetchedPartition> ready = partitions.stream()
-                .filter(partition -> partition.availableBytes() > 0)
-                .toList();
-        int bytes = fill(isCapped(bytesMax) ? rotation.leastRecentlyServedFirst(ready) : ready, bytesMax);
+    /** On the event loop, like cancellation, so that the records cannot be lost between the two. */
+    private void onRead(int bytes) {
         release();
         boolean skipped = false;
         for (FetchedPartition partition : partitions) {
             skipped |= partition.skipEmptyBatches();
         }
-        if (skipped) {
+        if (result.isDone() || skipped) {
+            StoredRecords.release(response);
             continueOn(loop, this::poll);
         } else {
             context.data().events().onSent(bytes);
             respond();
         }
-    }
-
-    /** Converts batches of these partitions in order, and returns their size. */
-    private int fill(List<FetchedPartition> ready, int bytesMax) {
-        IntFunction<FetchConverter> converters =
-                expected -> new FetchConverter(context.settings().recompress(), version >= ZSTD_VERSION, expected);
-        List<FetchedPartition> served = new ArrayList<>();
-        int bytes = 0;
-        long readBytes = 0;
-        long unreadBytes =
-                ready.stream().mapToLong(FetchedPartition::availableBytes).sum();
-        for (FetchedPartition partition : ready) {
-            int left = bytesMax - bytes;
-            int available = partition.availableBytes();
-            // Decompression makes the slices outgrow the response; each is then cut in proportion.
-            int share = isCapped(bytesMax) ? (int) ((long) left * available / unreadBytes) : left;
-            unreadBytes -= available;
-            // A slice is read whole and gets a buffer, even if little or none of it turns out to fit.
-            boolean worthReading = left >= Math.min(available, bytesMax / 4) && readBytes + available <= 2L * bytesMax;
-            if (bytes == 0 || worthReading) {
-                readBytes += available;
-                int converted = partition.convert(converters, share, left, bytes == 0);
-                if (converted > 0) {
-                    served.add(partition);
-                }
-                bytes += converted;
-            }
-        }
-        rotation.onServed(served);
-        return bytes;
     }
 
     private void respond() {
@@ -283,7 +275,9 @@ final class PendingFetch {
 
     private void fail(RuntimeException cause) {
         release();
-        result.completeExceptionally(cause);
+        if (result.completeExceptionally(cause) || result.isCancelled()) {
+            StoredRecords.release(response);
+        }
     }
 
     private void release() {

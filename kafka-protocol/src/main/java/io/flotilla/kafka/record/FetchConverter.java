@@ -3,6 +3,7 @@ package io.flotilla.kafka.record;
 import io.flotilla.broker.log.segment.DecompressionLimit;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordReader;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -18,10 +19,17 @@ import org.apache.kafka.common.utils.ByteBufferOutputStream;
 import org.apache.kafka.common.utils.ByteUtils;
 import org.jspecify.annotations.Nullable;
 
-/** Converts stored batches of one partition to Kafka's format, one batch to one batch. Not thread-safe. */
+/**
+ * Converts stored batches of one partition to Kafka's format, one batch to one batch. It copies those that
+ * {@link #passesThrough} unchanged. Not thread-safe.
+ */
 public final class FetchConverter {
     /** A record's length, attributes, timestamp, offset and key length. */
     private static final int RECORD_PREFIX_BYTES_MAX = 26;
+
+    /** Holds the batch that is being converted, to spare the collector an array per batch. */
+    private static final ThreadLocal<ByteBuffer> HEAP_COPY =
+            ThreadLocal.withInitial(() -> ByteBuffer.allocate((1 << 20) - 64));
 
     private final boolean recompress;
     private final boolean zstdAllowed;
@@ -34,7 +42,7 @@ public final class FetchConverter {
     private int headerBytes;
 
     /**
-     * @param recompress whether to keep each batch's codec instead of sending it uncompressed
+     * @param recompress whether a converted batch keeps its codec instead of being sent uncompressed
      * @param zstdAllowed whether the client can read zstd
      */
     public FetchConverter(boolean recompress, boolean zstdAllowed, int expectedBytes) {
@@ -43,8 +51,16 @@ public final class FetchConverter {
         this.batches = new ByteBufferOutputStream(expectedBytes + expectedBytes / 16);
     }
 
+    /** Whether the client can take the batch's payload as it is stored. Needs only the bytes before the payload. */
+    static boolean passesThrough(BatchView batch, boolean zstdAllowed) {
+        return batch.isKafkaEncoded() && (zstdAllowed || batch.codec() != Codec.ZSTD);
+    }
+
     /** About how many bytes {@link #add} appends for this batch. */
     public int estimate(BatchView batch) {
+        if (passesThrough(batch, zstdAllowed)) {
+            return batch.end() - batch.payloadPosition();
+        }
         return compression(batch) == CompressionType.NONE
                 ? DefaultRecordBatch.RECORD_BATCH_OVERHEAD + batch.uncompressedSize()
                 : batch.sizeBytes();
@@ -60,16 +76,34 @@ public final class FetchConverter {
     }
 
     /**
-     * Appends a checked batch from a heap buffer. One without records keeps its offsets, so consumers move past it. May
-     * block.
+     * Appends a checked batch. One without records keeps its offsets, so consumers move past it. May block.
      *
      * @throws CorruptBatchException if its payload is invalid; earlier batches stay, and no more may be added
      */
     public void add(BatchView batch) {
-        CompressionType compression = compression(batch);
         if (batches.remaining() < estimate(batch)) { // by itself the stream grows by only a tenth
             batches.ensureRemaining(Math.max(estimate(batch), sizeBytes));
         }
+        if (passesThrough(batch, zstdAllowed)) {
+            batches.write(batch.payload());
+            sizeBytes = batches.position();
+        } else {
+            convert(onHeap(batch));
+        }
+    }
+
+    /** Compressors take arrays. */
+    private static BatchView onHeap(BatchView batch) {
+        if (batch.buffer().hasArray()) {
+            return batch;
+        }
+        ByteBuffer reused = HEAP_COPY.get().clear();
+        ByteBuffer copy = batch.sizeBytes() <= reused.capacity() ? reused : ByteBuffer.allocate(batch.sizeBytes());
+        return BatchView.at(copy.put(batch.entry()).flip(), 0);
+    }
+
+    private void convert(BatchView batch) {
+        CompressionType compression = compression(batch);
         batches.position(sizeBytes + DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
         int count = DecompressionLimit.run(batch, () -> writeRecords(batch, compression));
         int size = batches.position() - sizeBytes;

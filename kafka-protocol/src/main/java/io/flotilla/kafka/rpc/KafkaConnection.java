@@ -4,6 +4,7 @@ import com.google.common.base.Ascii;
 import com.google.common.primitives.Ints;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.network.SliceFileRegion;
 import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.kafka.api.KafkaApis;
 import io.flotilla.kafka.api.KafkaContext;
@@ -11,6 +12,7 @@ import io.flotilla.kafka.api.PendingResponse;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.SupportedApi;
+import io.flotilla.kafka.record.StoredRecords;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.security.QuotaKey;
@@ -21,6 +23,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.FileRegion;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
@@ -38,14 +41,10 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
-import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.ObjectSerializationCache;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -125,7 +124,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
         this.host = ClientSecurity.host(channel);
         this.session =
                 new SaslSession(context.security(), channel, context.data().clock(), reauthMs);
-        this.apis = new KafkaApis(context, channel.eventLoop(), account);
+        this.apis = new KafkaApis(context, channel.eventLoop(), account, NettyRecords.factory(channel));
     }
 
     /** Closes the connection once the requests that have started have their responses. Any thread. */
@@ -181,7 +180,9 @@ final class KafkaConnection extends ChannelDuplexHandler {
     /** Drops the command with which gRPC closes a connection that never completed an HTTP/2 handshake. */
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-        var unused = message instanceof ByteBuf ? context.write(message, promise) : promise.setSuccess();
+        var unused = message instanceof ByteBuf || message instanceof FileRegion
+                ? context.write(message, promise)
+                : promise.setSuccess();
     }
 
     private void advance() {
@@ -220,11 +221,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
                 account.release(request.chargedBytes());
                 Optional<ApiMessage> response = request.response().join();
                 if (response.isPresent()) {
-                    throttle(request.caller(), response.get());
-                    send(
-                            request.header() == null
-                                    ? encodeToken(response.get())
-                                    : encode(request.header(), response.get()));
+                    send(encode(request, response.get()));
                     wrote = true;
                 }
             }
@@ -347,9 +344,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
             produced.setThrottleTimeMs(millis(quotas.delayNanos(caller, QuotaKey.Type.PRODUCER_BYTE_RATE)));
         } else if (caller != null && response instanceof FetchResponseData fetched) {
             if (session.hasExpired()) { // during a long poll; the client fetches again once it has authenticated
-                fetched.responses().stream()
-                        .flatMap(topic -> topic.partitions().stream())
-                        .forEach(partition -> partition.setRecords(MemoryRecords.EMPTY));
+                StoredRecords.release(fetched);
             }
             long bytes = fetched.responses().stream()
                     .flatMap(topic -> topic.partitions().stream())
@@ -376,42 +371,41 @@ final class KafkaConnection extends ChannelDuplexHandler {
         }
     }
 
-    private ByteBuf encodeToken(ApiMessage response) {
-        byte[] token = ((SaslAuthenticateResponseData) response).authBytes();
-        return channel.alloc()
-                .ioBuffer(Integer.BYTES + token.length)
-                .writeInt(token.length)
-                .writeBytes(token);
-    }
-
-    private ByteBuf encode(Header request, ApiMessage response) {
-        var header = new ResponseHeaderData().setCorrelationId(request.correlationId());
-        short headerVersion = request.api().key().responseHeaderVersion(request.version());
-        var cache = new ObjectSerializationCache();
-        int length = header.size(cache, headerVersion) + response.size(cache, request.version());
-        ByteBuf frame = channel.alloc().ioBuffer(Integer.BYTES + length);
+    private ResponseFrame encode(InFlight request, ApiMessage response) {
         try {
-            var output = new ByteBufferAccessor(frame.nioBuffer(0, Integer.BYTES + length));
-            output.writeInt(length);
-            header.write(output, cache, headerVersion);
-            response.write(output, cache, request.version());
-            return frame.writerIndex(Integer.BYTES + length).retain();
+            throttle(request.caller(), response);
+            Header header = request.header();
+            return header == null
+                    ? ResponseFrame.ofToken(channel.alloc(), ((SaslAuthenticateResponseData) response).authBytes())
+                    : ResponseFrame.of(channel.alloc(), header.correlationId(), response, header.version());
         } finally {
-            frame.release();
+            releaseRecords(response);
         }
     }
 
-    private void send(ByteBuf frame) {
-        int bytes = frame.capacity();
+    private static void releaseRecords(ApiMessage response) {
+        if (response instanceof FetchResponseData fetched) {
+            StoredRecords.release(fetched);
+        }
+    }
+
+    private void send(ResponseFrame frame) {
+        int bytes = frame.memoryBytes();
         if (unsentResponses++ == 0) {
             account.resetStallTimer(true);
         }
         account.charge(bytes);
-        channel.write(frame).addListener(written -> {
+        frame.writeTo(channel, this::closeStalled).addListener(written -> {
             closer.onWritten();
             account.release(bytes);
             account.resetStallTimer(--unsentResponses > 0);
         });
+    }
+
+    private void closeStalled() {
+        warnClosing("it did not read a fetch response within " + SliceFileRegion.STALL_TIMEOUT_MS
+                + " ms, and the response keeps segment files open");
+        close();
     }
 
     private void evict(String reason) {
@@ -441,7 +435,9 @@ final class KafkaConnection extends ChannelDuplexHandler {
     private void cancelInFlight() {
         for (InFlight request = inFlight.poll(); request != null; request = inFlight.poll()) {
             account.release(request.chargedBytes());
-            request.response().cancel(false);
+            if (!request.response().cancel(false) && !request.response().isCompletedExceptionally()) {
+                request.response().join().ifPresent(KafkaConnection::releaseRecords);
+            }
         }
     }
 

@@ -1,0 +1,137 @@
+package io.flotilla.kafka.rpc;
+
+import io.flotilla.broker.network.SliceFileRegion;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.util.ReferenceCounted;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.record.internal.BaseRecords;
+
+/**
+ * One encoded response: its fields in one buffer, interleaved with the {@link NettyRecords} of a fetch, which are not
+ * copied. Confined to the event loop. {@link #writeTo} releases it.
+ */
+final class ResponseFrame {
+    /** Estimated heap for a message in the channel's queue: the slice or region, its promise and its entry. */
+    private static final int MESSAGE_BYTES = 256;
+
+    private final List<ReferenceCounted> messages = new ArrayList<>();
+    private int bufferBytes;
+    private boolean hasRegions;
+
+    private ResponseFrame() {}
+
+    /** A SASL token of a client that does not wrap it in a request. */
+    static ResponseFrame ofToken(ByteBufAllocator allocator, byte[] token) {
+        var frame = new ResponseFrame();
+        frame.bufferBytes = Integer.BYTES + token.length;
+        frame.messages.add(
+                allocator.ioBuffer(frame.bufferBytes).writeInt(token.length).writeBytes(token));
+        return frame;
+    }
+
+    /** The caller still releases the records of a fetch response. */
+    static ResponseFrame of(ByteBufAllocator allocator, int correlationId, ApiMessage response, short version) {
+        var header = new ResponseHeaderData().setCorrelationId(correlationId);
+        short headerVersion = ApiKeys.forId(response.apiKey()).responseHeaderVersion(version);
+        var cache = new ObjectSerializationCache();
+        int length = header.size(cache, headerVersion) + response.size(cache, version);
+        var frame = new ResponseFrame();
+        frame.bufferBytes = Integer.BYTES + length - storedBytes(response);
+        ByteBuf fields = allocator.ioBuffer(frame.bufferBytes).writerIndex(frame.bufferBytes);
+        try {
+            Output output = frame.new Output(fields);
+            output.writeInt(length);
+            header.write(output, cache, headerVersion);
+            response.write(output, cache, version);
+            output.addFields();
+            return frame;
+        } catch (RuntimeException e) {
+            frame.messages.forEach(ReferenceCounted::release);
+            throw e;
+        } finally {
+            fields.release();
+        }
+    }
+
+    private static int storedBytes(ApiMessage response) {
+        int bytes = 0;
+        if (response instanceof FetchResponseData fetched) {
+            for (FetchableTopicResponse topic : fetched.responses()) {
+                for (PartitionData partition : topic.partitions()) {
+                    bytes += partition.records() instanceof NettyRecords records ? records.sizeInBytes() : 0;
+                }
+            }
+        }
+        return bytes;
+    }
+
+    private final class Output extends ByteBufferAccessor {
+        private final ByteBuf fields;
+
+        Output(ByteBuf fields) {
+            super(fields.nioBuffer());
+            this.fields = fields;
+        }
+
+        @Override
+        public void writeRecords(BaseRecords records) {
+            if (records instanceof NettyRecords stored) {
+                addFields();
+                stored.retainedMessages(messages);
+                bufferBytes += stored.memoryBytes();
+                hasRegions |= stored.isInFile();
+            } else {
+                super.writeRecords(records);
+            }
+        }
+
+        /** Adds the fields that were written since the last call. */
+        void addFields() {
+            int bytes = buffer().position() - fields.readerIndex();
+            if (bytes > 0) {
+                messages.add(fields.readRetainedSlice(bytes));
+            }
+        }
+    }
+
+    /** The memory that the response holds until it is written. */
+    int memoryBytes() {
+        return bufferBytes + (messages.size() - 1) * MESSAGE_BYTES;
+    }
+
+    /**
+     * Queues the response without flushing. A failed write closes the channel, because no response can follow a partial
+     * one.
+     *
+     * @param onStalled must close the channel; runs if the response still pins segment files after
+     *     {@link SliceFileRegion#STALL_TIMEOUT_MS}
+     * @return completes when the last byte is written or dropped
+     */
+    ChannelFuture writeTo(Channel channel, Runnable onStalled) {
+        ChannelFuture written = channel.newSucceededFuture();
+        for (ReferenceCounted message : messages) {
+            written = channel.write(message).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+        }
+        if (hasRegions) {
+            Future<?> timer =
+                    channel.eventLoop().schedule(onStalled, SliceFileRegion.STALL_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+            written.addListener(done -> timer.cancel(false));
+        }
+        return written;
+    }
+}
