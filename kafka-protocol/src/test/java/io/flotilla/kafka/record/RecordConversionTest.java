@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import com.google.common.collect.Lists;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchValidator;
@@ -126,6 +127,48 @@ class RecordConversionTest {
         var bomb = new SimpleRecord(1, null, new byte[ProduceConverter.UNCOMPRESSED_BYTES_MAX]);
 
         assertRefused(batch(codec, bomb), ErrorCode.MESSAGE_TOO_LARGE);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void validationStopsAtTheSameLimit(CompressionType codec) {
+        ByteBuffer bomb = batch(codec, new SimpleRecord(1, null, new byte[ProduceConverter.UNCOMPRESSED_BYTES_MAX]));
+
+        assertThatThrownBy(() -> new ProduceConverter(true).validate(bomb, FeatureRange.KAFKA_BATCHES))
+                .hasMessageContaining("decompresses to more than 16777216 bytes");
+    }
+
+    @Test
+    void validatedBatchesCountAgainstTheLimitOfTheirRequest() {
+        ByteBuffer batch = batch(CompressionType.ZSTD, new SimpleRecord(1, null, new byte[2 << 20]));
+        var converter = new ProduceConverter(true);
+        for (int i = 0; i < 128; i++) {
+            assertThat(converter.validate(batch, FeatureRange.KAFKA_BATCHES)).isNotNull();
+        }
+
+        assertThat(converter.validate(batch, FeatureRange.KAFKA_BATCHES)).isNull();
+        assertThatThrownBy(() -> converter.convert(batch)).hasMessageContaining("the request decompresses to more");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void belowItsFeatureLevelNoBatchIsStoredAsItCame(CompressionType codec) {
+        ByteBuffer batch = batch(codec, RECORDS);
+
+        assertThat(new ProduceConverter(true).validate(batch, FeatureRange.KAFKA_BATCHES - 1))
+                .isNull();
+        assertThat(store(batch).isKafkaEncoded()).isFalse();
+        assertThat(new ProduceConverter(true).validate(batch, FeatureRange.KAFKA_BATCHES))
+                .isNotNull();
+    }
+
+    @Test
+    void zstdNeedsARequestVersionThatAllowsIt() {
+        ByteBuffer batch = batch(CompressionType.ZSTD, RECORDS);
+
+        assertThat(new ProduceConverter(false).validate(batch, FeatureRange.KAFKA_BATCHES))
+                .isNull();
+        assertThatThrownBy(() -> new ProduceConverter(false).convert(batch)).hasMessageContaining("below version 7");
     }
 
     @Test

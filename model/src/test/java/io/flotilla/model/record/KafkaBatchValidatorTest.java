@@ -131,10 +131,11 @@ class KafkaBatchValidatorTest {
     @ParameterizedTest
     @MethodSource({"irregularHeaders", "irregularRecords", "irregularFramings"})
     void anIrregularBatchIsLeftUnchangedForConversion(ByteBuffer batch) {
-        byte[] before = batch.array().clone();
+        ByteBuffer before =
+                ByteBuffer.allocate(batch.limit()).put(batch.duplicate()).flip();
 
         assertThat(validator.validate(batch)).isEqualTo(Rejected.IRREGULAR);
-        assertThat(batch.array()).isEqualTo(before);
+        assertThat(batch).isEqualTo(before);
         assertThat(validator.validate(batch(CompressionType.ZSTD, RECORDS))).isInstanceOf(Valid.class);
     }
 
