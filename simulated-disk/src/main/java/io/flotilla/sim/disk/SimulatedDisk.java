@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A disk in memory whose power can fail at any time. {@link #crash} keeps what was synced and, by the seed, any prefix
- * of the rest: of a file's unsynced bytes (the last of them possibly garbage), of a directory's unsynced changes. Owned
- * by one thread.
+ * of the rest: of a file's unsynced bytes (the last of them possibly garbage), of a directory's unsynced changes.
+ * Unsynced overwrites survive sector by sector, in any order. Owned by one thread.
  */
 public final class SimulatedDisk implements Disk {
     private final String name;

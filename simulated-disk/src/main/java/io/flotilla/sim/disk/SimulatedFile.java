@@ -2,18 +2,26 @@ package io.flotilla.sim.disk;
 
 import io.flotilla.model.disk.DiskException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
+import java.util.TreeMap;
 
 /**
  * Bytes that grow at the end: as the process sees them, and as a power loss would leave them. Both begin alike; where
  * they part, the stored rest is kept aside.
  */
 final class SimulatedFile implements SimulatedNode {
+    private static final int SECTOR_BYTES = 512;
+
+    /** For each sector overwritten since the last fsync, by position: its earlier contents, oldest first. */
+    private final TreeMap<Integer, List<byte[]>> overwritten = new TreeMap<>();
+
     private byte[] bytes = new byte[256];
     private int size;
 
-    /** Bytes from 0 up to here are stored as they are seen. At most {@code size}. */
+    /** Bytes from 0 up to here are stored as they are seen, except overwritten sectors. At most {@code size}. */
     private int common;
 
     /** What is stored from {@code common} on, and no longer seen. */
@@ -60,6 +68,19 @@ final class SimulatedFile implements SimulatedNode {
         return Arrays.copyOfRange(bytes, from, to);
     }
 
+    /** Like {@link #content(int, int)}, but without the overwrites since the last fsync. */
+    byte[] storedContent(int from, int to) {
+        byte[] content = content(from, to);
+        overwritten.subMap(from - SECTOR_BYTES, to).forEach((sector, versions) -> {
+            int start = Math.max(from, sector);
+            int end = Math.min(to, sector + versions.get(0).length);
+            if (start < end) {
+                System.arraycopy(versions.get(0), start - sector, content, start - from, end - start);
+            }
+        });
+        return content;
+    }
+
     byte[] content() {
         return Arrays.copyOf(bytes, size);
     }
@@ -84,7 +105,15 @@ final class SimulatedFile implements SimulatedNode {
 
     /** Replaces bytes up to the end of the file. Rewritten pages are dirty again, even after a failed fsync. */
     void overwrite(int position, ByteBuffer source) {
-        source.get(bytes, position, Math.min(source.remaining(), size - position));
+        int end = position + Math.min(source.remaining(), size - position);
+        for (int sector = position - position % SECTOR_BYTES; sector < end; sector += SECTOR_BYTES) {
+            byte[] before = content(sector, Math.min(size, sector + SECTOR_BYTES));
+            int from = Math.max(position, sector);
+            source.get(bytes, from, Math.min(end, sector + SECTOR_BYTES) - from);
+            if (!Arrays.equals(before, 0, before.length, bytes, sector, sector + before.length)) {
+                overwritten.computeIfAbsent(sector, unused -> new ArrayList<>()).add(before);
+            }
+        }
         dropped &= position > common;
         rewrites++;
         home.changed();
@@ -103,7 +132,7 @@ final class SimulatedFile implements SimulatedNode {
             common = (int) newSize;
         }
         size = (int) newSize;
-        dropped &= size > common;
+        dropped &= size > common || !overwritten.isEmpty();
     }
 
     /** Stores everything, or nothing after a sync that failed: the system believes that it has no more to write. */
@@ -113,12 +142,14 @@ final class SimulatedFile implements SimulatedNode {
         }
         common = size;
         storedRest = new byte[0];
+        rewrites += overwritten.isEmpty() ? 0 : 1;
+        overwritten.clear();
         home.changed();
     }
 
     /** A sync failed, and the system forgets what it had to write. */
     void dropUnsynced() {
-        dropped = size > common;
+        dropped = size > common || !overwritten.isEmpty();
     }
 
     void flipBit(long position, int bit) {
@@ -137,8 +168,21 @@ final class SimulatedFile implements SimulatedNode {
             truncate(common + random.nextInt(size - common + 1));
             tear(random);
         }
+        overwritten.forEach((sector, versions) -> revert(sector, versions, random));
         dropped = false;
         sync();
+    }
+
+    /** Sectors reach the device in any order, and one that is being written may be left partly old. */
+    private void revert(int sector, List<byte[]> versions, Random random) {
+        if (random.nextBoolean()) {
+            byte[] old = versions.get(random.nextInt(versions.size()));
+            int from = random.nextInt(4) == 0 ? random.nextInt(old.length) : 0;
+            int to = Math.min(old.length, size - sector);
+            if (from < to) {
+                System.arraycopy(old, from, bytes, sector + from, to - from);
+            }
+        }
     }
 
     /** Some devices leave garbage or zeros where the last write did not arrive in full. */

@@ -62,7 +62,10 @@ public final class SimulatedView {
 
     /** Bytes of a file from a position on, copied. */
     public byte[] content(String path, int from) {
-        return find(path) instanceof SimulatedFile file ? file.content(from, size(path)) : new byte[0];
+        if (!(find(path) instanceof SimulatedFile file)) {
+            return new byte[0];
+        }
+        return stored ? file.storedContent(from, size(path)) : file.content(from, size(path));
     }
 
     void copyTo(SimulatedDisk target, String directory) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.disk.DiskFile;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -38,6 +39,26 @@ class SimulatedDiskTest {
             sizes.add(content.length);
         }
         assertThat(sizes).containsExactlyInAnyOrder(3, 4, 5, 6);
+    }
+
+    @Test
+    void unsyncedOverwritesAreReorderedAndTorn() {
+        var outcomes = new HashSet<String>();
+        for (long seed = 0; seed < 200; seed++) {
+            var fresh = new SimulatedDisk("disk");
+            var file = fresh.create("a");
+            fresh.syncDirectory("");
+            file.append(ByteBuffer.allocate(1024));
+            file.sync();
+            var ones = new byte[1024];
+            Arrays.fill(ones, (byte) 1);
+            file.overwrite(0, ByteBuffer.wrap(ones));
+            assertThat(fresh.stored().content("a", 100)).hasSize(924).containsOnly(0);
+            fresh.crash(new Random(seed));
+            byte[] left = fresh.contentOf("a");
+            outcomes.add("" + left[0] + left[511] + left[512] + left[1023]);
+        }
+        assertThat(outcomes).contains("0000", "1111", "1100", "0011", "1011");
     }
 
     @Test
