@@ -26,6 +26,7 @@ import io.flotilla.server.metrics.DiskProbeMetrics;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.OpenFileMetrics;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -182,7 +183,8 @@ final class LogDirectories implements AutoCloseable {
                         config.nodeId(),
                         new DirectoryId(UUID.randomUUID()),
                         logConfig(config),
-                        config.storage().freeBytesMin()),
+                        config.storage().freeBytesMin(),
+                        new SecureRandom().nextLong()),
                 flusher,
                 recovery,
                 onFailure);

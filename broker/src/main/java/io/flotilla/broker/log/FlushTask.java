@@ -136,9 +136,13 @@ public final class FlushTask {
         done = true;
     }
 
-    /** After {@link #run}: the journal fsync failed. */
+    /** After {@link #run}: the journal fsync failed, or a full disk kept it from starting. */
     void fail(DiskException cause) {
-        failure = failure == null ? cause : failure;
+        if (cause.isFull()) {
+            checkpointed = false;
+        } else if (failure == null) {
+            failure = cause;
+        }
     }
 
     /** Instead of {@link #run}: the directory went offline first. */

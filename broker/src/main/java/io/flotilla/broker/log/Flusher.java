@@ -137,7 +137,7 @@ public final class Flusher {
             end++;
         }
         if (ran) {
-            syncJournal(waiters);
+            syncJournal(waiters.subList(from, waiters.size()));
         }
         return end;
     }
@@ -146,7 +146,9 @@ public final class Flusher {
         try {
             syncJournal.run();
         } catch (DiskException e) {
-            health.fail(e);
+            if (!e.isFull()) {
+                health.fail(e);
+            }
             waiters.stream().map(PendingFlush::ticket).filter(FlushTask::isDone).forEach(ticket -> ticket.fail(e));
         }
     }

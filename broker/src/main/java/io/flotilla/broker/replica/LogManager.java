@@ -14,6 +14,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -253,8 +254,12 @@ public final class LogManager {
         return isMissing(partition) || directories.stream().anyMatch(directory -> directory.wasMoving(partition));
     }
 
-    void enableCommitJournal() {
-        directories.forEach(LogDirectory::enableCommitJournal);
+    void enableJournal(int featureLevel) {
+        if (featureLevel >= FeatureRange.KAFKA_BATCHES) {
+            directories.forEach(LogDirectory::enablePreallocatedJournal);
+        } else if (featureLevel >= FeatureRange.COMMIT_JOURNAL) {
+            directories.forEach(LogDirectory::enableCommitJournal);
+        }
     }
 
     void onBrokerUnfenced() {

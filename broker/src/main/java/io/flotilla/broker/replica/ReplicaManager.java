@@ -154,9 +154,7 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
         if (!fenced) {
             context.logManager().onBrokerUnfenced();
         }
-        if (change.after().featureLevel() >= FeatureRange.COMMIT_JOURNAL) {
-            context.logManager().enableCommitJournal();
-        }
+        context.logManager().enableJournal(change.after().featureLevel());
         if (change.after().featureLevel() >= FeatureRange.KAFKA_PARITY) {
             context.logManager()
                     .advanceMetadataPosition(new MetadataPosition(

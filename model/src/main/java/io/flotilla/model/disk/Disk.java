@@ -9,6 +9,9 @@ import java.util.List;
  * {@link #syncDirectory} of the directory that they changed.
  */
 public interface Disk {
+    /** The alignment of direct I/O. */
+    int BLOCK_BYTES = 4096;
+
     /** How messages call the directory, normally its absolute path. */
     String name();
 
@@ -25,6 +28,14 @@ public interface Disk {
 
     /** Opens a file that exists, else {@link DiskException.Kind#NOT_FOUND}. The caller closes it. */
     DiskFile open(String path);
+
+    /**
+     * Like {@link #open}, but bypasses the page cache if the file system can. It is only for overwrites whose position,
+     * length and buffer address are multiples of {@link #BLOCK_BYTES}. They still need {@link DiskFile#sync}.
+     */
+    default DiskFile openDirect(String path) {
+        return open(path);
+    }
 
     /** Creates an empty file, else {@link DiskException.Kind#ALREADY_EXISTS}. The caller closes it. */
     DiskFile create(String path);

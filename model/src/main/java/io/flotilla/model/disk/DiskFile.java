@@ -21,7 +21,10 @@ public interface DiskFile extends AutoCloseable {
      */
     void append(ByteBuffer... buffers);
 
-    /** Writes at {@code position}, which must not exceed the size, and grows the file if needed. For recovery. */
+    /**
+     * Writes at {@code position}, which must not exceed the size, and grows the file if needed. Until the next
+     * {@link #sync}, a power loss may leave any mix of the old and the new bytes.
+     */
     void overwrite(long position, ByteBuffer bytes);
 
     /** Makes what was written, and the size, survive a power loss. Never retry after a failure. */

@@ -48,6 +48,7 @@ public record FeatureRange(int min, int max) {
      *
      * <ul>
      *   <li>Logs hold the batches of Kafka producers in Kafka's encoding.
+     *   <li>The files of the commit journal are preallocated and recycled.
      * </ul>
      */
     public static final int KAFKA_BATCHES = 9;

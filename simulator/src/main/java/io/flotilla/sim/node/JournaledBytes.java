@@ -1,12 +1,12 @@
 package io.flotilla.sim.node;
 
+import io.flotilla.broker.log.file.LogFileNames;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.Crc32c;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -19,6 +19,7 @@ final class JournaledBytes {
     private static final int CRC_BYTES = 4;
     private static final int HEADER_BYTES = 84;
     private static final int GENERATION_INDEX = 28;
+    private static final long PREALLOCATED = -3;
 
     /** Consecutive bytes of the segment with this base offset. */
     record Patch(long segment, int position, ByteBuffer bytes) {
@@ -42,7 +43,7 @@ final class JournaledBytes {
     private final Map<PartitionId, Long> replayFrom = new TreeMap<>();
 
     /** For each journal file of the checkpoint, how far it has been read. */
-    private final Map<String, Integer> positions = new TreeMap<>();
+    private final Map<Long, Integer> positions = new TreeMap<>();
 
     private byte[] checkpoint = {};
     private long generation;
@@ -72,9 +73,12 @@ final class JournaledBytes {
         replayFrom.clear();
         positions.clear();
         ByteBuffer bytes = ByteBuffer.wrap(current);
-        if (bytes.hasRemaining() && bytes.getLong() < 0) {
-            LongStream.rangeClosed(bytes.getLong(), bytes.getLong())
-                    .forEach(file -> positions.put(String.format(Locale.ROOT, "%020d.journal", file), 0));
+        long format = bytes.hasRemaining() ? bytes.getLong() : 0;
+        if (format < 0) {
+            LongStream.rangeClosed(bytes.getLong(), bytes.getLong()).forEach(file -> positions.put(file, 0));
+            if (format == PREALLOCATED) {
+                bytes.position(bytes.position() + positions.size() * Long.BYTES); // the fsynced size of each file
+            }
             for (int left = bytes.getInt(); left > 0; left--) {
                 replayFrom.put(partition(bytes), bytes.getLong());
             }
@@ -83,10 +87,11 @@ final class JournaledBytes {
     }
 
     /** Returns the position after the last valid entry. */
-    private int readEntries(String file, int from) {
-        ByteBuffer bytes = ByteBuffer.wrap(disk.stored().content(file, from));
+    private int readEntries(long file, int from) {
+        ByteBuffer bytes = ByteBuffer.wrap(disk.stored().content(LogFileNames.name(file, ".journal"), from));
         int at = 0;
         while (at + HEADER_BYTES <= bytes.limit()
+                && bytes.getLong(at + CRC_BYTES) == file
                 && bytes.getInt(at) == Crc32c.of(bytes, at + CRC_BYTES, at + HEADER_BYTES)) {
             long written = bytes.position(at + GENERATION_INDEX).getLong();
             PartitionId partition = partition(bytes);

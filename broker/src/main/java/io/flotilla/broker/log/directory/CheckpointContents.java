@@ -5,14 +5,16 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of the {@code offsets} file. With a commit journal, the file starts with -2 and the journal's state; the
- * generation, which comes first otherwise, is always positive.
+ * The contents of the {@code offsets} file. With a commit journal, the file starts with -2, or -3 if it is
+ * preallocated, and the journal's state; the generation, which comes first otherwise, is always positive.
  *
  * @param journal null while the directory uses {@link RecoveryPointJournal}
  */
@@ -21,6 +23,7 @@ public record CheckpointContents(
         NavigableMap<PartitionId, LogOffsets> offsets,
         @Nullable JournalState journal) {
     private static final long WITH_JOURNAL = -2;
+    private static final long WITH_PREALLOCATED_JOURNAL = -3;
     private static final int ID_BYTES = 16;
     static final int PARTITION_BYTES = ID_BYTES + Integer.BYTES;
 
@@ -28,14 +31,28 @@ public record CheckpointContents(
      * The journal files that must exist, both inclusive.
      *
      * @param replayFrom for each log whose segment may lack journaled data, the oldest generation to replay
+     * @param syncedBytes for each preallocated file, where its fsynced entries end, which its size does not show
      */
-    public record JournalState(long firstFile, long lastFile, Map<PartitionId, Long> replayFrom) {}
+    public record JournalState(
+            long firstFile, long lastFile, Map<PartitionId, Long> replayFrom, List<Long> syncedBytes) {
+        static JournalState empty(long file) {
+            return new JournalState(file, file, Map.of(), CommitJournal.isPreallocated(file) ? List.of(0L) : List.of());
+        }
+
+        /** How much of a file is known to have been fsynced. */
+        long syncedBytesOf(long file) {
+            if (CommitJournal.isPreallocated(file)) {
+                return syncedBytes.get((int) (file - firstFile));
+            }
+            return file < lastFile ? Long.MAX_VALUE : 0;
+        }
+    }
 
     public static CheckpointContents read(DirectoryFile file) {
         var bytes = file.read();
         try {
             long first = bytes.getLong();
-            var journal = first == WITH_JOURNAL ? readJournalState(bytes) : null;
+            var journal = first == WITH_JOURNAL || first == WITH_PREALLOCATED_JOURNAL ? readJournalState(bytes) : null;
             long generation = journal == null ? first : bytes.getLong();
             var offsets = new TreeMap<PartitionId, LogOffsets>();
             while (bytes.hasRemaining()) {
@@ -48,7 +65,10 @@ public record CheckpointContents(
     }
 
     private static JournalState readJournalState(ByteBuffer bytes) {
-        var state = new JournalState(bytes.getLong(), bytes.getLong(), new TreeMap<>());
+        var state = new JournalState(bytes.getLong(), bytes.getLong(), new TreeMap<>(), new ArrayList<>());
+        for (long file = state.firstFile(); file <= state.lastFile() && CommitJournal.isPreallocated(file); file++) {
+            state.syncedBytes().add(bytes.getLong());
+        }
         for (int left = bytes.getInt(); left > 0; left--) {
             state.replayFrom().put(readPartition(bytes), bytes.getLong());
         }
@@ -76,11 +96,15 @@ public record CheckpointContents(
     ByteBuffer encode() {
         int journalBytes = journal == null
                 ? 0
-                : 3 * Long.BYTES + Integer.BYTES + journal.replayFrom().size() * (PARTITION_BYTES + Long.BYTES);
+                : (3 + journal.syncedBytes().size()) * Long.BYTES
+                        + Integer.BYTES
+                        + journal.replayFrom().size() * (PARTITION_BYTES + Long.BYTES);
         var bytes =
                 ByteBuffer.allocate(journalBytes + Long.BYTES + offsets.size() * (PARTITION_BYTES + 3 * Long.BYTES));
         if (journal != null) {
-            bytes.putLong(WITH_JOURNAL).putLong(journal.firstFile()).putLong(journal.lastFile());
+            bytes.putLong(CommitJournal.isPreallocated(journal.firstFile()) ? WITH_PREALLOCATED_JOURNAL : WITH_JOURNAL);
+            bytes.putLong(journal.firstFile()).putLong(journal.lastFile());
+            journal.syncedBytes().forEach(bytes::putLong);
             bytes.putInt(journal.replayFrom().size());
             journal.replayFrom()
                     .forEach((partition, from) -> putPartition(bytes, partition).putLong(from));

@@ -9,8 +9,10 @@ import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.Crc32c;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,12 @@ import org.jspecify.annotations.Nullable;
 public final class CommitJournal implements FlushJournal {
     public static final String SUFFIX = ".journal";
 
+    /** A trimmed file that the next roll reuses. */
+    static final String SPARE = "journal.spare";
+
+    /** Files from this number on are preallocated and recycled. */
+    private static final long PREALLOCATED_FROM = 1L << 62;
+
     /** Above this, logs are fsynced in place until the journal has been trimmed. Bounds the replay time. */
     private static final long BYTES_MAX = 1L << 30;
 
@@ -30,11 +38,15 @@ public final class CommitJournal implements FlushJournal {
     /** The logs whose active segment has bytes that are durable only here. */
     private final Map<PartitionId, DirtyLog> dirty = new TreeMap<>();
 
+    /** The bytes of entries in each file before the active one, by number. */
+    private final NavigableMap<Long, Long> rolledSizes = new TreeMap<>();
+
     private volatile JournalFile active;
     private long firstFile;
     private long lastFile;
     private long rolledBytes;
     private boolean hasNewEntries;
+    private boolean rejectsData;
 
     /** The last checkpoint still lists replayed entries, which {@link #dirty} does not track. */
     private volatile boolean replayed;
@@ -50,12 +62,44 @@ public final class CommitJournal implements FlushJournal {
         this.firstFile = state.firstFile();
         this.lastFile = state.lastFile();
         for (long number = firstFile; number < lastFile; number++) {
-            try (var rolled = disk.open(fileName(number))) {
-                rolledBytes += rolled.size();
-            }
+            rolledSizes.put(number, fileSize(number));
         }
-        this.active = new JournalFile(disk, disk.open(fileName(lastFile)));
+        this.rolledBytes = sum(rolledSizes);
+        this.active = open(lastFile, fileSize(lastFile));
         this.replayed = sizeBytes() > 0;
+    }
+
+    private long fileSize(long number) {
+        try (var file = disk.open(fileName(number))) {
+            return file.size();
+        }
+    }
+
+    private static long sum(Map<Long, Long> sizes) {
+        return sizes.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    private JournalFile open(long number, long size) {
+        return isPreallocated(number)
+                ? JournalFile.preallocated(disk, fileName(number), size)
+                : new JournalFile(disk, disk.open(fileName(number)));
+    }
+
+    /** Whether the file with this number may have zeros or stale entries after its own. */
+    public static boolean isPreallocated(long number) {
+        return number >= PREALLOCATED_FROM;
+    }
+
+    boolean isPreallocated() {
+        return isPreallocated(lastFile);
+    }
+
+    /**
+     * A recycled file contains old records. A producer that could predict the file's next number could put a valid
+     * entry in one, so the numbers start at a random value.
+     */
+    static long firstPreallocatedNumber(long seed) {
+        return PREALLOCATED_FROM + (seed >>> 3);
     }
 
     static String fileName(long number) {
@@ -72,11 +116,25 @@ public final class CommitJournal implements FlushJournal {
     static void deleteUnlistedFiles(Disk disk, JournalState state) {
         for (String name : disk.list("")) {
             LogFileNames.parseOffset(name, SUFFIX).ifPresent(number -> {
-                if (number < state.firstFile()) {
+                if (number < state.firstFile() || number > state.lastFile()) {
                     disk.deleteIfExists(name);
                 }
             });
         }
+    }
+
+    /**
+     * Keeps a trimmed file as the spare. It shrinks to twice the bytes that were used, so disk usage follows the load.
+     * Needs no lock.
+     */
+    static void recycle(Disk disk, long number, long usedBytes) {
+        try (var file = disk.open(fileName(number))) {
+            long keptBytes = (2 * usedBytes / Disk.BLOCK_BYTES + 1) * Disk.BLOCK_BYTES;
+            if (file.size() > keptBytes) {
+                file.truncate(keptBytes);
+            }
+        }
+        disk.rename(fileName(number), SPARE);
     }
 
     @Override
@@ -92,7 +150,10 @@ public final class CommitJournal implements FlushJournal {
     /** Copies a range of a log's active segment. Returns false if the log must be fsynced in place instead. */
     boolean addData(long generation, PartitionId partition, long end, SegmentRange range) {
         var known = dirty.get(partition);
-        if (replayed || range.length() > JournalEntry.DATA_BYTES_MAX || sizeBytes() + range.length() > BYTES_MAX) {
+        if (replayed
+                || rejectsData
+                || range.length() > JournalEntry.DATA_BYTES_MAX
+                || sizeBytes() + range.length() > BYTES_MAX) {
             return false;
         }
         if (known == null && dirty.size() >= disk.openFilesMax() / 2) {
@@ -145,6 +206,20 @@ public final class CommitJournal implements FlushJournal {
         return rolledBytes + active.size();
     }
 
+    /** Whether the active file takes disk space, used or not. */
+    boolean holdsSpace() {
+        return active.allocatedBytes() > 0;
+    }
+
+    /** Makes logs fsync in place from now on, so that the next trim leaves no data in the journal. */
+    void rejectData() {
+        rejectsData = true;
+    }
+
+    boolean hasDirtyLogs() {
+        return !dirty.isEmpty();
+    }
+
     /** Whether a restart would repeat the last replay. Any thread. */
     boolean awaitsCheckpointAfterReplay() {
         return replayed;
@@ -174,9 +249,14 @@ public final class CommitJournal implements FlushJournal {
         return state;
     }
 
-    /** Creates the next file, and returns the state that makes it the active one. */
+    /** Creates the next file, from the spare if there is one, and returns the state that makes it the active one. */
     JournalState prepareRoll() {
-        createFile(disk, lastFile + 1);
+        if (isPreallocated() && disk.exists(SPARE)) {
+            disk.rename(SPARE, fileName(lastFile + 1));
+            disk.syncDirectory("");
+        } else {
+            createFile(disk, lastFile + 1);
+        }
         return state(firstFile, lastFile + 1);
     }
 
@@ -192,7 +272,15 @@ public final class CommitJournal implements FlushJournal {
                 replayFrom.put(partition, log.firstGeneration());
             }
         });
-        return new JournalState(first, last, replayFrom);
+        var syncedBytes = new ArrayList<Long>(); // the checkpoint fsyncs the journal first
+        if (isPreallocated()) {
+            syncedBytes.addAll(rolledSizes.tailMap(first).values());
+            syncedBytes.add(active.size());
+            if (last > lastFile) {
+                syncedBytes.add(0L);
+            }
+        }
+        return new JournalState(first, last, replayFrom, syncedBytes);
     }
 
     /** Adopts a state that is now durable. */
@@ -205,13 +293,14 @@ public final class CommitJournal implements FlushJournal {
         dirty.keySet().retainAll(state.replayFrom().keySet());
         if (state.lastFile() > lastFile) {
             var rolled = active;
-            active = new JournalFile(disk, disk.open(fileName(state.lastFile())));
-            rolledBytes += rolled.size();
+            active = open(state.lastFile(), 0);
+            rolledSizes.put(lastFile, rolled.size());
             rolled.close();
         }
         firstFile = state.firstFile();
         lastFile = state.lastFile();
-        rolledBytes = firstFile == lastFile ? 0 : rolledBytes;
+        rolledSizes.headMap(firstFile).clear();
+        rolledBytes = sum(rolledSizes);
     }
 
     @Override

@@ -8,8 +8,15 @@ import io.flotilla.model.id.DirectoryId;
  *
  * @param idWhenNew used only if the directory is empty and gets formatted
  * @param freeBytesMin appends are rejected below this much free space; 0 disables the check
+ * @param journalSeed numbers the files of a new commit journal; clients must not be able to predict it
  */
-public record DirectorySettings(String clusterId, int nodeId, DirectoryId idWhenNew, LogConfig log, long freeBytesMin) {
+public record DirectorySettings(
+        String clusterId, int nodeId, DirectoryId idWhenNew, LogConfig log, long freeBytesMin, long journalSeed) {
+    /** For tests and simulations, whose journal numbers may be predictable. */
+    public DirectorySettings(String clusterId, int nodeId, DirectoryId idWhenNew, LogConfig log, long freeBytesMin) {
+        this(clusterId, nodeId, idWhenNew, log, freeBytesMin, 0);
+    }
+
     /** No free space reserve. */
     public DirectorySettings(String clusterId, int nodeId, DirectoryId idWhenNew, LogConfig log) {
         this(clusterId, nodeId, idWhenNew, log, 0);

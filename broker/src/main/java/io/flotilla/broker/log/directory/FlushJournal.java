@@ -10,7 +10,7 @@ sealed interface FlushJournal permits RecoveryPointJournal, CommitJournal {
      */
     boolean add(long generation, PartitionId partition, long end);
 
-    /** Makes all entries added so far survive a power loss. Any thread. */
+    /** Makes all entries added so far survive a power loss. FULL has no effect, and may be retried. Any thread. */
     void sync();
 
     /** Whether there are entries that the last checkpoint does not reflect. */

@@ -32,7 +32,7 @@ public record JournalEntry(
     /** The format's limit for the data of one entry. */
     static final int DATA_BYTES_MAX = 1 << 20;
 
-    long nextFilePosition() {
+    public long nextFilePosition() {
         return filePosition + HEADER_BYTES + length;
     }
 
@@ -47,14 +47,12 @@ public record JournalEntry(
 
     /** Decodes the header at {@code index}; null unless it is valid and was written at this place. */
     static @Nullable JournalEntry read(ByteBuffer buffer, int index, long file, long filePosition) {
-        if (buffer.limit() - index < HEADER_BYTES) {
+        if (buffer.limit() - index < HEADER_BYTES || buffer.getLong(index + Integer.BYTES) != file) {
             return null;
         }
         var header = buffer.slice(index, HEADER_BYTES);
-        int crc = header.getInt();
-        if (header.getLong() != file
-                || header.getLong() != filePosition
-                || crc != Crc32c.of(header, Integer.BYTES, HEADER_BYTES)) {
+        if (header.position(Integer.BYTES + Long.BYTES).getLong() != filePosition
+                || header.getInt(0) != Crc32c.of(header, Integer.BYTES, HEADER_BYTES)) {
             return null;
         }
         var entry = new JournalEntry(

@@ -16,6 +16,9 @@ final class JournalFile {
     private final String directory;
     private final DiskFile file;
 
+    /** Null unless the file is preallocated. */
+    private final @Nullable BlockWriter blocks;
+
     /** Excludes a partly written entry. */
     private volatile long size;
 
@@ -28,10 +31,32 @@ final class JournalFile {
     private boolean full;
 
     JournalFile(Disk disk, DiskFile file) {
+        this(disk, file, file.size(), null);
+    }
+
+    private JournalFile(Disk disk, DiskFile file, long size, @Nullable BlockWriter blocks) {
         this.directory = disk.name();
         this.file = file;
-        this.size = file.size();
+        this.blocks = blocks;
+        this.size = size;
         this.dirty = size > 0; // after a crash, entries may be only in the page cache
+    }
+
+    /** Opens a file whose entries end at {@code size}. New entries overwrite the rest. */
+    static JournalFile preallocated(Disk disk, String name, long size) {
+        var tail = ByteBuffer.allocate((int) (size % Disk.BLOCK_BYTES));
+        if (tail.hasRemaining()) {
+            try (var file = disk.open(name)) {
+                file.read(size - tail.remaining(), tail);
+            }
+        }
+        var file = disk.openDirect(name);
+        return new JournalFile(disk, file, size, new BlockWriter(file, size, tail.rewind()));
+    }
+
+    /** The disk space that the file takes. */
+    long allocatedBytes() {
+        return blocks == null ? size : Math.max(size, blocks.allocatedBytes());
     }
 
     long size() {
@@ -50,10 +75,10 @@ final class JournalFile {
     /** Appends an entry, durable after {@link #sync}. Returns false, with no effect, on a full disk. */
     boolean append(ByteBuffer entry) {
         long end = size + entry.remaining();
-        boolean added = DirectoryHealth.runIfSpace(() -> file.append(entry));
+        boolean added = DirectoryHealth.runIfSpace(() -> write(entry));
         if (added) {
             size = end;
-        } else {
+        } else if (blocks == null) {
             file.truncate(size);
         }
         dirty = true;
@@ -69,11 +94,20 @@ final class JournalFile {
         return added;
     }
 
+    private void write(ByteBuffer entry) {
+        if (blocks == null) {
+            file.append(entry);
+        } else {
+            blocks.append(entry);
+        }
+    }
+
     void truncate(long newSize) {
         file.truncate(newSize);
         size = newSize;
     }
 
+    /** Throws FULL, with no effect, if the buffered entries cannot be written. */
     synchronized void sync() {
         if (failure != null) {
             throw failure;
@@ -82,9 +116,13 @@ final class JournalFile {
             dirty = false; // first, since the fsync need not cover later appends
             long covered = size;
             try {
+                if (blocks != null) {
+                    blocks.flush();
+                }
                 file.sync();
             } catch (DiskException e) {
-                failure = e;
+                dirty = true;
+                failure = e.isFull() ? null : e; // a failed fsync is never FULL
                 throw e;
             }
             syncedSize = covered;

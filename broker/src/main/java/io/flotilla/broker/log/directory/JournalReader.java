@@ -11,6 +11,11 @@ import org.jspecify.annotations.Nullable;
 public final class JournalReader {
     private static final int ENTRY_BYTES_MAX = JournalEntry.HEADER_BYTES + JournalEntry.DATA_BYTES_MAX;
 
+    /**
+     * A preallocated file ends after this many bytes without a valid header, so unused space does not slow a restart.
+     */
+    private static final int GAP_BYTES_MAX = 8 << 20;
+
     private JournalReader() {}
 
     /** Receives the entries in file order. */
@@ -29,7 +34,8 @@ public final class JournalReader {
             long windowStart = 0;
             long expected = 0;
             long at = 0;
-            while (at < size) {
+            long gapMax = CommitJournal.isPreallocated(number) ? GAP_BYTES_MAX : size;
+            while (at < size && at - expected <= gapMax) {
                 if (Math.min(size, at + ENTRY_BYTES_MAX) > windowStart + window.limit()) {
                     windowStart = at;
                     file.read(at, window.clear());
@@ -38,7 +44,9 @@ public final class JournalReader {
                 int index = (int) (at - windowStart);
                 var entry = JournalEntry.read(window, index, number, at);
                 if (entry == null) {
-                    invalid.add(expected);
+                    if (at == expected) {
+                        invalid.add(expected);
+                    }
                     at++;
                 } else {
                     visitor.visit(entry, data(entry, window, index + JournalEntry.HEADER_BYTES));

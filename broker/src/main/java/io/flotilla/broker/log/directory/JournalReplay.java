@@ -77,10 +77,10 @@ final class JournalReplay {
         return defect;
     }
 
-    /** Truncates a torn tail, and describes the first corrupt header, if any. */
+    /** Truncates a torn tail and any unused space, and describes the first corrupt header, if any. */
     private @Nullable String validate(long number) {
         String name = CommitJournal.fileName(number);
-        syncedBytes = number < state.lastFile() ? Long.MAX_VALUE : 0;
+        syncedBytes = state.syncedBytesOf(number);
         var invalid = new TreeSet<Long>();
         var invalidHeaders = JournalReader.read(disk, name, number, (entry, data) -> {
             boolean checkpointed = entry.generation() < checkpoint.generation(); // a checkpoint fsyncs the journal
@@ -98,7 +98,7 @@ final class JournalReplay {
                 file.truncate(torn);
             }
             file.sync(); // after a process crash, the entries may be only in the page cache
-            if (number == state.lastFile() && file.size() < syncedBytes) {
+            if (syncedBytes != Long.MAX_VALUE && file.size() < syncedBytes) {
                 return "is truncated at byte " + file.size();
             }
         }

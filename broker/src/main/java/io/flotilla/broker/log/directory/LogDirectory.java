@@ -47,6 +47,7 @@ public final class LogDirectory {
 
     private final Disk disk;
     private final LogConfig config;
+    private final long journalSeed;
     private final DiskLock lock;
     private final DirectoryMetadata content;
     private final DirectoryHealth health;
@@ -62,6 +63,7 @@ public final class LogDirectory {
             Disk disk, DirectorySettings settings, DiskLock lock, DirectoryMetadata content, Flusher flusher) {
         this.disk = disk;
         this.config = settings.log();
+        this.journalSeed = settings.journalSeed();
         this.space = new DirectorySpace(disk, settings.freeBytesMin());
         space.refresh();
         this.lock = lock;
@@ -373,9 +375,15 @@ public final class LogDirectory {
         content.offsets().enableCommitJournal(space);
     }
 
+    /** Like {@link #enableCommitJournal}, for a journal whose files are preallocated and recycled. */
+    public void enablePreallocatedJournal() {
+        content.offsets().enablePreallocation(journalSeed);
+        enableCommitJournal();
+    }
+
     private void maintainJournal() {
         var offsets = content.offsets();
-        DirectoryHealth.runIfSpace(offsets::upgradeJournal);
+        DirectoryHealth.runIfSpace(() -> offsets.upgradeJournal(this::abortsTrim));
         checkpointsSinceTrim++;
         if (checkpointsSinceTrim >= TRIM_CHECKPOINTS
                 || offsets.commitJournalBytes() >= TRIM_BYTES
@@ -391,9 +399,14 @@ public final class LogDirectory {
 
     /** Checkpoint thread only. */
     void trimJournal() {
-        if (DirectoryHealth.runIfSpace(() -> content.offsets().trimJournal(() -> shuttingDown || health.isOffline()))) {
+        if (DirectoryHealth.runIfSpace(
+                () -> content.offsets().trimJournal(this::abortsTrim, space.acceptsLeaderAppends()))) {
             checkpointsSinceTrim = 0;
         }
+    }
+
+    private boolean abortsTrim() {
+        return shuttingDown || health.isOffline();
     }
 
     private synchronized void updateDirectoryFiles() {
@@ -450,7 +463,7 @@ public final class LogDirectory {
         }
         checkpoint();
         if (!health.isOffline()) {
-            DirectoryHealth.runIfSpace(() -> content.offsets().trimJournal(() -> false));
+            DirectoryHealth.runIfSpace(() -> content.offsets().trimJournal(() -> false, false));
             content.cleanShutdown().write();
         }
     }

@@ -45,6 +45,9 @@ public final class OffsetCheckpoint {
     /** Null until the cluster's feature level allows the commit journal. */
     private volatile @Nullable DirectorySpace journalSpace;
 
+    /** The number of the first file, if the commit journal has to be created. */
+    private volatile long firstJournalFile = 1;
+
     private OffsetCheckpoint(DirectoryFile file, DirectoryRepair.Result recovered, FlushJournal journal) {
         this.file = file;
         this.contents = recovered.checkpoint();
@@ -249,30 +252,70 @@ public final class OffsetCheckpoint {
         journalSpace = space;
     }
 
-    /** Replaces {@link RecoveryPointJournal} with the commit journal, once that is enabled. */
-    synchronized void upgradeJournal() {
-        if (journalSpace != null && journal instanceof RecoveryPointJournal old) {
-            var state = new JournalState(1, 1, Map.of());
-            CommitJournal.createFile(file.disk(), 1);
-            write(contents.offsets(), state);
-            journal = new CommitJournal(file.disk(), state);
-            old.close();
-            file.disk().delete(RecoveryPointJournal.FILE);
+    /** Allows the commit journal to be preallocated. No I/O. */
+    void enablePreallocation(long seed) {
+        firstJournalFile = CommitJournal.firstPreallocatedNumber(seed);
+    }
+
+    /** Replaces the journal with the newest kind that is enabled. Same caller as {@link #trimJournal}. */
+    void upgradeJournal(BooleanSupplier aborted) {
+        long number = firstJournalFile;
+        if (journalSpace == null) {
+            return;
         }
+        if (journal instanceof CommitJournal old) {
+            synchronized (this) {
+                if (old.isPreallocated() || !CommitJournal.isPreallocated(number)) {
+                    return;
+                }
+                old.rejectData();
+            }
+            trimJournal(aborted, false);
+        }
+        replaceJournal(number);
+    }
+
+    private synchronized void replaceJournal(long number) {
+        var old = journal;
+        if (old instanceof CommitJournal commits && commits.hasDirtyLogs()) {
+            return; // the trim was aborted
+        }
+        var disk = file.disk();
+        var state = JournalState.empty(number);
+        disk.deleteIfExists(CommitJournal.SPARE); // left by a journal that a repair set aside
+        CommitJournal.createFile(disk, number);
+        writeFile(contents.offsets(), state);
+        journal = new CommitJournal(disk, state);
+        old.close();
+        disk.deleteIfExists(RecoveryPointJournal.FILE);
+        CommitJournal.deleteUnlistedFiles(disk, state);
     }
 
     synchronized long commitJournalBytes() {
         return journal instanceof CommitJournal commits ? commits.sizeBytes() : 0;
     }
 
-    /** Fsyncs the journaled segments while commits continue, and deletes their entries. One caller at a time. */
-    void trimJournal(BooleanSupplier aborted) {
-        if (!(journal instanceof CommitJournal commits) || commitJournalBytes() == 0) {
+    /**
+     * Fsyncs the journaled segments while commits continue, and deletes their entries. One caller at a time.
+     *
+     * @param keepSpace whether a preallocated journal that is in use keeps its files for reuse
+     */
+    void trimJournal(BooleanSupplier aborted, boolean keepSpace) {
+        if (!(journal instanceof CommitJournal commits)) {
+            return;
+        }
+        boolean empty = commitJournalBytes() == 0;
+        if (empty || !keepSpace) {
+            file.disk().deleteIfExists(CommitJournal.SPARE);
+        }
+        if (empty && !commits.holdsSpace()) {
             return;
         }
         List<LogSegment> segments;
+        JournalState rolled;
         synchronized (this) {
-            write(contents.offsets(), commits.prepareRoll());
+            rolled = commits.prepareRoll();
+            write(contents.offsets(), rolled);
             segments = commits.retainDirtySegments();
         }
         try {
@@ -290,6 +333,10 @@ public final class OffsetCheckpoint {
             trimmed = commits.trimmedState();
             write(contents.offsets(), trimmed);
         }
+        long retired = trimmed.firstFile() - 1;
+        if (keepSpace && !empty && CommitJournal.isPreallocated(retired)) {
+            CommitJournal.recycle(file.disk(), retired, rolled.syncedBytesOf(retired));
+        }
         CommitJournal.deleteUnlistedFiles(file.disk(), trimmed);
     }
 
@@ -305,17 +352,21 @@ public final class OffsetCheckpoint {
 
     /** Replaces the file. A full disk leaves both disk and memory unchanged. */
     private void write(NavigableMap<PartitionId, LogOffsets> offsets, @Nullable JournalState state) {
-        checkReplayed();
-        if (state != null) {
-            journal.sync(); // the recovery points cover journaled data
-        }
-        var next = new CheckpointContents(contents.generation() + 1, offsets, state);
-        file.replace(next.encode());
-        contents = next;
+        writeFile(offsets, state);
         if (state != null && journal instanceof CommitJournal commits) {
             commits.apply(state);
         }
         journal.onCheckpoint();
+    }
+
+    private void writeFile(NavigableMap<PartitionId, LogOffsets> offsets, @Nullable JournalState state) {
+        checkReplayed();
+        if (state != null) {
+            file.ballast().runWithReserve(journal::sync); // the recovery points cover journaled data
+        }
+        var next = new CheckpointContents(contents.generation() + 1, offsets, state);
+        file.replace(next.encode());
+        contents = next;
     }
 
     synchronized void close() {

@@ -9,8 +9,8 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -45,6 +45,9 @@ final class ChannelFile implements DiskFile {
 
     private volatile boolean referenced;
 
+    /** An overwrite may have grown the file beyond the channel's position. */
+    private volatile boolean overwritten;
+
     /** Guarded by this: null while evicted and once closed. */
     private @Nullable FileChannel cached;
 
@@ -63,11 +66,15 @@ final class ChannelFile implements DiskFile {
      * @param evictionFailure the first write error found by an eviction; fails all later writes and fsyncs on the disk
      */
     record Context(
-            Set<StandardOpenOption> access,
+            Set<? extends OpenOption> access,
             SyncWatch syncs,
             OpenFileCache cache,
             FileHandles handles,
-            AtomicReference<@Nullable Exception> evictionFailure) {}
+            AtomicReference<@Nullable Exception> evictionFailure) {
+        Context with(Set<? extends OpenOption> otherAccess) {
+            return new Context(otherAccess, syncs, cache, handles, evictionFailure);
+        }
+    }
 
     private ChannelFile(Path path, Context disk) {
         this.path = path;
@@ -75,7 +82,7 @@ final class ChannelFile implements DiskFile {
     }
 
     /** Opens the file, positioned at its end. */
-    static ChannelFile open(Path path, Set<StandardOpenOption> options, Context disk) {
+    static ChannelFile open(Path path, Set<? extends OpenOption> options, Context disk) {
         var file = new ChannelFile(path, disk);
         disk.handles().add(path, file);
         try {
@@ -125,6 +132,10 @@ final class ChannelFile implements DiskFile {
         var channel = acquire();
         try {
             checkNoEvictionFailed();
+            if (overwritten) {
+                channel.position(channel.size());
+                overwritten = false;
+            }
             int first = 0;
             while (first < buffers.length) {
                 if (buffers[first].hasRemaining()) {
@@ -146,11 +157,11 @@ final class ChannelFile implements DiskFile {
         var channel = acquire();
         try {
             checkNoEvictionFailed();
+            overwritten = true;
             long at = position;
             while (bytes.hasRemaining()) {
                 at += channel.write(bytes, at);
             }
-            channel.position(channel.size());
         } catch (IOException e) {
             throw Failures.of("cannot write to " + path, e);
         } finally {
@@ -260,7 +271,7 @@ final class ChannelFile implements DiskFile {
         return cached;
     }
 
-    private synchronized FileChannel openAndAcquire(Set<StandardOpenOption> options) throws IOException {
+    private synchronized FileChannel openAndAcquire(Set<? extends OpenOption> options) throws IOException {
         var channel = acquireIfOpen();
         if (channel == null) {
             channel = FileChannel.open(link == null ? path : link, options);

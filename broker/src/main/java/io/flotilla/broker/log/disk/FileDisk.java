@@ -12,21 +12,28 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A directory of the file system as a {@link Disk}. Its files share an {@link OpenFileCache}; an operation that finds
  * the process out of file descriptors waits for one. Thread-safe.
  */
 public final class FileDisk implements Disk {
+    private static final Logger LOG = LoggerFactory.getLogger(FileDisk.class);
+    private static final @Nullable OpenOption DIRECT = findDirectOption();
+
     /** Open files of a disk that has a cache of its own, as in the command-line tools. */
     private static final int PRIVATE_CACHE_FILES = 128;
 
@@ -117,8 +124,33 @@ public final class FileDisk implements Disk {
     }
 
     @Override
+    public DiskFile openDirect(String path) {
+        try {
+            if (DIRECT != null && BLOCK_BYTES % store().getBlockSize() == 0) {
+                Set<OpenOption> access = new HashSet<>(context.access());
+                access.add(DIRECT);
+                return ChannelFile.open(resolve(path), access, context.with(access));
+            }
+        } catch (IOException | DiskException | UnsupportedOperationException e) {
+            LOG.debug("Cannot open {} for direct I/O; using the page cache", resolve(path), e);
+        }
+        return open(path);
+    }
+
+    /** Uses reflection, because javac has no way to suppress its warning about this class. */
+    private static @Nullable OpenOption findDirectOption() {
+        try {
+            return (OpenOption) Class.forName("com.sun.nio.file.ExtendedOpenOption")
+                    .getField("DIRECT")
+                    .get(null);
+        } catch (ReflectiveOperationException e) {
+            return null;
+        }
+    }
+
+    @Override
     public DiskFile create(String path) {
-        Set<StandardOpenOption> options = EnumSet.copyOf(context.access());
+        Set<OpenOption> options = new HashSet<>(context.access());
         options.add(StandardOpenOption.CREATE_NEW);
         return ChannelFile.open(resolve(path), options, context);
     }
@@ -169,15 +201,19 @@ public final class FileDisk implements Disk {
     @Override
     public long freeBytes() {
         try {
-            var known = store;
-            if (known == null) {
-                known = Files.getFileStore(root);
-                store = known;
-            }
-            return known.getUsableSpace();
+            return store().getUsableSpace();
         } catch (IOException e) {
             throw Failures.of("cannot get the free space of " + root, e);
         }
+    }
+
+    private FileStore store() throws IOException {
+        var known = store;
+        if (known == null) {
+            known = Files.getFileStore(root);
+            store = known;
+        }
+        return known;
     }
 
     @Override

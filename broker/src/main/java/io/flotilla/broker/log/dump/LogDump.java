@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -178,7 +179,9 @@ public final class LogDump {
 
     private @Nullable String journal(String path, long number) {
         var invalid = new TreeSet<Long>();
+        var end = new AtomicLong();
         invalid.addAll(JournalReader.read(disk, path, number, (entry, data) -> {
+            end.set(entry.nextFilePosition());
             out.accept(ofPartition("synced", entry.partition())
                     .with("number", entry.generation())
                     .with("end", entry.end())
@@ -189,6 +192,9 @@ public final class LogDump {
                 invalid.add(entry.filePosition());
             }
         }));
+        if (CommitJournal.isPreallocated(number)) {
+            invalid.remove(end.get()); // unused space
+        }
         return invalid.isEmpty() ? null : disk.name() + "/" + path + " is torn or corrupt at byte " + invalid.first();
     }
 

@@ -7,6 +7,7 @@ import io.flotilla.broker.log.Batches;
 import io.flotilla.broker.log.LogConfig;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.file.LogFileNames;
+import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
@@ -28,18 +29,33 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Directed cases; {@link LogDirectoryModelTest} crashes the journal at every step. */
 class CommitJournalTest {
-    private static final DirectorySettings SETTINGS =
-            new DirectorySettings("cluster", 1, new DirectoryId(new UUID(7, 7)), LogConfig.DEFAULT);
-    private static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(5, 6)), 0);
-    private static final String JOURNAL = CommitJournal.fileName(1);
-    private static final int BATCH_BYTES = Batches.at(1).remaining();
+    static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(5, 6)), 0);
+    static final int BATCH_BYTES = Batches.at(1).remaining();
     private static final int ENTRY_BYTES = JournalEntry.HEADER_BYTES + BATCH_BYTES;
 
     private final List<DiskException> failures = new ArrayList<>();
     private final Queue<Runnable> flushes = new ArrayDeque<>();
-    private SimulatedDisk disk = new SimulatedDisk("/data");
-    private LogDirectory directory;
-    private PartitionLog log;
+    DirectorySettings settings =
+            new DirectorySettings("cluster", 1, new DirectoryId(new UUID(7, 7)), LogConfig.DEFAULT);
+    SimulatedDisk disk = new SimulatedDisk("/data");
+    LogDirectory directory;
+    PartitionLog log;
+
+    long firstFile() {
+        return 1;
+    }
+
+    void enableJournal() {
+        directory.enableCommitJournal();
+    }
+
+    Disk wrap(Disk plain) {
+        return plain;
+    }
+
+    String journal() {
+        return CommitJournal.fileName(firstFile());
+    }
 
     /** The first batch is committed in the old format. */
     @BeforeEach
@@ -48,10 +64,10 @@ class CommitJournalTest {
         directory.recordIncarnation(new IncarnationId(new UUID(1, 1)));
         commit(log);
         directory.checkpoint();
-        assertThat(disk.list("")).contains(RecoveryPointJournal.FILE).doesNotContain(JOURNAL);
-        directory.enableCommitJournal();
+        assertThat(disk.list("")).contains(RecoveryPointJournal.FILE).doesNotContain(journal());
+        enableJournal();
         directory.checkpoint();
-        assertThat(disk.list("")).contains(JOURNAL).doesNotContain(RecoveryPointJournal.FILE);
+        assertThat(disk.list("")).contains(journal()).doesNotContain(RecoveryPointJournal.FILE);
     }
 
     @AfterEach
@@ -68,7 +84,7 @@ class CommitJournalTest {
         commit(logs);
 
         var syncedBefore = new ArrayList<Long>();
-        JournalReader.read(disk, JOURNAL, 1, (entry, data) -> {
+        JournalReader.read(disk, journal(), firstFile(), (entry, data) -> {
             if (entry.length() > 0) {
                 syncedBefore.add(entry.syncedBytes());
             }
@@ -81,7 +97,7 @@ class CommitJournalTest {
     @Test
     void aJournalLargerThanTheReadBufferIsReplayed() {
         int batches = 0;
-        while (disk.seen().size(JOURNAL) < 9 << 20) {
+        while (disk.seen().size(journal()) < 9 << 20) {
             IntStream.range(0, 999).forEach(i -> log.appendAsLeader(Batches.at(1), 0, 10));
             commit(log);
             batches += 1_000;
@@ -100,7 +116,7 @@ class CommitJournalTest {
         var whole = disk;
         for (int size = ENTRY_BYTES; size < 2 * ENTRY_BYTES; size++) {
             disk = whole.copy();
-            try (var file = disk.open(JOURNAL)) {
+            try (var file = disk.open(journal())) {
                 file.truncate(size);
             }
             restart();
@@ -122,7 +138,7 @@ class CommitJournalTest {
         var whole = disk;
         for (int position = 0; position < ENTRY_BYTES; position++) {
             disk = whole.copy();
-            disk.flipBit(JOURNAL, position, position % 8);
+            disk.flipBit(journal(), position, position % 8);
             restart();
             assertThat(isTrusted()).as("byte %d", position).isFalse();
         }
@@ -134,7 +150,7 @@ class CommitJournalTest {
         commit(log);
         commit(log);
         disk = disk.copy();
-        disk.flipBit(inJournal ? JOURNAL : segment(log), inJournal ? ENTRY_BYTES - 1 : 2 * BATCH_BYTES - 1, 0);
+        disk.flipBit(inJournal ? journal() : segment(log), inJournal ? ENTRY_BYTES - 1 : 2 * BATCH_BYTES - 1, 0);
         restart();
 
         assertThat(log.logEnd()).isEqualTo(3);
@@ -144,7 +160,7 @@ class CommitJournalTest {
     @Test
     void aMissingJournalKeepsTheRecordsButNotTheTrust() {
         commit(log);
-        disk.delete(JOURNAL);
+        disk.delete(journal());
         restart();
 
         assertThat(log.logEnd()).isEqualTo(2);
@@ -181,10 +197,11 @@ class CommitJournalTest {
     @Test
     void theJournalOfACorruptCheckpointIsKept() {
         commit(log);
+        byte[] entries = disk.contentOf(journal());
         disk.flipBit(OffsetCheckpoint.FILE, 9, 0);
         restart();
 
-        assertThat(disk.contentOf(JOURNAL + ".damaged-1")).hasSize(ENTRY_BYTES);
+        assertThat(disk.contentOf(journal() + ".damaged-1")).isNotEmpty().isEqualTo(entries);
         assertThat(isTrusted()).isFalse();
     }
 
@@ -222,16 +239,16 @@ class CommitJournalTest {
             IntStream.range(0, 12).forEach(i -> directory.checkpoint());
         }
 
-        assertThat(disk.exists(JOURNAL)).isFalse();
-        assertThat(disk.contentOf(CommitJournal.fileName(2))).isEmpty();
+        assertThat(disk.exists(journal())).isFalse();
+        assertThat(disk.contentOf(CommitJournal.fileName(firstFile() + 1))).isEmpty();
         assertThat(disk.stored().size(segment(log))).isEqualTo(2 * BATCH_BYTES);
     }
 
-    private boolean isTrusted() {
+    boolean isTrusted() {
         return log.corruption() == null && !directory.incarnations().isEmpty();
     }
 
-    private void commit(PartitionLog... logs) {
+    void commit(PartitionLog... logs) {
         for (var each : logs) {
             each.appendAsLeader(Batches.at(1), 0, 10);
             directory.flusher().submit(each.beginCommit(), each::completeSync);
@@ -239,20 +256,20 @@ class CommitJournalTest {
         flushes.remove().run();
     }
 
-    private void losePageCache() {
+    void losePageCache() {
         try (var file = disk.open(segment(log))) {
             assertThat(file.size()).isGreaterThan(disk.stored().size(segment(log)));
             file.truncate(disk.stored().size(segment(log)));
         }
     }
 
-    private void restart() {
+    void restart() {
         disk.kill();
-        directory = LogDirectory.open(disk, SETTINGS, flushes::add, failures::add);
+        directory = LogDirectory.open(wrap(disk), settings, flushes::add, failures::add);
         log = open(PARTITION);
     }
 
-    private PartitionLog open(PartitionId partition) {
+    PartitionLog open(PartitionId partition) {
         directory.create(Map.of(partition, "orders"));
         return directory.openLog(partition);
     }

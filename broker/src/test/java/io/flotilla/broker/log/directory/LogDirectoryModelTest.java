@@ -81,6 +81,7 @@ class LogDirectoryModelTest {
     private boolean stopped;
 
     private boolean journaling;
+    private boolean preallocating;
     private int replays;
     private int cleanings;
     private int crashesInCleanings;
@@ -104,7 +105,10 @@ class LogDirectoryModelTest {
         run(seed);
     }
 
-    /** The directory starts in the old format, and is upgraded by its first checkpoint. */
+    /**
+     * The directory starts in the old format, and is upgraded by its first checkpoint. Halfway, the journal becomes
+     * preallocated.
+     */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void holdsWhatWasPromisedWithTheCommitJournal(long seed) {
@@ -119,6 +123,7 @@ class LogDirectoryModelTest {
         createAndOpenAll();
         int crashes = 0;
         for (int i = 0; i < OPERATIONS; i++) {
+            preallocating = journaling && i >= OPERATIONS / 2;
             try {
                 crashes += operation() ? 1 : 0;
             } catch (RuntimeException | AssertionError e) {
@@ -136,7 +141,9 @@ class LogDirectoryModelTest {
         long before = segmentBytes();
         var opened = LogDirectory.open(disk, SETTINGS, flushes::add, failures::add);
         replays += segmentBytes() > before ? 1 : 0;
-        if (journaling) {
+        if (preallocating) {
+            opened.enablePreallocatedJournal();
+        } else if (journaling) {
             opened.enableCommitJournal();
         }
         return opened;

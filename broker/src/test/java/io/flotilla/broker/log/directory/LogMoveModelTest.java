@@ -123,7 +123,7 @@ class LogMoveModelTest {
             var settings = new DirectorySettings("cluster", 1, new DirectoryId(new UUID(7, i)), CONFIG);
             opened.add(LogDirectory.open(disks.get(i), settings, flushes::add, failures::add));
             if (journaling) {
-                opened.get(i).enableCommitJournal();
+                opened.get(i).enablePreallocatedJournal();
             }
         }
         directories = opened;
