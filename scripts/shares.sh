@@ -4,7 +4,7 @@
 SHARES=12
 
 # Every share has these.
-fixed_classes='AuthorizationRulesTest|ReleasedDataTest|ScenarioChaosTest' fixed_scenarios='kill-leader|power-loss'
+fixed_classes='AuthorizationRulesTest|MixedEncodingsTest|ReleasedDataTest|ScenarioChaosTest' fixed_scenarios='kill-leader|power-loss'
 
 # The share of the checked-out commit, from 1.
 share_of_commit() {

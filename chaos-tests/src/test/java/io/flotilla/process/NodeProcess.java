@@ -22,6 +22,7 @@ final class NodeProcess extends ForkedNode {
     /** More options for the nodes' JVMs, for measurements: as scripts/flotilla has them, for one. */
     private static final String JVM_OPTIONS = System.getProperty("flotilla.process.jvm", "");
 
+    private Path lib = distribution();
     private List<String> launcher = List.of();
     private final List<String> jvmOptions = new ArrayList<>();
 
@@ -44,6 +45,11 @@ final class NodeProcess extends ForkedNode {
         return this;
     }
 
+    /** Runs it from the jars in this folder, from its next start on. */
+    void useDistribution(Path folder) {
+        lib = folder;
+    }
+
     /** Adds JVM options for the next start. */
     NodeProcess withJvmOptions(List<String> options) {
         jvmOptions.addAll(options);
@@ -61,7 +67,7 @@ final class NodeProcess extends ForkedNode {
             command.addAll(List.of(JVM_OPTIONS.trim().split("\\s+")));
         }
         command.add("-Dlogback.configurationFile=logback-server.xml");
-        command.addAll(List.of("-cp", distribution() + "/*", "io.flotilla.cli.Main", "server", config.toString()));
+        command.addAll(List.of("-cp", lib + "/*", "io.flotilla.cli.Main", "server", config.toString()));
         return command;
     }
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 class SharesTest {
     private static final List<String> ESSENTIAL = List.of(
             "class io/flotilla/process/AuthorizationRulesTest.java",
+            "class io/flotilla/process/MixedEncodingsTest.java",
             "class io/flotilla/process/ReleasedDataTest.java",
             "class io/flotilla/chaos/scenario/ScenarioChaosTest.java",
             "scenario kill-leader",

@@ -1,5 +1,6 @@
 package io.flotilla.process;
 
+import com.github.luben.zstd.ZstdInputStream;
 import com.google.protobuf.ByteString;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.FetchRequest;
@@ -16,6 +17,9 @@ import io.flotilla.proto.v1.TopicRef;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.stub.StreamObserver;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,6 +27,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.zip.GZIPInputStream;
+import net.jpountz.lz4.LZ4FrameInputStream;
+import org.xerial.snappy.Snappy;
 
 /** A client as any language has it: generated stubs and messages, nothing of ours. Owned and closed by one test. */
 final class StubClient implements AutoCloseable {
@@ -71,6 +78,21 @@ final class StubClient implements AutoCloseable {
                 .setBaseTimestampMs(TIMESTAMP_MS)
                 .setMaxTimestampMs(TIMESTAMP_MS)
                 .setPayload(payload);
+    }
+
+    /** The records of a protobuf-encoded batch, decompressed with the codecs' own libraries. */
+    static List<Record> records(RecordBatch batch) throws IOException {
+        InputStream payload = batch.getPayload().newInput();
+        try (InputStream records = switch (batch.getAttributes() & 0x87) {
+            case 0 -> payload;
+            case 1 -> new GZIPInputStream(payload);
+            case 2 -> new ByteArrayInputStream(Snappy.uncompress(payload.readAllBytes()));
+            case 3 -> new LZ4FrameInputStream(payload);
+            case 4 -> new ZstdInputStream(payload);
+            default -> throw new AssertionError("unknown attributes " + batch.getAttributes());
+        }) {
+            return RecordSet.parseFrom(records).getRecordsList();
+        }
     }
 
     /** A request for partition 0 of a topic. */

@@ -42,7 +42,7 @@ class UpgradeHostsTest {
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void aBrokenPackageIsRolledBackAndAGoodOneCausesNoClientError() throws Exception {
-        Path release = release();
+        Path release = Release.of(Release.FIRST).directory();
         succeeded(HOSTS.script(release + "/scripts/start-cluster.sh", "--hosts", HOSTS.names(), "--timeout", "180"));
         succeeded(HOSTS.flotilla("", "topics", BOOTSTRAP, "--create", "--topic=t", "--partitions=3"));
         String released = packageOn(1);
@@ -88,12 +88,6 @@ class UpgradeHostsTest {
             producer.destroyForcibly();
             consumer.destroyForcibly();
         }
-    }
-
-    private static Path release() throws Exception {
-        Shell.Run built = Shell.run(Map.of(), "'" + Shell.SCRIPTS.resolve("build-release.sh") + "' c89dc94");
-        assertThat(built.code()).as(built.output()).isZero();
-        return Path.of(built.output().lines().reduce((first, last) -> last).orElseThrow());
     }
 
     /** Has a launcher, and a jar that is not one. */
