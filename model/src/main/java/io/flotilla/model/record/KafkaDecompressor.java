@@ -26,6 +26,9 @@ final class KafkaDecompressor implements AutoCloseable {
     private static final int ZSTD_SINGLE_SEGMENT = 0x20;
     private static final int ZSTD_WINDOW = 5;
     private static final int ZSTD_WINDOW_LOG_MIN = 10;
+    private static final int ZSTD_BLOCK_HEADER_BYTES = 3;
+    private static final int ZSTD_RLE_BLOCK = 1;
+    private static final int ZSTD_COMPRESSED_BLOCK = 2;
 
     private final int bytesMax;
     private byte[] output = new byte[0];
@@ -115,9 +118,30 @@ final class KafkaDecompressor implements AutoCloseable {
             return target.hasRemaining() ? IRREGULAR : TOO_LARGE;
         }
         int size = target.position();
-        return !input.hasRemaining() && (fitsZstdWindow(input, size) || singlePassAgrees(input.rewind(), size))
+        return !input.hasRemaining()
+                        && !hasEmptyCompressedBlock(input)
+                        && (fitsZstdWindow(input, size) || singlePassAgrees(input.rewind(), size))
                 ? size
                 : IRREGULAR;
+    }
+
+    /** The streaming decoder skips such a block, and the single-pass decoder rejects it. The frame is complete. */
+    private static boolean hasEmptyCompressedBlock(ByteBuffer frame) {
+        // RFC 8878, section 3.1.1: the descriptor gives the widths of the window, dictionary id and content size.
+        int descriptor = frame.get(ZSTD_DESCRIPTOR) & 0xFF;
+        int at = ZSTD_WINDOW + (1 << (descriptor & 3)) / 2;
+        at += descriptor >> 6 == 0 ? 1 : (1 << (descriptor >> 6)) + ((descriptor & ZSTD_SINGLE_SEGMENT) == 0 ? 1 : 0);
+        for (boolean last = false; !last; ) {
+            int header = LittleEndian.readInt(frame, at - 1) >>> Byte.SIZE;
+            int type = header >> 1 & 3;
+            int size = header >> 3;
+            if (type == ZSTD_COMPRESSED_BLOCK && size == 0) {
+                return true;
+            }
+            last = (header & 1) != 0;
+            at += ZSTD_BLOCK_HEADER_BYTES + (type == ZSTD_RLE_BLOCK ? 1 : size);
+        }
+        return false;
     }
 
     private static boolean fitsZstdWindow(ByteBuffer frame, int size) {

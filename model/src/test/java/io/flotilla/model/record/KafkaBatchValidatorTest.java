@@ -182,6 +182,8 @@ class KafkaBatchValidatorTest {
         String block = "00 00 00 09 07 18" + EMPTY_RECORD;
         batches.add(framing("linked LZ4 blocks", Codec.LZ4, "04 22 4d 18 40 40 c0" + lz4Blocks));
         batches.add(framing("little-endian xerial", Codec.SNAPPY, xerial + "01 00 00 00 01 00 00 00" + block));
+        batches.add(framing(
+                "empty compressed zstd block", Codec.ZSTD, "28 b5 2f fd 00 00 38 00 00" + EMPTY_RECORD + " 05 00 00"));
         batches.add(framing("zstd window of 1 GiB", Codec.ZSTD, "28 b5 2f fd 00 a0 39 00 00" + EMPTY_RECORD));
         batches.add(framing(
                 "two zstd frames", Codec.ZSTD, "28 b5 2f fd 20 00 01 00 00 28 b5 2f fd 20 07 39 00 00" + EMPTY_RECORD));
