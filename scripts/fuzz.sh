@@ -4,7 +4,7 @@
 #
 # Usage: fuzz.sh [TARGET...] [--seconds N]
 #
-#   TARGET       batch, log or metadata (default: all, in sequence)
+#   TARGET       batch, kafka, log or metadata (default: all, in sequence)
 #   --seconds N  duration per target (default 60)
 #
 # The corpus is seeded with valid inputs, kept in target/fuzz/TARGET and reused by later runs. On a finding, writes a
@@ -20,11 +20,11 @@ while [ $# -gt 0 ]; do
   case "$1" in
     -h | --help) usage_of "$0"; exit 0 ;;
     --seconds) seconds=${2:?--seconds needs a number}; shift 2 ;;
-    batch | log | metadata) targets+=("$1"); shift ;;
-    *) die "unknown target '$1'; expected batch, log or metadata" ;;
+    batch | kafka | log | metadata) targets+=("$1"); shift ;;
+    *) die "unknown target '$1'; expected batch, kafka, log or metadata" ;;
   esac
 done
-[ ${#targets[@]} -gt 0 ] || targets=(batch log metadata)
+[ ${#targets[@]} -gt 0 ] || targets=(batch kafka log metadata)
 require_java
 require_build
 tests=$FLOTILLA_ROOT/chaos-tests/target/test-classes

@@ -18,6 +18,11 @@ class FuzzTargetsTest {
     }
 
     @Test
+    void kafkaBatches() {
+        hold(KafkaFuzz::fuzzerTestOneInput, KafkaFuzz.seeds());
+    }
+
+    @Test
     void logDirectories() {
         hold(LogFuzz::fuzzerTestOneInput, LogFuzz.seeds());
     }

@@ -16,6 +16,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.Crc32c;
+import io.flotilla.model.record.KafkaBatch;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.nio.ByteBuffer;
@@ -24,6 +25,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
  * A log directory one of whose files holds other bytes: it is refused, or opened and says what is damaged, and the next
@@ -122,13 +126,7 @@ public final class LogFuzz {
         directory.create(Map.of(PARTITION, "orders"));
         PartitionLog log = directory.openLog(PARTITION);
         for (int batch = 0; batch < 60; batch++) {
-            log.appendAsLeader(
-                    new RecordBatchBuilder(Codec.NONE, 0)
-                            .producer(batch % 4, 0, batch / 4)
-                            .add(1_000 + batch, null, new byte[20])
-                            .build(),
-                    batch / 20,
-                    10);
+            log.appendAsLeader(entry(batch), batch / 20, 10);
             FlushTask ticket = log.beginSync();
             ticket.run();
             log.completeSync(ticket);
@@ -136,6 +134,24 @@ public final class LogFuzz {
         directory.checkpoint();
         disk.kill();
         return disk;
+    }
+
+    /** Every third batch is in Kafka's encoding. */
+    private static ByteBuffer entry(int batch) {
+        if (batch % 3 == 0) {
+            ByteBuffer kafka = MemoryRecords.withIdempotentRecords(
+                            Compression.NONE,
+                            batch % 4,
+                            (short) 0,
+                            batch / 4,
+                            new SimpleRecord(1_000 + batch, new byte[20]))
+                    .buffer();
+            return KafkaBatch.wrap(kafka, kafka.remaining() - KafkaBatch.HEADER_BYTES);
+        }
+        return new RecordBatchBuilder(Codec.NONE, 0)
+                .producer(batch % 4, 0, batch / 4)
+                .add(1_000 + batch, null, new byte[20])
+                .build();
     }
 
     private static List<String> files(SimulatedDisk disk, String folder) {

@@ -8,8 +8,15 @@ import java.util.Map;
 
 /** Writes a target's seeds where Jazzer looks for inputs: from nothing it finds no batch, let alone a log. */
 final class SeedFiles {
-    private static final Map<String, List<byte[]>> SEEDS =
-            Map.of("batch", BatchFuzz.seeds(), "log", LogFuzz.seeds(), "metadata", MetadataFuzz.seeds());
+    private static final Map<String, List<byte[]>> SEEDS = Map.of(
+            "batch",
+            BatchFuzz.seeds(),
+            "kafka",
+            KafkaFuzz.seeds(),
+            "log",
+            LogFuzz.seeds(),
+            "metadata",
+            MetadataFuzz.seeds());
 
     private SeedFiles() {}
 
