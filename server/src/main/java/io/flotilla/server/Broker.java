@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.StreamLimits;
 import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.metadata.WatchManager;
@@ -148,6 +149,11 @@ public final class Broker {
     /** For callers that are not gRPC services. */
     public GroupApi groupApi() {
         return services.groups;
+    }
+
+    /** For callers that are not gRPC services. */
+    public DataPath clientPath() {
+        return services.clientPath;
     }
 
     public BrokerLifecycle lifecycle() {

@@ -202,6 +202,11 @@ public final class FetchConverter {
 
     /** The complete batches. */
     public MemoryRecords records() {
-        return MemoryRecords.readableRecords(batches.buffer().slice(0, sizeBytes));
+        return MemoryRecords.readableRecords(buffer());
+    }
+
+    /** The bytes of {@link #records}. */
+    public ByteBuffer buffer() {
+        return batches.buffer().slice(0, sizeBytes);
     }
 }

@@ -11,6 +11,7 @@ import io.flotilla.client.internal.rpc.GrpcGroupTransport;
 import io.flotilla.client.internal.rpc.GrpcProduceTransport;
 import io.flotilla.client.internal.rpc.GrpcWatchTransport;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.sim.rpc.InterceptedChannels;
 import io.flotilla.sim.rpc.Wire;
 import io.flotilla.sim.world.OsProcess;
 import java.util.List;
@@ -48,6 +49,16 @@ public final class ClientRunWiring {
 
     public FetchTransport fetches() {
         return new GrpcFetchTransport(channels, thread);
+    }
+
+    /** Produces batches that the broker stores in Kafka's encoding. */
+    ProduceTransport kafkaProduces() {
+        return new GrpcProduceTransport(InterceptedChannels.kafkaProduces(channels), thread);
+    }
+
+    /** Fetches as a client that reads only the protobuf encoding. */
+    FetchTransport protobufFetches() {
+        return new GrpcFetchTransport(InterceptedChannels.protobufFetches(channels), thread);
     }
 
     public GroupTransport groups() {

@@ -43,9 +43,11 @@ public final class Reader {
     private final OffsetLookup lookup;
     private final TopicNames topics = new TopicNames();
     private final Map<String, Position> positions = new TreeMap<>();
+    private final boolean protobufOnly;
     private long generation;
     private long read;
     private long damaged;
+    private long kafkaBatches;
 
     /**
      * How far it was served a partition.
@@ -61,7 +63,8 @@ public final class Reader {
         this.process =
                 new OsProcess(load.world(), host, new Delays(load.world().random("client delays" + host)), () -> 0);
         this.client = new ClientRunWiring(process, load.wire(), load.bootstrap(), random, this::advance);
-        FetchTransport transport = client.fetches();
+        this.protobufOnly = load.world().random("encoding" + host).nextInt(3) == 0;
+        FetchTransport transport = protobufOnly ? client.protobufFetches() : client.fetches();
         this.lookup = new OffsetLookup(client.metadata(), transport, ClientRunWiring.RETRIES, random);
         this.fetcher = new Fetcher(
                 new FetchSettings(
@@ -87,6 +90,11 @@ public final class Reader {
     /** Answers with a batch that does not match its checksum. */
     public long damaged() {
         return damaged;
+    }
+
+    /** Batches that it was served in Kafka's encoding. */
+    public long kafkaBatches() {
+        return kafkaBatches;
     }
 
     private long advance(long nowNanos) {
@@ -133,6 +141,13 @@ public final class Reader {
     private void take(PartitionId partition, FetchEvent.Region region) {
         int server = topics.leader(region.partition());
         for (BatchView batch : BatchRegion.of(region.batches())) {
+            if (batch.isKafkaEncoded()) {
+                kafkaBatches++;
+                if (protobufOnly) {
+                    throw new IllegalStateException(
+                            "node " + server + " did not convert " + batch + " of " + partition);
+                }
+            }
             RecordReader records = RecordReader.of(batch);
             while (records.next()) {
                 read++;

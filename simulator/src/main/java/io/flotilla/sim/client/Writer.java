@@ -6,6 +6,7 @@ import io.flotilla.client.internal.batch.PartitionChoice;
 import io.flotilla.client.internal.batch.PartitionChooser;
 import io.flotilla.client.internal.batch.PendingRecord;
 import io.flotilla.client.internal.batch.ProduceAnswer;
+import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.batch.ProducerSettings;
 import io.flotilla.client.internal.batch.Sender;
 import io.flotilla.client.internal.routing.PartitionName;
@@ -72,8 +73,9 @@ public final class Writer {
         ProducerSettings settings = settings();
         PartitionChooser.Factory choosers =
                 PartitionChoice.KEYS_BY_LOAD.factory(settings.batching().batchBytes(), random);
-        this.sender =
-                new Sender(settings, new Sender.Ports(inbox, client.metadata(), client.produces(), choosers, random));
+        boolean kafka = load.world().random("encoding" + host).nextBoolean();
+        ProduceTransport transport = kafka ? client.kafkaProduces() : client.produces();
+        this.sender = new Sender(settings, new Sender.Ports(inbox, client.metadata(), transport, choosers, random));
         process.at(random.nextInt(1_000) * World.MS, this::write);
     }
 

@@ -35,6 +35,7 @@ import io.flotilla.server.BrokerContext;
 import io.flotilla.server.BrokerPorts;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.security.NodeSecurity;
+import io.flotilla.sim.rpc.KafkaProduceService;
 import io.flotilla.sim.rpc.StreamMemory;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.TaskThread;
@@ -171,6 +172,7 @@ public final class NodeRunWiring {
         around.network().wire().listen(Node.internalEndpoint(node.id()), process, internal);
         List<ServerServiceDefinition> client = new ArrayList<>(streamMemory.intercept(made.clientServices()));
         client.add(around.network().wire().apiCalls().serve(made.groupApi()));
+        client.add(KafkaProduceService.definition(made.clientPath()));
         around.network().wire().listen(Node.clientEndpoint(node.id()), process, client);
         scheduleMaintenance(made, context.clock());
         made.start();

@@ -103,6 +103,10 @@ final class Clients {
         return readers.stream().mapToLong(Reader::damaged).sum();
     }
 
+    long kafkaBatchesRead() {
+        return readers.stream().mapToLong(Reader::kafkaBatches).sum();
+    }
+
     /** Records that were given up. */
     long failed() {
         return writers.stream().mapToLong(Writer::failed).sum();

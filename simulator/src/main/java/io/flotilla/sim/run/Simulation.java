@@ -192,6 +192,7 @@ public final class Simulation {
         counts.set(
                 "logs compacted",
                 cluster.machines().stream().mapToLong(Node::cleanings).sum());
+        counts.set("batches read in Kafka's encoding", clients.kafkaBatchesRead());
         counts.set("answers with a damaged batch", clients.damaged());
         judge.ifPresent(each -> {
             counts.set("groups: records committed", each.lines());

@@ -2,6 +2,7 @@ package io.flotilla.sim.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +29,12 @@ class SimulationTest {
         Outcome outcome = outcome(seed);
         assertThat(outcome.failure()).as("seed %d", seed).isEmpty();
         assertThat(outcome.isTelling()).as("%s", outcome).isTrue();
+    }
+
+    @Test
+    void readersMeetKafkaEncodedBatches() {
+        assertThat(List.of(outcome(1), outcome(2), outcome(3)))
+                .anyMatch(outcome -> outcome.counts().get("batches read in Kafka's encoding") > 0);
     }
 
     @Test
