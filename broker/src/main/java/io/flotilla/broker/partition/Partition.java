@@ -9,6 +9,7 @@ import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.directory.PausedLog;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogCorruption;
+import io.flotilla.broker.partition.context.CommittedLogPublisher;
 import io.flotilla.broker.partition.context.PartitionConfig;
 import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.context.PartitionStatus;
@@ -123,6 +124,11 @@ public final class Partition implements FollowerPartition {
     /** A snapshot taken at the end of a recent loop iteration. */
     public PartitionStatus status() {
         return status;
+    }
+
+    /** For fetches that bypass the loop. */
+    public CommittedLogPublisher publisher() {
+        return context.publisher();
     }
 
     /** The current log, which a move to another directory replaces. Only the loop may modify it. */
@@ -274,6 +280,7 @@ public final class Partition implements FollowerPartition {
         syncs.end();
         role = new InactiveReplica(next, role.leaderEpoch(), role.highWatermark(), () -> error);
         status = role.status();
+        publishCommittedLog();
     }
 
     private boolean isTerminated() {
@@ -472,6 +479,15 @@ public final class Partition implements FollowerPartition {
         } catch (CorruptLogException found) {
             onCorruption(found.corruption());
         }
+        publishCommittedLog();
+    }
+
+    private void publishCommittedLog() {
+        if (role instanceof LeaderReplica && activePause == null) {
+            publisher().publish(log().view(), role.highWatermark(), role.leaderEpoch());
+        } else {
+            publisher().withdraw();
+        }
     }
 
     /**
@@ -551,6 +567,7 @@ public final class Partition implements FollowerPartition {
             pausedAtNanos = context.nowNanos();
             // Straight to the loop: execute() would defer the task that ends the pause.
             activePause = new LogPause(PausedLog.of(log()), end -> loop.execute(() -> resume(end)));
+            publishCommittedLog();
             context.keepTicking();
             onPaused.accept(activePause);
         }
@@ -617,6 +634,8 @@ public final class Partition implements FollowerPartition {
         if (log().highWatermark() != role.highWatermark()) {
             log().updateHighWatermark(role.highWatermark());
         }
+        publishCommittedLog();
+        publisher().notifyWatchers();
     }
 
     private final class LoopCallbacks implements LoopMember {

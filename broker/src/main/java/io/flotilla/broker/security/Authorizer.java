@@ -77,6 +77,13 @@ public final class Authorizer {
         }
     }
 
+    /** The ACLs that decide this principal's requests. A decision holds while this returns the same instance. */
+    public AclsImage aclsFor(String principal) {
+        return isUnrestricted(principal)
+                ? AclsImage.EMPTY
+                : metadata.get().map(image -> image.security().acls()).orElse(AclsImage.EMPTY);
+    }
+
     /** For filtering a listing; audits nothing. */
     public boolean allows(CallContext caller, AclOperation operation, Resource resource) {
         return isUnrestricted(caller.principal())

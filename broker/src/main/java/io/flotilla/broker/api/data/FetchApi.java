@@ -5,6 +5,7 @@ import static io.flotilla.model.security.AclOperation.READ;
 import io.flotilla.broker.api.TopicReference;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.Cancellation;
+import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.partition.request.FetchParams;
 import io.flotilla.broker.partition.request.FetchResult;
 import io.flotilla.broker.partition.request.ResultCallback;
@@ -13,6 +14,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.proto.v1.FetchRequest;
+import java.util.Objects;
 
 /**
  * Validates fetch requests and submits them to their partitions. One instance per stream or connection, called by one
@@ -38,6 +40,12 @@ public final class FetchApi {
     public interface Callback extends ResultCallback<FetchResult> {
         /** The partition has the fetch. May be called after the result. */
         void onSubmitted(Cancellation cancellation);
+    }
+
+    /** Receives one call for each poll, and must close the records. */
+    public interface PollCallback extends ResultCallback<FetchResult> {
+        /** The partition has records, which the caller gets from {@link CommittedLog#read} where it may block. */
+        void onReadable(CommittedLog log, FetchParams params);
     }
 
     public FetchApi(DataPath path) {
@@ -73,6 +81,51 @@ public final class FetchApi {
         } catch (FlotillaException e) {
             callback.onFailure(e.error());
         }
+    }
+
+    /**
+     * Finds what one partition has now, and starts the watch for its next change. Unless the fetch fails or the
+     * partition is still being created, the callback runs before this returns and the partition's loop is not involved.
+     */
+    public void poll(PollParams poll, CallContext caller, long nowNanos, PartitionWatch watch, PollCallback callback) {
+        int maxBytes = Math.min(poll.maxBytes(), settings.fetchBytesMax());
+        var params = new FetchParams(poll.leaderEpoch(), poll.offset(), maxBytes, 1, nowNanos, Integer.MAX_VALUE);
+        ResultCallback<Partition> found = new FunctionCallback<>(
+                partition -> {
+                    watch.start(partition.publisher());
+                    poll(partition, params, poll.onLoop(), callback);
+                },
+                callback::onFailure);
+        try {
+            lookup.find(
+                    poll.topic(),
+                    poll.partition(),
+                    nowNanos + NEW_PARTITION_WAIT_NANOS,
+                    path.authorize(caller, READ, poll.topic(), found));
+        } catch (FlotillaException e) {
+            callback.onFailure(e.error());
+        }
+    }
+
+    private void poll(Partition partition, FetchParams params, boolean onLoop, PollCallback callback) {
+        CommittedLog log = onLoop ? null : partition.publisher().current();
+        if (log == null || !log.covers(params) || !isLatestEpoch(partition, log)) {
+            partition.fetch(params, callback);
+        } else if (params.offset() < log.highWatermark()) {
+            callback.onReadable(log, params);
+        } else {
+            callback.onResult(Objects.requireNonNull(log.read(params)));
+        }
+    }
+
+    /** A loop that a stalled disk blocks does not withdraw its log when another broker becomes the leader. */
+    private boolean isLatestEpoch(Partition partition, CommittedLog log) {
+        return path.partitions()
+                .image()
+                .topics()
+                .partition(partition.id())
+                .filter(state -> state.leaderEpoch() == log.leaderEpoch())
+                .isPresent();
     }
 
     /** A long poll must not return records that were written after its ACL was revoked. */

@@ -93,6 +93,21 @@ public final class LogView {
         }
     }
 
+    /**
+     * Whether {@link #read} from this offset, which must be in the log, should not wait for the disk: it finds the
+     * index in memory, and the batch headers in a range that was appended or verified recently. Does no I/O.
+     */
+    public boolean isCached(long fromOffset, int maxBytes, long nowNanos) {
+        int i = segmentAt(fromOffset);
+        var segment = segments[i];
+        if (!segment.hasIndexInMemory()) {
+            return false;
+        }
+        int from = segment.index().positionAtOrBelow(fromOffset - segment.baseOffset());
+        int to = (int) Math.min(bytesOf(i), (long) from + maxBytes);
+        return segment.verified().covers(current.verificationEpoch(), from, to, nowNanos);
+    }
+
     private LogSlice readSegment(int i, long fromOffset, int maxBytes, long upper) {
         var segment = segments[i];
         int size = bytesOf(i);

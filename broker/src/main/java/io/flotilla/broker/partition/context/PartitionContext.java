@@ -34,6 +34,7 @@ public final class PartitionContext {
     private final PartitionErrors errors;
     private final RejectedProducers rejectedProducers;
     private final LongConsumer corruptionCheck;
+    private final CommittedLogPublisher publisher = new CommittedLogPublisher();
     private PartitionTopicConfig topicConfig;
 
     /**
@@ -108,6 +109,11 @@ public final class PartitionContext {
     /** Any thread. */
     public RejectedProducers rejectedProducers() {
         return rejectedProducers;
+    }
+
+    /** Any thread. */
+    public CommittedLogPublisher publisher() {
+        return publisher;
     }
 
     public PartitionTopicConfig topicConfig() {

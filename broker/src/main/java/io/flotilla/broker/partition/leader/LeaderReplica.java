@@ -588,6 +588,8 @@ public final class LeaderReplica implements ReplicaRole {
     @Override
     public void afterIteration(long nowNanos) {
         state.onOwnReported(context.reportedOffset(), nowNanos);
+        // Before the acknowledgements, so that a fetch that follows one finds its records.
+        context.publisher().publish(context.log().view(), state.highWatermark(), state.leaderEpoch());
         acks.complete(state.ownReported(), state.highWatermark());
         fetches.onHighWatermark(state.highWatermark(), state.leaderEpoch());
         endQueries.completeConfirmed(state);
