@@ -5,6 +5,7 @@ import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.loop.PartitionLoop;
 import io.flotilla.broker.replica.LogManager;
+import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.KafkaConfig;
@@ -12,6 +13,7 @@ import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.http.Health;
 import io.flotilla.server.http.api.Backend;
 import io.flotilla.server.metrics.ClockMetrics;
+import io.flotilla.server.metrics.FetchSessionMetrics;
 import io.flotilla.server.metrics.GroupLagMetrics;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.ReplicaMetrics;
@@ -42,6 +44,7 @@ final class BrokerRole implements AutoCloseable {
     private static final int KAFKA_CONVERTERS = Math.min(4, Runtime.getRuntime().availableProcessors());
 
     private final BrokerContext base;
+    private final FetchSessionCache fetchSessions;
     private final LogDirectories directories;
     private final Recovery recovery;
     private final NodeThreads threads;
@@ -99,6 +102,10 @@ final class BrokerRole implements AutoCloseable {
         this.recovery = recovery;
         this.threads = threads;
         NodeConfig config = base.config;
+        this.fetchSessions = new FetchSessionCache(
+                config.kafka().fetchSessionSlots(),
+                FetchSessionCache.partitionsFor(base.budget.limitBytes()),
+                base.clock);
         this.broker = new Broker(
                 base,
                 recovery.logs(),
@@ -160,6 +167,7 @@ final class BrokerRole implements AutoCloseable {
                 base.ports.messages(),
                 base.security.clients(),
                 threads.onDemand("kafka-converter", KAFKA_CONVERTERS),
+                fetchSessions,
                 new ThrottledWarning(KafkaContext.class, base.clock));
     }
 
@@ -188,6 +196,7 @@ final class BrokerRole implements AutoCloseable {
         return List.of(
                 base.traffic,
                 network.metrics(broker.watch),
+                new FetchSessionMetrics(fetchSessions),
                 new ReplicaMetrics(base.config.nodeId(), base.image, base.registry, broker.engine::queued),
                 directories.metrics(),
                 new ClockMetrics(base.clock),

@@ -1,6 +1,5 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.proto.v1.TopicRef;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -13,7 +12,7 @@ import java.util.Map;
 final class FetchRotation {
     private static final int PARTITIONS_MAX = 10_000;
 
-    private final Map<Map.Entry<TopicRef, Integer>, Long> lastServed = new HashMap<>();
+    private final Map<SessionPartition.Key, Long> lastServed = new HashMap<>();
     private long turn;
 
     List<FetchedPartition> leastRecentlyServedFirst(List<FetchedPartition> partitions) {

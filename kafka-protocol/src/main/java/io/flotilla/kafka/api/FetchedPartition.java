@@ -1,16 +1,13 @@
 package io.flotilla.kafka.api;
 
+import io.flotilla.broker.api.data.PollParams;
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.partition.request.FetchResult;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.record.SliceReader;
 import io.flotilla.kafka.record.StoredRecords;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.proto.v1.FetchRequest;
-import io.flotilla.proto.v1.TopicRef;
-import java.util.Map;
 import java.util.Objects;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -22,12 +19,14 @@ final class FetchedPartition {
     /** Stored batches are about 100 bytes larger than those that are sent, so a slice may exceed the limit by this. */
     private static final int FRAMING_BYTES = 4 << 10;
 
+    final SessionPartition wanted;
     final PartitionData response;
 
-    private final Map.Entry<TopicRef, Integer> key;
-    private final FetchRequest.Builder request;
     private final int bytesMax;
     private final short version;
+
+    /** The client's, unless {@link #skipEmptyBatches} has advanced it. */
+    private long fetchOffset;
 
     /** Open between {@link #onResult} and {@link #release}. */
     private @Nullable LogSlice slice;
@@ -41,41 +40,24 @@ final class FetchedPartition {
     /** The batches that were read have no records, and more batches follow. */
     private boolean onlyEmptyBatches;
 
-    FetchedPartition(TopicRef topic, FetchPartition partition, short version) {
-        this.key = Map.entry(topic, partition.partition());
+    FetchedPartition(SessionPartition wanted, short version) {
+        this.wanted = wanted;
         this.version = version;
-        this.bytesMax = Math.max(1, partition.partitionMaxBytes());
-        this.request = FetchRequest.newBuilder()
-                .setTopic(topic)
-                .setPartition(partition.partition())
-                .setOffset(partition.fetchOffset() < 0 ? Long.MAX_VALUE : partition.fetchOffset()) // out of range
-                .setAcceptKafkaEncoding(true)
-                .setMaxMessageBytes(Integer.MAX_VALUE);
-        if (partition.currentLeaderEpoch() >= 0) {
-            request.setLeaderEpoch(partition.currentLeaderEpoch());
-        }
+        this.bytesMax = wanted.maxBytes;
+        this.fetchOffset = wanted.fetchOffset;
         this.response =
-                new PartitionData().setPartitionIndex(partition.partition()).setHighWatermark(-1);
+                new PartitionData().setPartitionIndex(wanted.key.partition()).setHighWatermark(-1);
     }
 
-    Map.Entry<TopicRef, Integer> key() {
-        return key;
+    SessionPartition.Key key() {
+        return wanted.key;
     }
 
     /** Forgets the last result, and asks for what is available now. */
-    FetchRequest poll(int shareBytes) {
+    PollParams poll(int shareBytes, boolean onLoop) {
         StoredRecords.release(response.setErrorCode(Errors.NONE.code()));
-        return request.setMaxBytes((int) Math.min((long) bytesMax + FRAMING_BYTES, shareBytes))
-                .build();
-    }
-
-    /** Waits for a batch beyond those that were available. */
-    FetchRequest await(int waitMs) {
-        return request.clone()
-                .setOffset(nextOffset)
-                .setMaxBytes(1)
-                .setMaxWaitMs(waitMs)
-                .build();
+        int maxBytes = (int) Math.min((long) bytesMax + FRAMING_BYTES, shareBytes);
+        return new PollParams(key().topic(), key().partition(), wanted.leaderEpoch, fetchOffset, maxBytes, onLoop);
     }
 
     void onResult(FetchResult result) {
@@ -144,7 +126,7 @@ final class FetchedPartition {
             return false;
         }
         onlyEmptyBatches = false;
-        request.setOffset(nextOffset);
+        fetchOffset = nextOffset;
         return true;
     }
 

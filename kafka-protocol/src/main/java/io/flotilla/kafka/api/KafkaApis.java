@@ -69,7 +69,7 @@ public final class KafkaApis {
                 yield produce.handle(request, caller);
             }
             case FETCH ->
-                PendingResponse.of(new PendingFetch(context, fetch, rotation, reader, loop, request, caller).start());
+                PendingResponse.of(PendingFetch.start(context, fetch, rotation, reader, loop, request, caller));
             case LIST_OFFSETS -> PendingResponse.of(new LogOffsetsHandler(context).listOffsets(request, caller));
             case OFFSET_FOR_LEADER_EPOCH ->
                 PendingResponse.of(new LogOffsetsHandler(context).epochEnds(request, caller));

@@ -37,6 +37,7 @@ public record KafkaContext(
         MessagePool messages,
         ClientSecurity security,
         Executor converters,
+        FetchSessionCache fetchSessions,
         ThrottledWarning warning) {
     private static final int WARNING_CHARS_MAX = 700;
 

@@ -1,7 +1,9 @@
 package io.flotilla.kafka.api;
 
+import io.flotilla.broker.api.TopicReference;
 import io.flotilla.broker.api.data.FetchApi;
-import io.flotilla.broker.partition.request.Cancellation;
+import io.flotilla.broker.partition.request.CommittedLog;
+import io.flotilla.broker.partition.request.FetchParams;
 import io.flotilla.broker.partition.request.FetchResult;
 import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.kafka.protocol.InvalidFrameException;
@@ -11,34 +13,35 @@ import io.flotilla.kafka.record.StoredRecords;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.QuotaKey;
-import io.flotilla.proto.v1.TopicRef;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
-import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
-import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One fetch request. A native fetch covers one partition, so this polls them all without waiting. If they have less
- * than {@code min_bytes}, it waits on all of them until one grows, then polls again. Confined to the connection's event
- * loop, except for reads that may block.
+ * One fetch request. It polls the active partitions of its session. If they have less than {@code min_bytes}, it waits
+ * until a partition changes, then polls again. One thread at a time runs it: the connection's event loop, or a reader
+ * from the first read that may block.
  */
 final class PendingFetch {
     private static final short TOPIC_ID_VERSION = 13;
     private static final long MEMORY_RETRY_MS = 50;
+
+    /** No watch reports new metadata or the loss of the controller, so a long wait checks for them this often. */
+    private static final long RECHECK_MS = 1_000;
 
     private final KafkaContext context;
     private final FetchApi api;
@@ -48,22 +51,33 @@ final class PendingFetch {
     private final FetchRequestData body;
     private final short version;
     private final CallContext caller;
+    private final FetchSession session;
     private final long arrivedNanos;
+
+    /** Those of the session's active partitions, in its order. */
     private final List<FetchedPartition> partitions = new ArrayList<>();
+
     private final FetchResponseData response = new FetchResponseData();
     private final CompletableFuture<FetchResponseData> result = new CompletableFuture<>();
 
     /** Completed to end the current wait. */
     private volatile CompletableFuture<@Nullable Void> wakeUp = new CompletableFuture<>();
 
-    PendingFetch(
+    /** Whether the current step runs on a reader, where it may block. */
+    private boolean onReader;
+
+    /** A read from a published log failed, so the next poll goes through the partitions' loops. */
+    private boolean readFailed;
+
+    private PendingFetch(
             KafkaContext context,
             FetchApi api,
             FetchRotation rotation,
             FetchReader reader,
             ScheduledExecutorService loop,
             KafkaRequest request,
-            CallContext caller) {
+            CallContext caller,
+            FetchSession session) {
         this.context = context;
         this.api = api;
         this.rotation = rotation;
@@ -72,35 +86,34 @@ final class PendingFetch {
         this.body = request.body(FetchRequestData.class);
         this.version = request.version();
         this.caller = caller;
+        this.session = session;
         this.arrivedNanos = context.nowNanos();
     }
 
-    /** Cancel the result to stop waiting. Its session id is 0, which declines incremental fetching. */
-    CompletableFuture<FetchResponseData> start() {
+    /** Called on the connection's event loop. Cancel the result to stop waiting, which closes the session. */
+    static CompletableFuture<FetchResponseData> start(
+            KafkaContext context,
+            FetchApi api,
+            FetchRotation rotation,
+            FetchReader reader,
+            ScheduledExecutorService loop,
+            KafkaRequest request,
+            CallContext caller) {
+        FetchRequestData body = request.body(FetchRequestData.class);
         if (body.replicaId() >= 0 || body.replicaState().replicaId() >= 0) {
             throw new InvalidFrameException("Kafka brokers cannot replicate from Flotilla");
         }
-        if (body.sessionEpoch() > 0) {
-            return CompletableFuture.completedFuture(response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
+        FetchSessionCache.Opened opened =
+                context.fetchSessions().open(body, request.version() >= TOPIC_ID_VERSION, caller.principal());
+        FetchSession session = opened.session();
+        if (session == null) {
+            return CompletableFuture.completedFuture(
+                    new FetchResponseData().setErrorCode(opened.error().code()));
         }
-        Set<Map.Entry<TopicRef, Integer>> seen = new HashSet<>();
-        for (FetchTopic topic : body.topics()) {
-            var results = new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
-            response.responses().add(results);
-            TopicRef reference = version >= TOPIC_ID_VERSION
-                    ? TopicIds.reference(topic.topicId())
-                    : TopicRef.newBuilder().setName(topic.topic()).build();
-            for (FetchPartition wanted : topic.partitions()) {
-                var partition = new FetchedPartition(reference, wanted, version);
-                if (seen.add(partition.key())) {
-                    results.partitions().add(partition.response);
-                    partitions.add(partition);
-                }
-            }
-        }
-        var unused = result.whenComplete((done, failure) -> wakeUp.complete(null));
-        poll();
-        return result;
+        var fetch = new PendingFetch(context, api, rotation, reader, loop, request, caller, session);
+        var unused = fetch.result.whenComplete((done, failure) -> fetch.wakeUp.complete(null));
+        fetch.run(fetch::poll);
+        return fetch.result;
     }
 
     /** One second of the quota, so that a response causes only a short pause. */
@@ -122,19 +135,30 @@ final class PendingFetch {
 
     private void poll(int bytesMax, int partitionBytesMax) {
         if (result.isDone()) {
+            abort();
             return;
         }
-        var remaining = new AtomicInteger(partitions.size() + 1);
-        Runnable onPolled = () -> {
-            if (remaining.decrementAndGet() == 0) {
-                continueOn(loop, () -> onPolled(bytesMax, partitionBytesMax));
-            }
-        };
-        long nowNanos = context.nowNanos();
-        for (FetchedPartition partition : partitions) {
-            api.fetch(partition.poll(partitionBytesMax), caller, nowNanos, new Poll(partition, onPolled));
+        boolean mayBeIsolated = context.apis().isolation().isControllerSilent();
+        if (mayBeIsolated) {
+            session.activateAll();
         }
-        onPolled.run();
+        session.revalidate(context.image().revision(), context.authorizer().aclsFor(caller.principal()), caller.host());
+        var round = new Round(() -> onPolled(bytesMax, partitionBytesMax));
+        boolean onLoop = mayBeIsolated || readFailed;
+        readFailed = false;
+        long nowNanos = context.nowNanos();
+        partitions.clear();
+        for (SessionPartition wanted : session.activePartitions()) {
+            FetchedPartition partition =
+                    wanted.fetched == null ? new FetchedPartition(wanted, version) : wanted.fetched;
+            wanted.fetched = partition;
+            partitions.add(partition);
+            if (!wanted.idle) {
+                Poll poll = round.add(partition);
+                api.poll(partition.poll(partitionBytesMax, onLoop), caller, nowNanos, wanted.watch, poll);
+            }
+        }
+        round.onSubmitted();
     }
 
     private void onPolled(int bytesMax, int partitionBytesMax) {
@@ -142,16 +166,16 @@ final class PendingFetch {
                 partitions.stream().mapToLong(FetchedPartition::availableBytes).sum();
         long waitMs = body.maxWaitMs() - TimeUnit.NANOSECONDS.toMillis(context.nowNanos() - arrivedNanos);
         if (result.isDone()) {
-            release();
+            abort();
         } else if (context.security().quotas().delayNanos(caller, QuotaKey.Type.CONSUMER_BYTE_RATE) > 0) {
             release(); // muting alone would not slow a client that reconnects
-            respond();
+            respondThrottled();
         } else if (waitMs > 0
                 && availableBytes < Math.min(body.minBytes(), bytesMax)
-                && !partitions.isEmpty()
+                && session.size() > 0
                 && partitions.stream().noneMatch(FetchedPartition::isComplete)) {
             release();
-            await((int) waitMs);
+            await(Math.min(waitMs, RECHECK_MS));
         } else if (availableBytes == 0) {
             release();
             respond();
@@ -176,14 +200,10 @@ final class PendingFetch {
         } else if (context.budget().makeRoom(expectedBytes(bytesMax))) {
             boolean shared = isCapped(bytesMax);
             List<FetchedPartition> ordered = shared ? rotation.leastRecentlyServedFirst(ready) : ready;
-            continueOn(context.data().readers(), () -> {
-                int read = reader.read(request, ordered, bytesMax, shared);
-                continueOn(loop, () -> onRead(read));
-            });
+            continueOnReader(() -> onRead(reader.read(request, ordered, bytesMax, shared)));
         } else {
             release();
-            var unused =
-                    loop.schedule(() -> continueOn(Runnable::run, this::poll), MEMORY_RETRY_MS, TimeUnit.MILLISECONDS);
+            var unused = loop.schedule(() -> continueOn(loop, this::poll), MEMORY_RETRY_MS, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -214,28 +234,34 @@ final class PendingFetch {
         return partitions.stream().mapToInt(FetchedPartition::availableBytes).reduce(bytesMax, Math::max);
     }
 
-    private void await(int waitMs) {
+    private void await(long waitMs) {
         CompletableFuture<@Nullable Void> current = new CompletableFuture<>();
+        Runnable wake = () -> current.complete(null);
         wakeUp = current;
-        long nowNanos = context.nowNanos();
-        for (FetchedPartition partition : partitions) {
-            api.fetch(partition.await(waitMs), caller, nowNanos, new Wait(current));
-        }
-        var unused = current.thenRun(() -> continueOn(loop, this::poll));
+        Future<?> timer = loop.schedule(wake, waitMs, TimeUnit.MILLISECONDS);
+        session.awaitChange(wake);
         if (result.isDone()) {
-            current.complete(null);
+            wake.run();
         }
+        var unused = current.thenRun(() -> continueOn(loop, () -> {
+            timer.cancel(false);
+            poll();
+        }));
     }
 
-    /** On the event loop, like cancellation, so that the records cannot be lost between the two. */
+    /** Responds on the event loop, like cancellation, so that the records cannot be lost between the two. */
     private void onRead(int bytes) {
+        if (onReader) {
+            continueOn(loop, () -> onRead(bytes));
+            return;
+        }
         release();
         boolean skipped = false;
         for (FetchedPartition partition : partitions) {
             skipped |= partition.skipEmptyBatches();
         }
         if (result.isDone() || skipped) {
-            StoredRecords.release(response);
+            dropRecords();
             continueOn(loop, this::poll);
         } else {
             context.data().events().onSent(bytes);
@@ -243,7 +269,44 @@ final class PendingFetch {
         }
     }
 
+    /** As in Kafka, a throttled response creates no session and reports nothing of an existing one. */
+    private void respondThrottled() {
+        if (session.id == 0) {
+            addPartitions();
+        }
+        complete();
+    }
+
     private void respond() {
+        addPartitions();
+        if (body.sessionEpoch() == FetchSessionCache.INITIAL_EPOCH && !result.isDone()) {
+            context.fetchSessions().add(session);
+        }
+        complete();
+    }
+
+    /** Consecutive partitions of a topic share its entry. */
+    private void addPartitions() {
+        boolean incremental = session.id != 0;
+        TopicReference topic = null;
+        List<PartitionData> results = new ArrayList<>();
+        for (FetchedPartition partition : partitions) {
+            boolean hasRecords = FetchResponse.recordsSize(partition.response) > 0;
+            if (session.onResponse(partition.wanted, partition.response, hasRecords, incremental)) {
+                if (!partition.key().topic().equals(topic)) {
+                    topic = partition.key().topic();
+                    var entry = new FetchableTopicResponse()
+                            .setTopic(topic.name())
+                            .setTopicId(topic.id().map(TopicIds::toUuid).orElse(Uuid.ZERO_UUID));
+                    response.responses().add(entry);
+                    results = entry.partitions();
+                }
+                results.add(partition.response);
+            }
+        }
+    }
+
+    private void complete() {
         partitions.stream()
                 .map(partition -> partition.response.currentLeader().leaderId())
                 .distinct()
@@ -255,68 +318,153 @@ final class PendingFetch {
                                 .setPort(broker.port())
                                 .setRack(broker.rack())));
         context.data().events().onFetched(context.nowNanos() - arrivedNanos);
+        response.setSessionId(session.id);
+        context.fetchSessions().release(session); // first: the client's next request needs it
         result.complete(response);
+    }
+
+    private void continueOnReader(Runnable step) {
+        if (onReader) {
+            step.run();
+        } else {
+            continueOn(context.data().readers(), step);
+        }
     }
 
     /** A step that fails, or that a stopped executor rejects, fails the request and closes its slices. */
     private void continueOn(Executor executor, Runnable step) {
+        onReader = executor != loop;
         try {
-            executor.execute(() -> {
-                try {
-                    step.run();
-                } catch (RuntimeException e) {
-                    fail(e);
-                }
-            });
+            executor.execute(() -> run(step));
         } catch (RejectedExecutionException e) {
             fail(e);
         }
     }
 
-    private void fail(RuntimeException cause) {
-        release();
-        if (result.completeExceptionally(cause) || result.isCancelled()) {
-            StoredRecords.release(response);
+    private void run(Runnable step) {
+        try {
+            step.run();
+        } catch (RuntimeException e) {
+            fail(e);
         }
+    }
+
+    private void fail(RuntimeException cause) {
+        if (result.isDone() && !result.isCancelled()) {
+            return; // the connection owns the records
+        }
+        abort();
+        result.completeExceptionally(cause);
+    }
+
+    private void abort() {
+        release();
+        dropRecords();
+        context.fetchSessions().discard(session);
+    }
+
+    private void dropRecords() {
+        partitions.forEach(partition -> StoredRecords.release(partition.response));
     }
 
     private void release() {
         partitions.forEach(FetchedPartition::release);
     }
 
-    private record Poll(FetchedPartition partition, Runnable onDone) implements FetchApi.Callback {
+    /** The polls of one pass over the partitions. The thread that finishes last continues the request. */
+    private final class Round {
+        private final List<Poll> polls = new ArrayList<>();
+        private final AtomicInteger unfinished = new AtomicInteger(1);
+        private final Runnable next;
+
+        Round(Runnable next) {
+            this.next = next;
+        }
+
+        Poll add(FetchedPartition partition) {
+            unfinished.incrementAndGet();
+            var poll = new Poll(this, partition);
+            polls.add(poll);
+            return poll;
+        }
+
+        void onSubmitted() {
+            if (unfinished.decrementAndGet() == 0) {
+                onFinished();
+            }
+        }
+
+        void onPolled() {
+            if (unfinished.decrementAndGet() == 0) {
+                continueOn(loop, this::onFinished);
+            }
+        }
+
+        private void onFinished() {
+            long nowNanos = context.nowNanos();
+            if (polls.stream().anyMatch(poll -> poll.mayBlock(nowNanos))) {
+                continueOnReader(this::read);
+            } else {
+                read();
+            }
+        }
+
+        private void read() {
+            if (polls.stream().allMatch(Poll::read)) {
+                next.run();
+            } else {
+                release();
+                readFailed = true;
+                poll();
+            }
+        }
+    }
+
+    private static final class Poll implements FetchApi.PollCallback {
+        private final Round round;
+        private final FetchedPartition partition;
+        private @Nullable CommittedLog log;
+        private @Nullable FetchParams params;
+
+        Poll(Round round, FetchedPartition partition) {
+            this.round = round;
+            this.partition = partition;
+        }
+
         @Override
-        public void onSubmitted(Cancellation cancellation) {}
+        public void onReadable(CommittedLog committed, FetchParams fetch) {
+            log = committed;
+            params = fetch;
+            round.onPolled();
+        }
 
         @Override
         public void onResult(FetchResult fetched) {
             partition.onResult(fetched);
-            onDone.run();
+            partition.wanted.idle = partition.wanted.fetchOffset >= fetched.highWatermark();
+            round.onPolled();
         }
 
         @Override
         public void onFailure(FlotillaError error) {
             partition.onFailure(error);
-            onDone.run();
-        }
-    }
-
-    /** Any result ends the wait on all partitions. The next poll finds it again. */
-    private record Wait(CompletableFuture<@Nullable Void> wakeUp) implements FetchApi.Callback {
-        @Override
-        public void onSubmitted(Cancellation cancellation) {
-            var unused = wakeUp.thenRun(cancellation::cancel);
+            round.onPolled();
         }
 
-        @Override
-        public void onResult(FetchResult fetched) {
-            fetched.records().close();
-            wakeUp.complete(null);
+        boolean mayBlock(long nowNanos) {
+            return log != null && params != null && !log.view().isCached(params.offset(), params.maxBytes(), nowNanos);
         }
 
-        @Override
-        public void onFailure(FlotillaError error) {
-            wakeUp.complete(null);
+        /** Finds the batches, if the partition is readable. Returns false if that failed. */
+        boolean read() {
+            if (log == null) {
+                return true;
+            }
+            FetchResult fetched = log.read(Objects.requireNonNull(params));
+            if (fetched != null) {
+                partition.onResult(fetched);
+            }
+            return fetched != null;
         }
     }
 }

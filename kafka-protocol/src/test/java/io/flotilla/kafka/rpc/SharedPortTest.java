@@ -9,6 +9,7 @@ import io.flotilla.broker.network.ClientTransport;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.network.ThrottledWarning;
+import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.model.time.SystemClock;
 import io.grpc.Server;
@@ -73,6 +74,7 @@ class SharedPortTest {
                 MessagePool.NONE,
                 ClientSecurity.none(new SystemClock()),
                 Runnable::run,
+                new FetchSessionCache(0, 0, clock),
                 new ThrottledWarning(KafkaContext.class, data.clock()));
         server = new ClientTransport(budget, 1 << 20, Runnable::run, clock)
                 .configure(

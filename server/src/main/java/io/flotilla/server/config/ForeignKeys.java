@@ -30,7 +30,7 @@ final class ForeignKeys {
             socket.listen.backlog.size socket.receive.buffer.bytes socket.send.buffer.bytes
             replica.socket.receive.buffer.bytes offsets.load.buffer.size log.cleaner.io.buffer.size
             log.cleaner.io.buffer.load.factor fetch.purgatory.purge.interval.requests
-            producer.purgatory.purge.interval.requests max.incremental.fetch.session.cache.slots""",
+            producer.purgatory.purge.interval.requests""",
             "the limit is fixed; see docs/limits.md",
             "socket.request.max.bytes fetch.max.bytes",
             "Flotilla's replication and quorum have their own timing and sizes",

@@ -10,11 +10,12 @@ import java.util.stream.Stream;
  *
  * @param recompressFetches whether consumers get each batch in its stored codec
  */
-public record KafkaConfig(boolean recompressFetches, boolean autoCreateTopics) {
+public record KafkaConfig(boolean recompressFetches, boolean autoCreateTopics, int fetchSessionSlots) {
     static KafkaConfig of(ServerProperties properties) {
         return new KafkaConfig(
                 properties.text(ServerKey.KAFKA_FETCH_COMPRESSION_TYPE).equals("producer"),
-                properties.flag(ServerKey.AUTO_CREATE_TOPICS_ENABLE));
+                properties.flag(ServerKey.AUTO_CREATE_TOPICS_ENABLE),
+                properties.number(ServerKey.MAX_INCREMENTAL_FETCH_SESSION_CACHE_SLOTS));
     }
 
     /** The type of each server key, for DescribeConfigs. */

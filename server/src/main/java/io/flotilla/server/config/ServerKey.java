@@ -175,6 +175,11 @@ public enum ServerKey {
             ValueCheck.oneOf("uncompressed", "producer"),
             "how Kafka consumers receive compressed batches; producer compresses them again with their codec, which"
                     + " saves bandwidth and costs CPU"),
+    MAX_INCREMENTAL_FETCH_SESSION_CACHE_SLOTS(
+            "max.incremental.fetch.session.cache.slots",
+            "1000",
+            ValueCheck.between(0, Integer.MAX_VALUE),
+            "maximum fetch sessions of Kafka consumers; without one, every fetch names all its partitions"),
     CONTROLLER_QUORUM_VOTERS(
             "controller.quorum.voters",
             "",

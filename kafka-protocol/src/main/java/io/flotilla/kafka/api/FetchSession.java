@@ -1,0 +1,199 @@
+package io.flotilla.kafka.api;
+
+import io.flotilla.broker.api.TopicReference;
+import io.flotilla.kafka.protocol.TopicIds;
+import io.flotilla.model.security.AclsImage;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchRequestData.ForgottenTopic;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The partitions that a client fetches (KIP-227). A request visits only the active ones. A partition leaves them once
+ * the client has been sent its high watermark and fetches from there, and returns when its watch reports a change, the
+ * client names it again, or the metadata changes.
+ *
+ * <p>A fetch without a session uses one that is never cached. Used by one request at a time, and closed by the
+ * {@link FetchSessionCache}.
+ */
+final class FetchSession {
+    /** No topic has a longer name. */
+    private static final int NAME_CHARS_MAX = 249;
+
+    private static final Comparator<SessionPartition> READ_ORDER =
+            Comparator.comparingLong(partition -> partition.position);
+
+    final String principal;
+    final boolean usesTopicIds;
+
+    /** Assigned by the cache; 0 before. */
+    int id;
+
+    private Map<SessionPartition.Key, SessionPartition> partitions = new HashMap<>();
+    private List<SessionPartition> active = new ArrayList<>();
+
+    /** Added to by the partitions' loops, once per poll of a partition at most. */
+    private final Queue<SessionPartition> changed = new ConcurrentLinkedQueue<>();
+
+    private volatile @Nullable Runnable waiter;
+    private long nextPosition;
+    private int peakSize;
+    private boolean hasInvalidName;
+
+    // What the idle partitions were resolved and authorized with.
+    private long revision;
+    private @Nullable AclsImage acls;
+    private String host = "";
+
+    FetchSession(String principal, boolean usesTopicIds) {
+        this.principal = principal;
+        this.usesTopicIds = usesTopicIds;
+    }
+
+    int size() {
+        return partitions.size();
+    }
+
+    /** False once the session has held a name whose length would break the cache's memory bound. */
+    boolean isCacheable() {
+        return !hasInvalidName;
+    }
+
+    /** Adds or updates the partitions that the request names. */
+    void add(FetchRequestData request) {
+        for (FetchTopic topic : request.topics()) {
+            TopicReference reference = reference(topic.topic(), topic.topicId());
+            hasInvalidName |= reference.name().length() > NAME_CHARS_MAX;
+            for (FetchPartition wanted : topic.partitions()) {
+                var key = new SessionPartition.Key(reference, wanted.partition());
+                SessionPartition partition = partitions.get(key);
+                if (partition == null) {
+                    partition = new SessionPartition(key, this::onChange);
+                    partition.position = nextPosition++;
+                    partitions.put(key, partition);
+                }
+                partition.update(wanted);
+                activate(partition);
+            }
+        }
+        peakSize = Math.max(peakSize, partitions.size());
+    }
+
+    /** Removes the request's forgotten partitions. */
+    void forget(FetchRequestData request) {
+        for (ForgottenTopic topic : request.forgottenTopicsData()) {
+            TopicReference reference = reference(topic.topic(), topic.topicId());
+            for (int index : topic.partitions()) {
+                SessionPartition partition = partitions.remove(new SessionPartition.Key(reference, index));
+                if (partition != null) {
+                    partition.watch.cancel();
+                    partition.active = false;
+                }
+            }
+        }
+        active.removeIf(partition -> !partition.active);
+        if (partitions.size() < peakSize / 4) { // a HashMap never shrinks
+            partitions = new HashMap<>(partitions);
+            peakSize = partitions.size();
+        }
+    }
+
+    private TopicReference reference(String name, Uuid topicId) {
+        return usesTopicIds
+                ? new TopicReference("", Optional.of(TopicIds.of(topicId)))
+                : new TopicReference(name, Optional.empty());
+    }
+
+    /** Activates all partitions, unless they were polled with the same metadata, ACLs and client address. */
+    void revalidate(long currentRevision, AclsImage currentAcls, String currentHost) {
+        @SuppressWarnings("ReferenceEquality") // images share what has not changed
+        boolean same = acls == currentAcls;
+        if (!same || revision != currentRevision || !host.equals(currentHost)) {
+            revision = currentRevision;
+            acls = currentAcls;
+            host = currentHost;
+            activateAll();
+        }
+    }
+
+    void activateAll() {
+        partitions.values().forEach(this::activate);
+    }
+
+    private void activate(SessionPartition partition) {
+        partition.idle = false;
+        if (!partition.active) {
+            partition.active = true;
+            active.add(partition);
+        }
+    }
+
+    /** The partitions that may have something to report, in the order in which to read them. */
+    List<SessionPartition> activePartitions() {
+        for (SessionPartition partition = changed.poll(); partition != null; partition = changed.poll()) {
+            if (partitions.get(partition.key) == partition) {
+                activate(partition);
+            }
+        }
+        active.sort(READ_ORDER);
+        return active;
+    }
+
+    /** Runs the task, on any thread and maybe repeatedly, once a partition has changed since the last poll. */
+    void awaitChange(Runnable task) {
+        waiter = task;
+        if (!changed.isEmpty()) {
+            task.run();
+        }
+    }
+
+    private void onChange(SessionPartition partition) {
+        changed.add(partition);
+        Runnable task = waiter;
+        if (task != null) {
+            task.run();
+        }
+    }
+
+    /**
+     * Records the result of an active partition as sent, and returns whether the response must include it. In an
+     * incremental response, a partition with records moves to the end, so that all take turns.
+     */
+    boolean onResponse(SessionPartition partition, PartitionData result, boolean hasRecords, boolean incremental) {
+        if (hasRecords && incremental) {
+            partition.position = nextPosition++;
+        }
+        partition.active = !partition.idle;
+        return partition.onResponse(result) || hasRecords || !incremental;
+    }
+
+    /** Drops what belongs to the request, and the partitions that {@link #onResponse} has deactivated. */
+    void endRequest() {
+        waiter = null;
+        List<SessionPartition> remaining = new ArrayList<>();
+        for (SessionPartition partition : active) {
+            partition.fetched = null;
+            if (partition.active) {
+                activate(partition);
+                remaining.add(partition);
+            }
+        }
+        active = remaining;
+    }
+
+    /** Cancels the watches. */
+    void close() {
+        partitions.values().forEach(partition -> partition.watch.cancel());
+    }
+}
