@@ -220,7 +220,8 @@ final class AssignedPartition {
         require(BatchCheck.prefix(batches, at, batches.limit(), batches.limit() - at));
         BatchView next = BatchView.at(batches, at);
         batch = next;
-        BatchDefect defect = checkCrcs ? BatchCheck.stored(batches, at, batches.limit()) : null;
+        boolean check = checkCrcs && !Objects.requireNonNull(region).checked();
+        BatchDefect defect = check ? BatchCheck.stored(batches, at, batches.limit()) : null;
         at = next.end();
         long corruptEnd = defect == null ? NOWHERE : endOfCorruptBatch(batches);
         if (corruptEnd != NOWHERE && corruptEnd <= position) {

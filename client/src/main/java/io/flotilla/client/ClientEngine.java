@@ -46,8 +46,8 @@ final class ClientEngine {
                 new GrpcWatchTransport(network.channels(), loop), config.bootstrap(), config.reconnects(), random);
     }
 
-    FetchTransport fetches() {
-        return new GrpcFetchTransport(network.channels(), loop);
+    FetchTransport fetches(boolean checkCrcs) {
+        return new GrpcFetchTransport(network.channels(), loop, checkCrcs);
     }
 
     /** With acks=0 a record is complete once gRPC has it, so it must not wait in a task of the event loop. */

@@ -44,7 +44,7 @@ final class ConsumerCore {
         this.engine = new ClientEngine("flotilla-consumer", config.client(), new Body());
         RandomGenerator random = ClientWiring.random();
         MetadataFollower metadata = engine.metadata(random);
-        FetchTransport transport = engine.fetches();
+        FetchTransport transport = engine.fetches(config.checkCrcs());
         this.lookup = new OffsetLookup(metadata, transport, config.client().retries(), random);
         this.fetcher = new Fetcher(config.settings(), new Fetcher.Ports(metadata, transport, buffer, lookup, random));
         this.polls = new PollDeadline(

@@ -41,7 +41,8 @@ class RecordSourceTest {
         for (int i = 0; i < 3; i++) {
             batch.add(i, null, new byte[] {1});
         }
-        return new FetchEvent.Region(partition, generation(partition), new TopicId(new UUID(1, 1)), batch.build(), 3);
+        return new FetchEvent.Region(
+                partition, generation(partition), new TopicId(new UUID(1, 1)), batch.build(), 3, false);
     }
 
     @Test

@@ -44,6 +44,7 @@ import org.slf4j.LoggerFactory;
 final class ClientNetwork implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClientNetwork.class);
     private static final long STALL_CHECK_MS = 250;
+    private static final long STREAM_CHECK_SECONDS = 5;
     private static final long HANDSHAKE_SECONDS = 30;
 
     /** Frees the connections of hosts that disappeared. */
@@ -73,6 +74,8 @@ final class ClientNetwork implements AutoCloseable {
         this.connections = new ConnectionQuotas(config.effectiveConnectionsMax(), config.connectionsPerIpMax(), clock);
         var unused = acceptor.scheduleWithFixedDelay(
                 budget::evictStalled, STALL_CHECK_MS, STALL_CHECK_MS, TimeUnit.MILLISECONDS);
+        unused = acceptor.scheduleWithFixedDelay(
+                transport::resetStalledStreams, STREAM_CHECK_SECONDS, STREAM_CHECK_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Refuses a budget that this JVM cannot honour. */

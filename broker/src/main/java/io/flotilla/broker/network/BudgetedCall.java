@@ -45,7 +45,14 @@ final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall
         super(call);
         this.connection = open.connection();
         this.reader = open.reader();
-        this.writer = chunked ? new ResponseWriter(connection, open.stream(), events::onReady) : null;
+        this.writer = chunked
+                ? new ResponseWriter(
+                        connection.transport().writers(),
+                        connection.output(),
+                        open.stream(),
+                        connection.memory(),
+                        events::onReady)
+                : null;
     }
 
     ServerCall.Listener<InputStream> start(ServerCallHandler<InputStream, InputStream> service, Metadata headers) {
@@ -132,6 +139,11 @@ final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall
     @Override
     public Channel channel() {
         return connection.channel();
+    }
+
+    @Override
+    public boolean prefersFileRegion(int bytes) {
+        return connection.output().prefersFileRegion(bytes);
     }
 
     @Override

@@ -10,6 +10,9 @@ public interface CallControl {
 
     Channel channel();
 
+    /** Whether {@link FileBackedBytes} of this size are sent without being read. Any thread. */
+    boolean prefersFileRegion(int bytes);
+
     /** Fails the call, which its service sees as a cancellation. */
     void refuse(ErrorCode code, String message);
 }

@@ -5,7 +5,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufHolder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.Http2Connection;
@@ -16,12 +15,10 @@ import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
+import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.util.Objects;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One client's HTTP/2 connection: sits between Netty's frame decoder and gRPC, gives each stream a
@@ -31,8 +28,6 @@ import org.slf4j.LoggerFactory;
 final class ClientConnection extends Http2FrameListenerDecorator {
     /** Netty's objects for one queued write. */
     static final int WRITE_OVERHEAD_BYTES = 256;
-
-    private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
 
     /** The objects of Netty, gRPC and a service for one open stream. */
     private static final int STREAM_OVERHEAD_BYTES = 4 << 10;
@@ -46,6 +41,7 @@ final class ClientConnection extends Http2FrameListenerDecorator {
     private final ClientTransport transport;
     private final GrpcHttp2ConnectionHandler grpc;
     private final ChannelHandlerContext context;
+    private final Http2Output output;
     private final Http2Connection.PropertyKey streamKey;
     private final MemoryBudget.Connection memory;
     private final FramedResponses responses;
@@ -62,6 +58,7 @@ final class ClientConnection extends Http2FrameListenerDecorator {
         this.transport = transport;
         this.grpc = grpc;
         this.context = context;
+        this.output = new Http2Output(grpc, context);
         this.streamKey = grpc.connection().newKey();
         this.memory = transport.budget().connect(reason -> execute(() -> evict(reason)));
         this.responses = new FramedResponses();
@@ -132,6 +129,12 @@ final class ClientConnection extends Http2FrameListenerDecorator {
         return padding;
     }
 
+    @Override
+    public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings) throws Http2Exception {
+        output.onSettings();
+        super.onSettingsRead(ctx, settings);
+    }
+
     /**
      * Shrinks the windows of streams that began with HTTP/2's default, possibly to nothing; Netty does not refill them.
      */
@@ -172,21 +175,6 @@ final class ClientConnection extends Http2FrameListenerDecorator {
         windows.incrementWindowSize(stream, bytes - windows.initialWindowSize(stream));
     }
 
-    /** Any thread. */
-    ByteBuf allocate(int bytes) {
-        return context.alloc().buffer(bytes, bytes);
-    }
-
-    /** Sends and releases the data; {@code onDone} runs when the socket has it or the stream has failed. Any thread. */
-    void write(Http2Stream stream, ByteBuf data, Runnable onDone) {
-        execute(() -> {
-            grpc.encoder()
-                    .writeData(context, stream.id(), data, 0, false, context.newPromise())
-                    .addListener(done -> onDone.run());
-            flush();
-        });
-    }
-
     /**
      * Charges a response from before {@code send} gives it to gRPC until the event loop frames it, which may be a
      * thousand responses later. Any thread.
@@ -206,42 +194,27 @@ final class ClientConnection extends Http2FrameListenerDecorator {
     }
 
     void flush() {
-        grpc.flush(context);
-    }
-
-    /** Any thread. */
-    void reset(Http2Stream stream) {
-        execute(() -> {
-            try {
-                listener.onRstStreamRead(context, stream.id(), Http2Error.CANCEL.code()); // cancels gRPC's call
-                var unused = grpc.resetStream(context, stream.id(), Http2Error.CANCEL.code(), context.newPromise());
-                flush();
-            } catch (Http2Exception e) {
-                fail(e);
-            }
-        });
+        output.flush();
     }
 
     void fail(Http2Exception error) {
         grpc.onError(context, false, error);
     }
 
-    /** Bypasses gRPC's graceful close, which would wait for the client, and frees the kernel's buffers too. */
     private void evict(String reason) {
         if (context.channel().isOpen()) {
             transport.logEviction(this, reason);
-            context.channel().config().setOption(ChannelOption.SO_LINGER, 0);
-            var unused = context.close();
+            output.abort();
         }
     }
 
     /** Any thread. */
     void execute(Runnable task) {
-        try {
-            context.executor().execute(task);
-        } catch (RejectedExecutionException e) {
-            LOG.debug("Dropped a task for client {}: the listener has stopped", this);
-        }
+        output.execute(task);
+    }
+
+    Http2Output output() {
+        return output;
     }
 
     Channel channel() {

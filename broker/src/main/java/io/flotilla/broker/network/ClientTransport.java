@@ -40,7 +40,7 @@ import java.util.stream.Collectors;
 public final class ClientTransport {
     private final MemoryBudget budget;
     private final int messageBytesMax;
-    private final Executor readers;
+    private final ResponseWriters writers;
     private final Clock clock;
     private final ThrottledWarning evictions;
     private final Set<ChannelHandlerContext> connections = ConcurrentHashMap.newKeySet();
@@ -50,7 +50,7 @@ public final class ClientTransport {
     public ClientTransport(MemoryBudget budget, int messageBytesMax, Executor readers, Clock clock) {
         this.budget = budget;
         this.messageBytesMax = messageBytesMax;
-        this.readers = readers;
+        this.writers = new ResponseWriters(budget, readers, clock);
         this.clock = clock;
         this.evictions = new ThrottledWarning(ClientTransport.class, clock);
     }
@@ -104,6 +104,11 @@ public final class ClientTransport {
         });
     }
 
+    /** Resets the streams whose clients have stopped reading stored batches. To be called every few seconds. */
+    public void resetStalledStreams() {
+        writers.resetStalled();
+    }
+
     void register(ChannelHandlerContext connection) {
         connections.add(connection);
         connection.channel().closeFuture().addListener(closed -> connections.remove(connection));
@@ -125,8 +130,8 @@ public final class ClientTransport {
         return messageBytesMax;
     }
 
-    Executor readers() {
-        return readers;
+    ResponseWriters writers() {
+        return writers;
     }
 
     Clock clock() {

@@ -50,6 +50,7 @@ final class ProtocolSniffer extends ChannelInboundHandlerAdapter {
         }
         Optional<ChannelHandler> handler = grpc.apply(read);
         if (handler.isPresent()) {
+            context.channel().config().setMessageSizeEstimator(Http2Output.COUNTING_REGIONS);
             context.pipeline().addAfter(context.name(), null, handler.get());
             context.fireUserEventTriggered(negotiation);
         } else {

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,22 +15,36 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends the file-backed responses of one stream in chunks, reading the next chunk as the client takes earlier ones.
  * gRPC's own framer buffers a whole message at once, which costs megabytes for each client that does not read; here
- * such a client costs at most {@link MemoryBudget#responseAllowance}. Thread-safe.
+ * such a client costs at most {@link MemoryBudget#responseAllowance}. Large {@link FileBackedBytes} are not read at all
+ * if the connection can send file regions. Thread-safe.
  */
 final class ResponseWriter {
+    /** A stalled stream holds deleted segments open. Kafka closes such a connection after the same time. */
+    static final long STALL_TIMEOUT_MS = 600_000;
+
     private static final Logger LOG = LoggerFactory.getLogger(ResponseWriter.class);
     private static final int CHUNK_BYTES_MAX = 256 << 10;
 
-    private final ClientConnection connection;
+    /** Regions take no memory, so a stream may queue as many as a client's window holds. */
+    private static final int UNSENT_REGION_BYTES_MAX = 8 << 20;
+
+    private final ResponseWriters writers;
+    private final Http2Output output;
     private final Http2Stream stream;
+    private final MemoryBudget.Connection memory;
     private final MemoryBudget.Account account;
     private final Runnable onReady;
 
     /** At most one message if the service waits for {@link #isReady}. */
-    private final ArrayDeque<SplicedMessage> messages = new ArrayDeque<>(1);
+    private final ArrayDeque<Message> messages = new ArrayDeque<>(1);
 
     /** Read from the log and not yet written to the socket. */
     private int unsentBytes;
+
+    private long unsentRegionBytes;
+
+    /** When the socket last took a chunk or region, or the first unsent one was queued. */
+    private long progressNanos;
 
     /** A thread is in {@link #pump} or about to be; only that thread reads or closes messages. */
     private boolean pumping;
@@ -37,28 +52,48 @@ final class ResponseWriter {
     private boolean prefixSent;
     private boolean onReadyOwed;
     private boolean stopped;
+    private boolean resetAsStalled;
     private @Nullable Runnable sendTrailers;
 
-    private record Chunk(SplicedMessage message, int bytes, boolean first) {}
+    /** @param tail the last bytes of the content, which are not read; the message holds one reference */
+    private record Message(SplicedMessage content, @Nullable SliceFileRegion tail) {
+        int tailBytes() {
+            return tail == null ? 0 : (int) tail.count();
+        }
+    }
+
+    private record Chunk(Message message, int bytes, boolean first, boolean last) {}
 
     /** @param onReady runs on the event loop when {@link #isReady} turns true */
-    ResponseWriter(ClientConnection connection, Http2Stream stream, Runnable onReady) {
-        this.connection = connection;
+    ResponseWriter(
+            ResponseWriters writers,
+            Http2Output output,
+            Http2Stream stream,
+            MemoryBudget.Connection memory,
+            Runnable onReady) {
+        this.writers = writers;
+        this.output = output;
         this.stream = stream;
-        this.account = connection.memory().openAccount();
+        this.memory = memory;
+        this.account = memory.openAccount();
         this.onReady = onReady;
+        writers.add(this);
     }
 
     synchronized boolean isReady() {
-        boolean ready = !stopped && messages.isEmpty() && room() > 0;
+        boolean ready = !stopped && messages.isEmpty() && room() > 0 && unsentRegionBytes < UNSENT_REGION_BYTES_MAX;
         onReadyOwed |= !ready;
         return ready;
     }
 
     /** Sends and closes a message of known length. Reads its first chunks on the calling thread, which may block. */
-    void send(SplicedMessage message) {
+    void send(SplicedMessage content) {
+        SliceFileRegion tail =
+                content.region() instanceof FileBackedBytes file && output.prefersFileRegion(file.sizeBytes())
+                        ? file.tryOpenRegion()
+                        : null;
         synchronized (this) {
-            messages.add(message);
+            messages.add(new Message(content, tail));
             if (pumping) {
                 return;
             }
@@ -82,37 +117,88 @@ final class ResponseWriter {
         if (!pumping) {
             endPumping();
         }
+        unregisterIfDone();
+    }
+
+    /** Regions outlive the stream once they are in the channel's queue. */
+    private void unregisterIfDone() {
+        if (stopped && unsentRegionBytes == 0) {
+            writers.remove(this);
+        }
+    }
+
+    /** Resets a stream whose client reads nothing. If regions are left at the next call, closes the connection. */
+    synchronized void resetIfStalled(long nowNanos) {
+        long timeoutMs = unsentRegionBytes > 0 ? SliceFileRegion.STALL_TIMEOUT_MS : STALL_TIMEOUT_MS;
+        if (isDrained() || nowNanos - progressNanos < TimeUnit.MILLISECONDS.toNanos(timeoutMs)) {
+            return;
+        }
+        if (!resetAsStalled) {
+            resetAsStalled = true;
+            writers.warnOfStall("Resetting a stream of " + output + ": it read no response for " + timeoutMs + " ms");
+            reset();
+        } else if (unsentRegionBytes > 0) {
+            output.execute(output::abort);
+        }
+    }
+
+    private boolean isDrained() {
+        return unsentBytes == 0 && unsentRegionBytes == 0;
     }
 
     private void pump() {
         try {
             for (Chunk chunk = nextChunk(); chunk != null; chunk = nextChunk()) {
-                int bytes = chunk.bytes();
-                connection.write(stream, read(chunk), () -> onWritten(bytes));
+                ByteBuf data = read(chunk);
+                write(data, chunk.last() ? removeSentMessage() : null);
             }
         } catch (IOException | RuntimeException e) {
             // The length prefix may have been sent, so the stream cannot continue.
-            LOG.warn("Resetting a stream of client {}: failed to read a response: {}", connection, e.getMessage());
-            abort();
+            LOG.warn("Resetting a stream of client {}: failed to read a response: {}", output, e.getMessage());
+            abortPumping();
         }
     }
 
-    private synchronized void abort() {
+    private void write(ByteBuf data, @Nullable SliceFileRegion tail) {
+        int bytes = data.readableBytes();
+        boolean queued = output.execute(() -> {
+            output.write(stream, data).addListener(done -> onWritten(bytes));
+            if (tail != null) {
+                output.write(stream, tail).addListener(done -> onRegionWritten(tail.count(), done.isSuccess()));
+            }
+            output.flush();
+        });
+        if (!queued) {
+            data.release();
+            if (tail != null) {
+                tail.release();
+            }
+        }
+    }
+
+    private synchronized void abortPumping() {
         pumping = false;
+        reset();
+    }
+
+    private void reset() {
         stop();
-        connection.reset(stream);
+        output.reset(stream);
     }
 
     private synchronized @Nullable Chunk nextChunk() {
-        SplicedMessage message = messages.peek();
+        Message message = messages.peek();
         int room = room();
-        if (message == null || room == 0 || stopped || connection.memory().isClosed()) {
+        if (message == null || room == 0 || stopped || memory.isClosed()) {
             endPumping();
             return null;
         }
-        int left = message.available() + (prefixSent ? 0 : RequestReader.PREFIX_BYTES);
-        Chunk chunk = new Chunk(message, Math.min(left, room), !prefixSent);
+        int left = message.content().available() - message.tailBytes() + (prefixSent ? 0 : RequestReader.PREFIX_BYTES);
+        Chunk chunk = new Chunk(message, Math.min(left, room), !prefixSent, left <= room);
         prefixSent = true;
+        if (isDrained()) {
+            progressNanos = writers.nowNanos();
+        }
         if (unsentBytes == 0) {
             account.resetStallTimer(true);
         }
@@ -123,14 +209,14 @@ final class ResponseWriter {
 
     /** The largest chunk that may be read now; never 0 when nothing is unsent. */
     private int room() {
-        int allowance = connection.transport().budget().responseAllowance();
+        int allowance = writers.budget().responseAllowance();
         int chunk = Math.min(CHUNK_BYTES_MAX, Integer.highestOneBit(allowance));
         return unsentBytes + chunk <= allowance ? chunk : 0;
     }
 
     private ByteBuf read(Chunk chunk) throws IOException {
-        SplicedMessage message = chunk.message();
-        ByteBuf buffer = connection.allocate(chunk.bytes());
+        SplicedMessage message = chunk.message().content();
+        ByteBuf buffer = output.allocate(chunk.bytes());
         try {
             if (chunk.first()) {
                 buffer.writeByte(0).writeInt(message.available());
@@ -140,27 +226,39 @@ final class ResponseWriter {
                 message.read(target);
             }
             buffer.writerIndex(chunk.bytes());
-            if (message.available() == 0) {
-                removeMessage();
-            }
             return buffer.retain();
         } finally {
             buffer.release();
         }
     }
 
-    private synchronized void removeMessage() {
+    /** Returns the tail, which the caller sends. */
+    private synchronized @Nullable SliceFileRegion removeSentMessage() {
+        Message message = removeMessage();
+        if (message.tail() != null) {
+            unsentRegionBytes += message.tailBytes();
+            writers.add(this); // the stream may have stopped since the chunk was taken
+        }
+        return message.tail();
+    }
+
+    private Message removeMessage() {
         prefixSent = false;
-        messages.remove().close();
+        Message message = messages.remove();
+        message.content().close();
+        return message;
     }
 
     private void endPumping() {
         pumping = false;
         while (stopped && !messages.isEmpty()) {
-            removeMessage();
+            SliceFileRegion tail = removeMessage().tail();
+            if (tail != null) {
+                tail.release();
+            }
         }
         if (!stopped && messages.isEmpty() && sendTrailers != null) {
-            connection.execute(sendTrailers);
+            output.execute(sendTrailers);
             sendTrailers = null;
         }
     }
@@ -169,6 +267,26 @@ final class ResponseWriter {
         synchronized (this) {
             unsentBytes -= bytes + ClientConnection.WRITE_OVERHEAD_BYTES;
             account.release((long) bytes + ClientConnection.WRITE_OVERHEAD_BYTES);
+        }
+        onProgress();
+    }
+
+    private void onRegionWritten(long bytes, boolean sent) {
+        synchronized (this) {
+            unsentRegionBytes -= bytes;
+            if (!sent) {
+                reset();
+            }
+            unregisterIfDone();
+        }
+        onProgress();
+    }
+
+    private void onProgress() {
+        synchronized (this) {
+            if (!resetAsStalled) {
+                progressNanos = writers.nowNanos();
+            }
             account.resetStallTimer(unsentBytes > 0);
             if (!pumping && !messages.isEmpty() && room() > 0) {
                 resumePumping();
@@ -184,9 +302,9 @@ final class ResponseWriter {
     private void resumePumping() {
         pumping = true;
         try {
-            connection.transport().readers().execute(this::pump);
+            writers.readers().execute(this::pump);
         } catch (RejectedExecutionException shuttingDown) {
-            abort();
+            abortPumping();
         }
     }
 }

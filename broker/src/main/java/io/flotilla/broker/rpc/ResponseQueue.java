@@ -47,6 +47,11 @@ public final class ResponseQueue<A> {
             return true;
         }
 
+        /** Whether sending the response may block, so that {@link ResponseQueue#sendOne} leaves it to the executor. */
+        default boolean mayBlock(A response) {
+            return false;
+        }
+
         /** Merges responses from the head of the queue into the one about to be sent. */
         default A coalesce(A first, Queue<A> waiting) {
             return first;
@@ -86,7 +91,11 @@ public final class ResponseQueue<A> {
         if (waiting.isEmpty() || work.getAndIncrement() != 0) {
             return;
         }
-        if ((writeNext() && (!waiting.isEmpty() || finish != null)) || work.decrementAndGet() != 0) {
+        A next = waiting.peek();
+        if (next == null
+                || hooks.mayBlock(next)
+                || (writeNext() && (!waiting.isEmpty() || finish != null))
+                || work.decrementAndGet() != 0) {
             schedule();
         }
     }

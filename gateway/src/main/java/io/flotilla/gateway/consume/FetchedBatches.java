@@ -85,7 +85,7 @@ final class FetchedBatches {
 
     private BatchView nextBatch() {
         ByteBuffer batches = region.batches();
-        BatchDefect defect = BatchCheck.stored(batches, nextBatchAt, batches.limit());
+        BatchDefect defect = region.checked() ? null : BatchCheck.stored(batches, nextBatchAt, batches.limit());
         if (defect != null) {
             throw new CorruptBatchException(defect);
         }

@@ -31,6 +31,11 @@ public final class SplicedMessage extends InputStream implements Drainable, Know
         this.region = region;
     }
 
+    /** The stored batches, for a transport that can send them without reading them. */
+    public RegionBytes region() {
+        return region;
+    }
+
     @Override
     public int drainTo(OutputStream target) throws IOException {
         int start = position;

@@ -3,9 +3,12 @@ package io.flotilla.broker.rpc.data;
 import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.FetchApi;
 import io.flotilla.broker.log.segment.CorruptLogException;
+import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.log.segment.LogTruncatedException;
 import io.flotilla.broker.log.segment.VerifiedSlice;
+import io.flotilla.broker.network.CallControl;
 import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.network.FileBackedBytes;
 import io.flotilla.broker.partition.request.Cancellation;
 import io.flotilla.broker.partition.request.FetchResult;
 import io.flotilla.broker.rpc.BatchesResponse;
@@ -28,10 +31,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adapts one Fetch stream to {@link FetchApi}. gRPC calls it on one thread, results arrive from partition loops, and
- * segments are read on the reader pool while responses are sent. Requests beyond the in-flight limit wait in the
- * transport. Cancelling the call cancels all pending fetches.
+ * send the responses that cannot block. The reader pool sends the others. Requests beyond the in-flight limit wait in
+ * the transport. Cancelling the call cancels all pending fetches.
  */
 final class FetchStream extends ServerCall.Listener<FetchRequest> implements ResponseQueue.Hooks<BatchesResponse> {
+    /** Copying this much from the page cache takes a partition loop less time than waking a reader thread. */
+    private static final int INLINE_COPY_BYTES_MAX = 64 << 10;
+
     private final ServerCall<FetchRequest, BatchesResponse> call;
     private final DataPath path;
     private final CallContext context;
@@ -40,6 +46,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
     private final Set<PendingFetch> waiting = ConcurrentHashMap.newKeySet();
     private final InFlightRequests requests;
     private final CallMemory memory;
+    private final @Nullable CallControl transport;
     /** Requests received; call thread only. */
     private long taken;
 
@@ -52,6 +59,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
         this.api = new FetchApi(path);
         this.responses = new ResponseQueue<>(call, path.readers(), this);
         this.memory = CallMemory.of(call);
+        this.transport = call.getAttributes().get(CallControl.ATTRIBUTE);
         this.requests = new InFlightRequests(responses, memory);
     }
 
@@ -62,7 +70,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
         BatchConversion conversion = request.getAcceptKafkaEncoding()
                 ? null
                 : new BatchConversion(request.getOffset(), api.bytesMax(request), FetchApi.batchBytesMax(request));
-        PendingFetch fetch = new PendingFetch(request.getCorrelationId(), taken++, nowNanos, conversion);
+        PendingFetch fetch = new PendingFetch(request, taken++, nowNanos, conversion);
         waiting.add(fetch);
         api.fetch(request, context, nowNanos, fetch);
     }
@@ -85,12 +93,24 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
         responses.stop();
     }
 
+    @Override
+    public boolean mayBlock(BatchesResponse response) {
+        if (!(response.batches() instanceof FileBackedBytes file)) {
+            return response.batches() instanceof ProtobufOnlyRegion || response.hasBatches();
+        }
+        int bytes = file.sizeBytes();
+        boolean cheap = bytes <= INLINE_COPY_BYTES_MAX || (transport != null && transport.prefersFileRegion(bytes));
+        return !cheap || !file.slice().isRecentlyVerified(path.clock().nanos());
+    }
+
     /** R19: corrupt batches are never served. The client retries, and finds the replica that takes over. */
     @Override
     public BatchesResponse prepare(BatchesResponse response) {
         try {
             if (response.batches() instanceof ProtobufOnlyRegion region) {
                 region.prepare(path.events());
+            } else if (response.batches() instanceof FileBackedBytes file) {
+                return new BatchesResponse(response.fields(), verifyUnlessRecent(file));
             } else if (response.hasBatches() && response.batches() instanceof SliceRegion stored) {
                 return new BatchesResponse(response.fields(), VerifiedSlice.of(stored.slice()));
             }
@@ -103,6 +123,18 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
         } catch (FlotillaException e) {
             return failed(response, e.error());
         }
+    }
+
+    /** The client repeats a fetch that fails its checks without client_checks_crcs, and that fetch is verified. */
+    private FileBackedBytes verifyUnlessRecent(FileBackedBytes file) {
+        LogSlice slice = file.slice();
+        long nowNanos = path.clock().nanos();
+        if (slice.isRecentlyVerified(nowNanos)) {
+            return file;
+        }
+        VerifiedSlice verified = VerifiedSlice.of(slice);
+        slice.markVerified(verified.sizeBytes(), nowNanos);
+        return new FileBackedBytes(verified, slice);
     }
 
     private static BatchesResponse failed(BatchesResponse response, FlotillaError error) {
@@ -142,6 +174,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
     /** An in-flight request. */
     private final class PendingFetch implements FetchApi.Callback {
         private final long correlationId;
+        private final boolean clientChecksCrcs;
         private final long number;
         private final long arrivedNanos;
         /** Null if the client reads both encodings. */
@@ -149,9 +182,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
 
         private volatile @Nullable Cancellation cancellation;
 
-        PendingFetch(long correlationId, long number, long arrivedNanos, @Nullable BatchConversion conversion) {
+        PendingFetch(FetchRequest request, long number, long arrivedNanos, @Nullable BatchConversion conversion) {
             this.conversion = conversion;
-            this.correlationId = correlationId;
+            this.correlationId = request.getCorrelationId();
+            this.clientChecksCrcs = request.getClientChecksCrcs();
             this.number = number;
             this.arrivedNanos = arrivedNanos;
         }
@@ -173,10 +207,18 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
 
         @Override
         public void onResult(FetchResult response) {
-            RegionBytes batches = conversion == null || response.records().isEmpty()
-                    ? new SliceRegion(response.records())
-                    : new ProtobufOnlyRegion(response.records(), conversion, memory);
-            respond(new BatchesResponse(toResponse(correlationId, response), batches));
+            respond(new BatchesResponse(toResponse(correlationId, response), batchesOf(response.records())));
+        }
+
+        private RegionBytes batchesOf(LogSlice slice) {
+            SliceRegion stored = new SliceRegion(slice);
+            if (slice.isEmpty()) {
+                return stored;
+            }
+            if (conversion != null) {
+                return new ProtobufOnlyRegion(slice, conversion, memory);
+            }
+            return clientChecksCrcs ? new FileBackedBytes(stored, slice) : stored;
         }
 
         @Override
@@ -186,7 +228,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
 
         private void respond(BatchesResponse response) {
             waiting.remove(this);
-            responses.add(response);
+            responses.enqueue(response);
+            responses.sendOne();
             path.events().onFetched(path.clock().nanos() - arrivedNanos);
         }
     }

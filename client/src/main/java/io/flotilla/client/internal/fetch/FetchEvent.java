@@ -15,9 +15,16 @@ public sealed interface FetchEvent {
      * Records from an offset on.
      *
      * @param topic the life of the topic that they were read from; by now there may be another one of that name
-     * @param batches whole entries, from position to limit, unchecked
+     * @param batches whole entries, from position to limit
+     * @param checked whether every batch has passed {@code BatchCheck.stored}
      */
-    record Region(PartitionName partition, long generation, TopicId topic, ByteBuffer batches, long highWatermark)
+    record Region(
+            PartitionName partition,
+            long generation,
+            TopicId topic,
+            ByteBuffer batches,
+            long highWatermark,
+            boolean checked)
             implements FetchEvent {
         public int sizeBytes() {
             return batches.remaining();

@@ -41,14 +41,20 @@ public interface FetchTransport {
     /**
      * What a read brought.
      *
-     * @param batches whole entries, from position to limit, unchecked; the receiver owns them
+     * @param batches whole entries, from position to limit; the receiver owns them
      * @param error set when nothing was read
+     * @param checked whether every batch has passed {@code BatchCheck.stored}
      */
     record FetchAnswer(
             long correlationId,
             ByteBuffer batches,
             long highWatermark,
-            @Nullable FlotillaError error) {}
+            @Nullable FlotillaError error,
+            boolean checked) {
+        public FetchAnswer(long correlationId, ByteBuffer batches, long highWatermark, @Nullable FlotillaError error) {
+            this(correlationId, batches, highWatermark, error, false);
+        }
+    }
 
     /** Which offset to look for; the timestamp counts only for {@link OffsetSpec#TIMESTAMP}. */
     record OffsetQuestion(OffsetSpec spec, long timestampMs) {}

@@ -221,7 +221,8 @@ final class PositionCheck {
                         cursor.generation,
                         Objects.requireNonNull(cursor.topic, "the fetched partition has no topic id"),
                         batches,
-                        answer.highWatermark()));
+                        answer.highWatermark(),
+                        answer.checked()));
     }
 
     /** Stops the cursor until the application seeks. */

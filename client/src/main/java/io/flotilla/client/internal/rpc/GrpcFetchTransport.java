@@ -2,7 +2,6 @@ package io.flotilla.client.internal.rpc;
 
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.routing.Location;
-import io.flotilla.client.internal.rpc.HotMethods.FetchFrame;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
@@ -11,7 +10,6 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.v1.EpochQuery;
 import io.flotilla.proto.v1.EpochResult;
 import io.flotilla.proto.v1.FetchRequest;
-import io.flotilla.proto.v1.FetchResponse;
 import io.flotilla.proto.v1.ListOffsetsQuery;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListOffsetsResponse;
@@ -27,43 +25,25 @@ import java.util.concurrent.Executor;
 public final class GrpcFetchTransport implements FetchTransport {
     private final BrokerChannels channels;
     private final Executor loop;
+    private final boolean checkCrcs;
 
     public GrpcFetchTransport(BrokerChannels channels, Executor loop) {
+        this(channels, loop, true);
+    }
+
+    /** @param checkCrcs false leaves the check of every batch to the broker */
+    public GrpcFetchTransport(BrokerChannels channels, Executor loop, boolean checkCrcs) {
+        this.checkCrcs = checkCrcs;
         this.channels = channels;
         this.loop = loop;
     }
 
     @Override
     public FetchStream open(Endpoint broker, StreamListener listener) {
-        BidiCall<FetchRequest, FetchFrame, FetchAnswer> call = BidiCall.open(
-                new BidiCall.Line(channels, broker, loop),
-                HotMethods.FETCH,
-                GrpcFetchTransport::answer,
-                new BidiCall.Receiver<>() {
-                    @Override
-                    public void received(FetchAnswer answer) {
-                        listener.answered(answer);
-                    }
-
-                    @Override
-                    public void broken(FlotillaError error) {
-                        listener.broken(error);
-                    }
-                });
-        return new FetchStream() {
-            @Override
-            public void send(FetchCommand command) {
-                call.send(request(command));
-            }
-
-            @Override
-            public void close() {
-                call.close();
-            }
-        };
+        return new GrpcFetchStream(new BidiCall.Line(channels, broker, loop), listener, checkCrcs);
     }
 
-    static FetchRequest request(FetchCommand command) {
+    static FetchRequest request(FetchCommand command, boolean clientChecksCrcs) {
         return FetchRequest.newBuilder()
                 .setCorrelationId(command.correlationId())
                 .setTopic(topic(command.where()))
@@ -75,20 +55,12 @@ public final class GrpcFetchTransport implements FetchTransport {
                 .setMaxWaitMs(command.patience().waitMsMax())
                 .setMaxMessageBytes(command.messageBytesMax())
                 .setAcceptKafkaEncoding(true)
+                .setClientChecksCrcs(clientChecksCrcs)
                 .build();
     }
 
     private static TopicRef topic(Location where) {
         return TopicRef.newBuilder().setId(Ids.bytes(where.topic())).build();
-    }
-
-    private static FetchAnswer answer(FetchFrame frame) {
-        FetchResponse fields = frame.fields();
-        return new FetchAnswer(
-                fields.getCorrelationId(),
-                frame.batches(),
-                fields.getHighWatermark(),
-                fields.hasError() ? Errors.ofMessage(fields.getError()) : null);
     }
 
     @Override

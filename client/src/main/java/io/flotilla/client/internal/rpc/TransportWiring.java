@@ -87,7 +87,7 @@ public final class TransportWiring implements AutoCloseable {
 
     private static Channel socket() {
         Channel socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
-        socket.pipeline().addLast(FrameAligner.forClient());
+        LargeFrames.install(socket);
         return socket;
     }
 

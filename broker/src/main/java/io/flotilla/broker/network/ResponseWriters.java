@@ -1,0 +1,52 @@
+package io.flotilla.broker.network;
+
+import io.flotilla.model.time.Clock;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+
+/** The {@link ResponseWriter}s of one listener, and what they share. Thread-safe. */
+final class ResponseWriters {
+    private final MemoryBudget budget;
+    private final Executor readers;
+    private final Clock clock;
+    private final ThrottledWarning stalls;
+    private final Set<ResponseWriter> active = ConcurrentHashMap.newKeySet();
+
+    /** @param readers reads file-backed responses, and may block */
+    ResponseWriters(MemoryBudget budget, Executor readers, Clock clock) {
+        this.budget = budget;
+        this.readers = readers;
+        this.clock = clock;
+        this.stalls = new ThrottledWarning(ResponseWriters.class, clock);
+    }
+
+    MemoryBudget budget() {
+        return budget;
+    }
+
+    Executor readers() {
+        return readers;
+    }
+
+    long nowNanos() {
+        return clock.nanos();
+    }
+
+    void add(ResponseWriter writer) {
+        active.add(writer);
+    }
+
+    void remove(ResponseWriter writer) {
+        active.remove(writer);
+    }
+
+    void warnOfStall(String message) {
+        stalls.warn(message);
+    }
+
+    void resetStalled() {
+        long nowNanos = clock.nanos();
+        active.forEach(writer -> writer.resetIfStalled(nowNanos));
+    }
+}

@@ -1,0 +1,82 @@
+package io.flotilla.client.internal.rpc;
+
+import io.flotilla.client.internal.fetch.FetchTransport;
+import io.flotilla.client.internal.fetch.FetchTransport.FetchAnswer;
+import io.flotilla.client.internal.fetch.FetchTransport.FetchCommand;
+import io.flotilla.client.internal.fetch.FetchTransport.StreamListener;
+import io.flotilla.client.internal.rpc.HotMethods.FetchFrame;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.record.BatchCheck;
+import io.flotilla.model.wire.Errors;
+import io.flotilla.proto.v1.FetchRequest;
+import io.flotilla.proto.v1.FetchResponse;
+import java.util.HashMap;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One Fetch stream. If it checks CRCs, it tells the broker, which may then skip its own check. A response that fails is
+ * dropped and fetched again with the broker's check, so that the broker finds and repairs corruption (R19). Called by
+ * the client's loop.
+ */
+final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Receiver<FetchAnswer> {
+    private static final Logger LOG = LoggerFactory.getLogger(GrpcFetchStream.class);
+
+    private final StreamListener listener;
+    private final boolean checkCrcs;
+    private final BidiCall<FetchRequest, FetchFrame, FetchAnswer> call;
+
+    /** The fetches in flight that the broker need not verify, by correlation id. */
+    private final Map<Long, FetchCommand> unverified = new HashMap<>();
+
+    GrpcFetchStream(BidiCall.Line line, StreamListener listener, boolean checkCrcs) {
+        this.listener = listener;
+        this.checkCrcs = checkCrcs;
+        this.call = BidiCall.open(line, HotMethods.FETCH, frame -> answer(frame, checkCrcs), this);
+    }
+
+    /** Runs on the event loop, while the bytes that it has just copied are in the processor's cache. */
+    private static FetchAnswer answer(FetchFrame frame, boolean checkCrcs) {
+        FetchResponse fields = frame.fields();
+        return new FetchAnswer(
+                fields.getCorrelationId(),
+                frame.batches(),
+                fields.getHighWatermark(),
+                fields.hasError() ? Errors.ofMessage(fields.getError()) : null,
+                checkCrcs && BatchCheck.storedRegion(frame.batches()) == null);
+    }
+
+    @Override
+    public void send(FetchCommand command) {
+        if (checkCrcs) {
+            unverified.put(command.correlationId(), command);
+        }
+        call.send(GrpcFetchTransport.request(command, checkCrcs));
+    }
+
+    @Override
+    public void received(FetchAnswer answer) {
+        FetchCommand command = unverified.remove(answer.correlationId());
+        if (command == null || answer.checked()) {
+            listener.answered(answer);
+            return;
+        }
+        LOG.warn(
+                "Fetch of partition {} of topic {} at offset {} returned a corrupt batch; retrying",
+                command.where().partition(),
+                command.where().topic(),
+                command.offset());
+        call.send(GrpcFetchTransport.request(command, false));
+    }
+
+    @Override
+    public void broken(FlotillaError error) {
+        listener.broken(error);
+    }
+
+    @Override
+    public void close() {
+        call.close();
+    }
+}
