@@ -70,11 +70,14 @@ class KafkaStoredBatchTest {
     void batchesAreStoredAsSentExceptForOffsetAndEpoch(CompressionType codec) throws IOException {
         String topic = "as-sent-" + codec;
         NODE.createTopic(new NewTopic(topic, 1, 1).withConfigs(Map.of("max.message.bytes", "8000000")));
-        List<ByteBuffer> sent = Stream.of(1, 100, 300_000, 5 << 20, 1)
+        List<ByteBuffer> sent = Stream.of(5 << 20, 1, 100, 10_000, 300_000, 2)
                 .map(valueBytes -> batch(codec, valueBytes))
                 .toList();
 
-        assertThat(produce(topic, sent)).containsOnly(Errors.NONE);
+        assertThat(produce(topic, sent.subList(0, 2))).containsOnly(Errors.NONE);
+        assertThat(produce(topic, sent.subList(2, 6)))
+                .as("begins on the event loop")
+                .containsOnly(Errors.NONE);
 
         int epoch = NODE.partition(topic, 0).leaderEpoch();
         for (int offset = 0; offset < sent.size(); offset++) {

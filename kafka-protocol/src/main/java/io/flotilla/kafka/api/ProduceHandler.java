@@ -23,9 +23,11 @@ import io.flotilla.proto.v1.Acks;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.TopicRef;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.kafka.common.errors.RetriableException;
@@ -42,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Validates produce requests and submits their batches. One per connection; handles one request at a time. */
 final class ProduceHandler {
-    /** Validating an uncompressed request up to this size costs less than handing it to another thread. */
+    /** The most that a connection validates, and that it decompresses, before it yields the event loop. */
     private static final int ON_LOOP_BYTES_MAX = 1 << 20;
 
     private static final short ZSTD_VERSION = 7;
@@ -56,6 +58,12 @@ final class ProduceHandler {
     private final CallMemory memory;
     private final ProduceApi api;
     private final ProducePipeline pipeline = new ProducePipeline();
+
+    /**
+     * Decompressed on the event loop since the last hand-off. Starts at the limit, so that a converter thread loads the
+     * codec's native library.
+     */
+    private int loopDecompressedBytes = ON_LOOP_BYTES_MAX;
 
     ProduceHandler(KafkaContext context, CallMemory memory) {
         this.context = context;
@@ -80,12 +88,8 @@ final class ProduceHandler {
                 appends.add(append);
             }
         }
-        boolean cheap = appends.stream().noneMatch(append -> ProduceConverter.isCompressed(append.records))
-                && appends.stream().mapToLong(append -> append.receivedBytes).sum() <= ON_LOOP_BYTES_MAX;
-        var converter = new ProduceConverter(request.version() >= ZSTD_VERSION);
         short acks = body.acks();
-        CompletableFuture<Void> submitted = CompletableFuture.runAsync(
-                () -> submit(body, appends, converter), cheap ? Runnable::run : context.converters());
+        CompletableFuture<?> submitted = submit(body, appends, new ProduceConverter(request.version() >= ZSTD_VERSION));
         return new PendingResponse(
                 submitted,
                 all(appends, append -> append.consumed),
@@ -94,16 +98,51 @@ final class ProduceHandler {
                         .thenApply(ignored -> acks == 0 ? noResponse(appends) : withLeaders(response, appends)));
     }
 
-    private void submit(ProduceRequestData body, List<Append> appends, ProduceConverter converter) {
-        int submitted = 0;
+    /** Submits the batches in order: on the event loop while that is cheap, and the rest on a converter thread. */
+    private CompletableFuture<?> submit(ProduceRequestData body, List<Append> appends, ProduceConverter converter) {
+        Queue<Append> remaining = new ArrayDeque<>(appends);
+        CompletableFuture<?> submitted;
         try {
-            for (Append append : appends) {
-                append.submit(body, converter);
-                submitted++;
+            if (appends.stream().mapToLong(append -> append.receivedBytes).sum() <= ON_LOOP_BYTES_MAX) {
+                submitOnLoop(body, remaining, converter);
             }
-        } finally {
-            appends.subList(submitted, appends.size()).forEach(Append::onConsumed);
+            if (remaining.isEmpty()) {
+                return CompletableFuture.completedFuture(null);
+            }
+            loopDecompressedBytes = 0;
+            submitted = CompletableFuture.runAsync(() -> submitAll(body, remaining, converter), context.converters());
+        } catch (RuntimeException e) {
+            submitted = CompletableFuture.failedFuture(e);
         }
+        return submitted.whenComplete((done, failure) -> remaining.forEach(Append::onConsumed));
+    }
+
+    private void submitOnLoop(ProduceRequestData body, Queue<Append> appends, ProduceConverter converter) {
+        for (Append append = appends.peek(); append != null; append = appends.peek()) {
+            KafkaBatchValidator.Valid valid = null;
+            if (ProduceConverter.isCompressed(append.records)) {
+                if (loopDecompressedBytes < ON_LOOP_BYTES_MAX) {
+                    valid = converter.validateIfSmall(append.records, featureLevel());
+                }
+                if (valid == null) {
+                    return;
+                }
+                loopDecompressedBytes += valid.uncompressedSize();
+            }
+            append.submit(body, converter, valid);
+            appends.remove();
+        }
+    }
+
+    private static void submitAll(ProduceRequestData body, Queue<Append> appends, ProduceConverter converter) {
+        while (!appends.isEmpty()) {
+            appends.element().submit(body, converter, null);
+            appends.remove();
+        }
+    }
+
+    private int featureLevel() {
+        return context.image().featureLevel();
     }
 
     private static CompletableFuture<Void> all(List<Append> appends, Function<Append, CompletableFuture<?>> stage) {
@@ -196,7 +235,9 @@ final class ProduceHandler {
                     new PartitionProduceResponse().setIndex(partition.index()).setBaseOffset(-1);
         }
 
-        void submit(ProduceRequestData body, ProduceConverter converter) {
+        /** @param validated null if the batch has not been validated yet */
+        void submit(
+                ProduceRequestData body, ProduceConverter converter, KafkaBatchValidator.@Nullable Valid validated) {
             ProduceRequest.Builder request = ProduceRequest.newBuilder()
                     .setTopic(topic)
                     .setPartition(result.index())
@@ -205,7 +246,7 @@ final class ProduceHandler {
             KafkaBatchValidator.Valid valid;
             try {
                 request.setAcks(acks(body));
-                valid = converter.validate(records, context.image().featureLevel());
+                valid = validated != null ? validated : converter.validate(records, featureLevel());
                 batch = valid == null ? converter.convert(records) : wrap(valid);
             } catch (FlotillaException e) {
                 onConsumed();

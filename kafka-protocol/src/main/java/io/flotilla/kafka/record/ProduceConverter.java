@@ -36,6 +36,12 @@ public final class ProduceConverter {
     /** A batch that decompresses to more takes turns with the other large batches of the process. */
     private static final int SMALL_BYTES_MAX = 2 << 20;
 
+    /** Kafka's default batch.size. */
+    private static final int ON_LOOP_COMPRESSED_BYTES_MAX = 16 << 10;
+
+    /** Their limit keeps an event loop busy for about a millisecond at most. */
+    private static final ValidatorPool ON_LOOP_VALIDATORS = new ValidatorPool(256 << 10);
+
     private static final ValidatorPool VALIDATORS = new ValidatorPool(DecompressionLimit.SMALL_BYTES_MAX);
 
     private static final int ATTRIBUTES_LOW_BYTE = DefaultRecordBatch.LAST_OFFSET_DELTA_OFFSET - 1;
@@ -66,18 +72,36 @@ public final class ProduceConverter {
      * @throws FlotillaException MESSAGE_TOO_LARGE, NOT_APPLIED
      */
     public KafkaBatchValidator.@Nullable Valid validate(ByteBuffer records, int featureLevel) {
-        boolean compressed = isCompressed(records);
-        if (featureLevel < FeatureRange.KAFKA_BATCHES
-                || (compressed && isOverRequestLimit())
-                || (codecId(records) == Codec.ZSTD.id() && !zstdAllowed)) {
+        if (!mayValidate(records, featureLevel)) {
             return null;
         }
         KafkaBatchValidator.Result result = VALIDATORS.validate(records);
         if (result == KafkaBatchValidator.Rejected.TOO_LARGE) {
             result = DecompressionLimit.run(UNCOMPRESSED_BYTES_MAX, () -> validateLarge(records));
         }
+        return counted(records, result);
+    }
+
+    /**
+     * As {@link #validate}, for an event loop: neither blocks nor throws.
+     *
+     * @return null also if the batch is too large for that
+     */
+    public KafkaBatchValidator.@Nullable Valid validateIfSmall(ByteBuffer records, int featureLevel) {
+        return records.remaining() <= ON_LOOP_COMPRESSED_BYTES_MAX && mayValidate(records, featureLevel)
+                ? counted(records, ON_LOOP_VALIDATORS.validate(records))
+                : null;
+    }
+
+    private boolean mayValidate(ByteBuffer records, int featureLevel) {
+        return featureLevel >= FeatureRange.KAFKA_BATCHES
+                && (zstdAllowed || codecId(records) != Codec.ZSTD.id())
+                && !(isCompressed(records) && isOverRequestLimit());
+    }
+
+    private KafkaBatchValidator.@Nullable Valid counted(ByteBuffer records, KafkaBatchValidator.Result result) {
         if (result instanceof KafkaBatchValidator.Valid valid) {
-            decompressedBytes += compressed ? valid.uncompressedSize() : 0;
+            decompressedBytes += isCompressed(records) ? valid.uncompressedSize() : 0;
             return valid;
         }
         return null;

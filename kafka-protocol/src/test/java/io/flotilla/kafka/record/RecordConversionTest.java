@@ -157,9 +157,24 @@ class RecordConversionTest {
 
         assertThat(new ProduceConverter(true).validate(batch, FeatureRange.KAFKA_BATCHES - 1))
                 .isNull();
+        assertThat(new ProduceConverter(true).validateIfSmall(batch, FeatureRange.KAFKA_BATCHES - 1))
+                .isNull();
         assertThat(store(batch).isKafkaEncoded()).isFalse();
         assertThat(new ProduceConverter(true).validate(batch, FeatureRange.KAFKA_BATCHES))
                 .isNotNull();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"GZIP", "LZ4", "ZSTD"})
+    void anEventLoopLeavesASmallBatchThatExpandsFarToAnotherThread(CompressionType codec) {
+        var converter = new ProduceConverter(true);
+        ByteBuffer expands = batch(codec, new SimpleRecord(1, null, new byte[300_000]));
+
+        assertThat(converter.validateIfSmall(batch(codec, RECORDS), FeatureRange.KAFKA_BATCHES))
+                .isNotNull();
+        assertThat(converter.validateIfSmall(expands, FeatureRange.KAFKA_BATCHES))
+                .isNull();
+        assertThat(converter.validate(expands, FeatureRange.KAFKA_BATCHES)).isNotNull();
     }
 
     @Test

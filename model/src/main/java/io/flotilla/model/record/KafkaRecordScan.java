@@ -123,6 +123,23 @@ final class KafkaRecordScan {
 
     /** Reads a minimal zigzag varint of at most 9 bytes, or returns {@link #MALFORMED}. */
     private long varint() {
+        int at = position;
+        if (bytes.limit() - at >= 2) { // nearly all have one or two bytes
+            int first = bytes.get(at);
+            if (first >= 0) {
+                position = at + 1;
+                return Varint.unZigZag(first);
+            }
+            int second = bytes.get(at + 1);
+            if (second > 0) {
+                position = at + 2;
+                return Varint.unZigZag((second << 7) | (first & 0x7F));
+            }
+        }
+        return anyVarint();
+    }
+
+    private long anyVarint() {
         long value = 0;
         for (int shift = 0; shift < Long.SIZE - 1 && position < bytes.limit(); shift += 7) {
             int next = bytes.get(position++);
