@@ -115,6 +115,8 @@ class CrossProtocolTest {
         "http, 1, 100000, 1",
         "kafka, 16777000, 0, 0",
         "kafka, 1, 65536, 250",
+        "kafka, 15000000, 0, 0", // small enough to be stored in Kafka's encoding
+        "kafka, 2, 65536, 200",
         "produce, 67108000, 0, 0",
         "produce, 1, 1, 20000000"
     })
