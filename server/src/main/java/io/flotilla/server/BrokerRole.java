@@ -5,6 +5,7 @@ import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.loop.PartitionLoop;
 import io.flotilla.broker.replica.LogManager;
+import io.flotilla.broker.worker.Workers;
 import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.model.time.Clock;
@@ -49,7 +50,6 @@ final class BrokerRole implements AutoCloseable {
     private final Recovery recovery;
     private final NodeThreads threads;
     private final Broker broker;
-    private final List<Thread> loopThreads = new ArrayList<>();
     private final ClientNetwork network;
     private final long stopMsMax;
 
@@ -116,9 +116,9 @@ final class BrokerRole implements AutoCloseable {
         this.network =
                 new ClientNetwork(config.network(), base.budget, base.ports.readers(), base.clock, base.security);
         for (PartitionLoop loop : broker.partitionLoops()) {
-            loopThreads.add(threads.thread("partition-loop-" + loopThreads.size(), loop::run));
+            loop.start(directories.workers(), threads.single("partition-timer"));
         }
-        threads.thread("group-coordinator", broker.groupLoop()::run);
+        broker.groupLoop().start(new Workers(threads.pool("group-coordinator")), threads.single("group-timer"));
         directories
                 .mover()
                 .scheduleWithFixedDelay(
@@ -286,13 +286,10 @@ final class BrokerRole implements AutoCloseable {
     private boolean awaitLoops() {
         long deadlineNanos = base.clock.nanos() + TimeUnit.MILLISECONDS.toNanos(stopMsMax);
         try {
-            for (Thread thread : loopThreads) {
-                thread.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - base.clock.nanos())));
-                if (thread.isAlive()) {
+            for (PartitionLoop loop : broker.partitionLoops()) {
+                if (!loop.awaitTermination(deadlineNanos - base.clock.nanos())) {
                     LOG.warn(
-                            "{} did not stop within {} ms; logs will be recovered on restart",
-                            thread.getName(),
-                            stopMsMax);
+                            "a partition loop did not stop within {} ms; logs will be recovered on restart", stopMsMax);
                     return false;
                 }
             }

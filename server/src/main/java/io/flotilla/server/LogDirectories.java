@@ -14,6 +14,7 @@ import io.flotilla.broker.log.producer.ProducerLimits;
 import io.flotilla.broker.log.scrub.LogScrubber;
 import io.flotilla.broker.log.scrub.ReplicaComparator;
 import io.flotilla.broker.log.scrub.ScrubScheduler;
+import io.flotilla.broker.worker.Workers;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.time.Clock;
@@ -61,6 +62,7 @@ final class LogDirectories implements AutoCloseable {
     private final DiskProbes probes;
     private final SyncWatch syncs;
     private final OpenFileCache openFiles;
+    private final Workers workers;
 
     /** Moves logs from one directory to another. */
     private final ScheduledExecutorService mover;
@@ -74,6 +76,14 @@ final class LogDirectories implements AutoCloseable {
         this.openFiles = openFiles;
         this.mover = threads.single("log-mover");
         writers.add(mover);
+        ExecutorService pool = threads.pool("log-worker");
+        writers.add(pool);
+        this.workers = new Workers(pool);
+    }
+
+    /** The threads of the flushers. The partition loops share them, and must end before these directories close. */
+    Workers workers() {
+        return workers;
     }
 
     /**
@@ -173,8 +183,6 @@ final class LogDirectories implements AutoCloseable {
     }
 
     private void add(Path path, NodeConfig config, NodeThreads threads, Consumer<DiskException> onFailure) {
-        ExecutorService flusher = threads.single("log-flusher");
-        writers.add(flusher);
         Executor recovery = threads.fixed("log-recovery", config.storage().recoveryThreads());
         LogDirectory directory = LogDirectory.open(
                 FileDisk.at(path, syncs, openFiles),
@@ -185,7 +193,7 @@ final class LogDirectories implements AutoCloseable {
                         logConfig(config),
                         config.storage().freeBytesMin(),
                         new SecureRandom().nextLong()),
-                flusher,
+                workers.newSerialExecutor(),
                 recovery,
                 onFailure);
         directories.put(directory, recovery);

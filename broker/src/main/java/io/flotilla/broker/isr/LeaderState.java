@@ -221,6 +221,11 @@ public final class LeaderState {
                 && followers.maximalIsrSawRound(askedRound);
     }
 
+    /** Whether {@link #decide} must follow this follower's report: it may join the ISR, or this leader may resign. */
+    public boolean mayProposeAfterReport(int brokerId) {
+        return guard.drains() || !committed.isr().contains(brokerId);
+    }
+
     /** Whether time alone may change what this leader wants. */
     public boolean needsTicks() {
         return change.isInFlight()

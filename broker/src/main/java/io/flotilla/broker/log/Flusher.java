@@ -1,6 +1,7 @@
 package io.flotilla.broker.log;
 
 import io.flotilla.broker.log.file.DirectoryHealth;
+import io.flotilla.broker.worker.Workers;
 import io.flotilla.model.disk.DiskException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -106,6 +107,7 @@ public final class Flusher {
                     .add(each.ticket()));
             int told = 0;
             while (told < waiters.size()) {
+                Workers.handOff(); // the loops that the previous group woke must not wait for this one
                 int end = runGroup(waiters, told, byLog);
                 for (var each : waiters.subList(told, end)) {
                     try {

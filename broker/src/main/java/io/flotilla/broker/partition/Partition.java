@@ -25,6 +25,7 @@ import io.flotilla.broker.partition.replication.FollowerPartition;
 import io.flotilla.broker.partition.replication.FollowerStream;
 import io.flotilla.broker.partition.replication.ReceivedResponse;
 import io.flotilla.broker.partition.replication.ReplicaRequest;
+import io.flotilla.broker.partition.replication.ReplicaRequestType;
 import io.flotilla.broker.partition.replication.ReplicaResponseCallback;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
@@ -381,7 +382,19 @@ public final class Partition implements FollowerPartition {
 
     /** Handles a follower's request. A fetch may wait for records; the same follower's next fetch replaces it. */
     public void onReplicaRequest(FollowerStream from, ReplicaRequest request, ReplicaResponseCallback callback) {
-        dispatch(current -> current.onReplicaRequest(from, request, callback));
+        if (request.type() instanceof ReplicaRequestType.Report) {
+            loop.executeNonBlocking(() -> runOrDefer(() -> onReport(from, request, callback)));
+        } else {
+            dispatch(current -> current.onReplicaRequest(from, request, callback));
+        }
+    }
+
+    /** May run on a network thread, so it must not touch the disk. */
+    private void onReport(FollowerStream from, ReplicaRequest request, ReplicaResponseCallback callback) {
+        role.onReplicaRequest(from, request, callback);
+        if (role instanceof LeaderReplica) {
+            publishStatus();
+        }
     }
 
     /** Drops the requests of a closed stream. A closed stream does not prove that the follower is down. */

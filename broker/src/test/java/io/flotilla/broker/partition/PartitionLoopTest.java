@@ -5,11 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.broker.partition.loop.LoopMember;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.worker.Workers;
 import io.flotilla.model.time.SystemClock;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -20,6 +28,26 @@ class PartitionLoopTest {
 
     private final ManualClock clock = new ManualClock();
     private final List<String> story = new ArrayList<>();
+    private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    private final ExecutorService threads = Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task);
+        thread.setUncaughtExceptionHandler((failed, cause) -> failure.complete(cause));
+        return thread;
+    });
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    private final Workers workers = new Workers(threads);
+
+    @AfterEach
+    void stopThreads() {
+        threads.shutdownNow();
+        timer.shutdownNow();
+    }
+
+    private PartitionLoop startedLoop() {
+        var loop = new PartitionLoop(new LoopSettings(10, 10, MS), new SystemClock());
+        loop.start(workers, timer);
+        return loop;
+    }
 
     /** Writes down when it is called, and wants so many ticks, each of which takes so long. */
     private final class Recorder implements LoopMember {
@@ -129,17 +157,116 @@ class PartitionLoopTest {
 
     @Test
     void sleepingLoopWakesForATaskAndEndsWhenClosed() throws InterruptedException {
-        var loop = new PartitionLoop(LoopSettings.defaults(), new SystemClock());
-        var thread = new Thread(loop::run, "loop");
-        thread.start();
+        var loop = startedLoop();
         for (int i = 0; i < 100; i++) {
             var ran = new CountDownLatch(1);
             loop.execute(ran::countDown);
             assertThat(ran.await(10, TimeUnit.SECONDS)).isTrue();
         }
         loop.close();
-        thread.join(10_000);
-        assertThat(thread.isAlive()).isFalse();
+        assertThat(loop.awaitTermination(10_000 * MS)).isTrue();
         assertThat(loop.offer(() -> {})).isFalse();
+    }
+
+    @Test
+    void memberMarkedAtTheEndOfAnIterationIsCalledInThatIteration() {
+        var loop = loop(10, 10);
+        loop.markDirty(new LoopMember() {
+            @Override
+            public void afterIteration(long nowNanos) {
+                loop.markDirty(new Recorder(0, 0));
+            }
+
+            @Override
+            public boolean onTick(long nowNanos) {
+                return false;
+            }
+        });
+        loop.runOne();
+        assertThat(story).containsExactly("end of turn");
+    }
+
+    @Test
+    void idleLoopKeepsTicking() throws InterruptedException {
+        var loop = startedLoop();
+        var ticks = new CountDownLatch(5);
+        loop.execute(() -> loop.keepTicking(new LoopMember() {
+            @Override
+            public void afterIteration(long nowNanos) {}
+
+            @Override
+            public boolean onTick(long nowNanos) {
+                ticks.countDown();
+                return ticks.getCount() > 0;
+            }
+        }));
+        assertThat(ticks.await(10, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void tasksFromManyThreadsAllRunAndNeverOverlap() throws InterruptedException {
+        var loop = startedLoop();
+        var inTask = new AtomicBoolean();
+        var ranAlone = new CountDownLatch(4 * 2_000);
+        for (int sender = 0; sender < 4; sender++) {
+            workers.execute(() -> {
+                for (int i = 0; i < 2_000; i++) {
+                    loop.execute(() -> {
+                        if (inTask.compareAndSet(false, true)) {
+                            ranAlone.countDown();
+                            inTask.set(false);
+                        }
+                    });
+                    Workers.handOff();
+                }
+            });
+        }
+        assertThat(ranAlone.await(20, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void loopServesRequestsWhileTheFsyncThatItStartedHangs() throws Exception {
+        var loop = startedLoop();
+        var fsyncStarted = new CompletableFuture<Boolean>();
+        var fsyncMayEnd = new CompletableFuture<Boolean>();
+        var flusher = workers.newSerialExecutor();
+        loop.execute(() -> flusher.execute(() -> {
+            fsyncStarted.complete(true);
+            fsyncMayEnd.join();
+        }));
+        fsyncStarted.get(10, TimeUnit.SECONDS);
+
+        loop.execute(() -> fsyncMayEnd.complete(true));
+
+        assertThat(fsyncMayEnd.get(10, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void exceptionOfANonBlockingTaskReachesAWorkersHandlerInsteadOfTheCaller() throws Exception {
+        var loop = loop(10, 10);
+        var woken = new ArrayDeque<Runnable>();
+        loop.start(new Workers(woken::add), timer);
+        woken.remove().run();
+        var bug = new IllegalStateException("bug");
+
+        loop.executeNonBlocking(() -> {
+            throw bug;
+        });
+        threads.execute(woken.remove());
+
+        assertThat(failure.get(10, TimeUnit.SECONDS)).isSameAs(bug);
+        assertThat(loop.awaitTermination(0)).isTrue();
+    }
+
+    @Test
+    void exceptionEndsTheLoopAndReachesTheThreadsHandler() throws Exception {
+        var loop = startedLoop();
+        var bug = new IllegalStateException("bug");
+        loop.execute(() -> {
+            throw bug;
+        });
+
+        assertThat(failure.get(10, TimeUnit.SECONDS)).isSameAs(bug);
+        assertThat(loop.awaitTermination(10_000 * MS)).isTrue();
     }
 }

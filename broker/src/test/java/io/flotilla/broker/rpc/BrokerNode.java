@@ -33,6 +33,7 @@ import io.flotilla.broker.rpc.replication.ReplicaAdmission;
 import io.flotilla.broker.rpc.replication.ReplicaStreams;
 import io.flotilla.broker.rpc.replication.ReplicationService;
 import io.flotilla.broker.verification.ScrubVerifier;
+import io.flotilla.broker.worker.Workers;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -56,6 +57,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -85,14 +87,16 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
 
     private final Clock clock = new SystemClock();
     private final ExecutorService readers = Executors.newFixedThreadPool(2);
-    private final ExecutorService flushing = Executors.newSingleThreadExecutor();
+    private final ExecutorService workerThreads = Executors.newCachedThreadPool();
+    private final Workers workers = new Workers(workerThreads);
+    private final Executor flushing = workers.newSerialExecutor();
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final ScheduledExecutorService control = Executors.newSingleThreadScheduledExecutor();
     private final ScheduledControlLoop controlLoop = new ScheduledControlLoop(control);
     private final GrpcChannels channels = new GrpcChannels(BrokerNode::channel);
     private final GrpcFailureProbe deathProbe;
     private final ReplicaFetcher fetcher;
     private final ReplicaStreams streams;
-    private final Thread loopThread;
     private long nextProducerId = FIRST_PRODUCER_ID;
 
     BrokerNode(
@@ -150,8 +154,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                                 replication(path, admission, cluster).definition()))
                 .build()
                 .start();
-        this.loopThread = new Thread(loop::run, "loop-" + id);
-        loopThread.start();
+        loop.start(workers, timer);
     }
 
     private ReplicationService replication(DataPath path, ReplicaAdmission admission, TwoBrokers cluster) {
@@ -255,11 +258,19 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
         channels.close();
         streams.close();
         loop.close();
-        Await.until("the loop of broker " + id + " ends", () -> !loopThread.isAlive());
-        List.of(flushing, readers, control).forEach(ExecutorService::shutdown);
+        Await.until("the loop of broker " + id + " ends", this::loopEnded);
+        List.of(workerThreads, timer, readers, control).forEach(ExecutorService::shutdown);
         Await.until(
                 "the threads of broker " + id + " end",
-                () -> flushing.isTerminated() && readers.isTerminated() && server.isTerminated());
+                () -> workerThreads.isTerminated() && readers.isTerminated() && server.isTerminated());
         control.shutdownNow();
+    }
+
+    private boolean loopEnded() {
+        try {
+            return loop.awaitTermination(0);
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        }
     }
 }

@@ -425,6 +425,7 @@ public final class LeaderReplica implements ReplicaRole {
             onReport(from, request, body.reportedOffset());
         } else if (request.type() instanceof ReplicaRequestType.CorruptionReport body) {
             onReport(from, request, body.reportedOffset());
+            context.markDirty();
             if (state.validate(report(from, request, -1)) == ReportStatus.TAKEN) { // even if its log diverges
                 context.checkForCorruption(body.offset()); // the leader verifies the report before it resigns
             }
@@ -438,9 +439,23 @@ public final class LeaderReplica implements ReplicaRole {
         }
     }
 
+    /**
+     * Acknowledges at once and without I/O. The rest of {@link #afterIteration} may read the log, and is needed only if
+     * a request other than an append can complete, or the ISR can change.
+     */
     private void onReport(FollowerStream from, ReplicaRequest request, long reportedOffset) {
-        if (state.onReport(report(from, request, reportedOffset), context.nowNanos()) == ReportStatus.TAKEN) {
+        long highWatermark = state.highWatermark();
+        if (state.onReport(report(from, request, reportedOffset), context.nowNanos()) != ReportStatus.TAKEN) {
+            return;
+        }
+        completeAcks();
+        if ((state.highWatermark() > highWatermark && !fetches.isEmpty())
+                || !endQueries.isEmpty()
+                || !deletions.isEmpty()
+                || state.mayProposeAfterReport(from.brokerId())) {
             context.markDirty();
+        } else if (needsTicks()) {
+            context.keepTicking();
         }
     }
 
@@ -588,9 +603,7 @@ public final class LeaderReplica implements ReplicaRole {
     @Override
     public void afterIteration(long nowNanos) {
         state.onOwnReported(context.reportedOffset(), nowNanos);
-        // Before the acknowledgements, so that a fetch that follows one finds its records.
-        context.publisher().publish(context.log().view(), state.highWatermark(), state.leaderEpoch());
-        acks.complete(state.ownReported(), state.highWatermark());
+        completeAcks();
         fetches.onHighWatermark(state.highWatermark(), state.leaderEpoch());
         endQueries.completeConfirmed(state);
         deletions.complete();
@@ -616,6 +629,12 @@ public final class LeaderReplica implements ReplicaRole {
         state.onContacts(nowNanos, context.services().contacts());
         propose(nowNanos);
         return needsTicks();
+    }
+
+    private void completeAcks() {
+        // Before the acknowledgements, so that a fetch that follows one finds its records.
+        context.publisher().publish(context.log().view(), state.highWatermark(), state.leaderEpoch());
+        acks.complete(state.ownReported(), state.highWatermark());
     }
 
     private boolean needsTicks() {

@@ -11,6 +11,12 @@ public interface Loop {
      */
     void execute(Runnable task);
 
+    /**
+     * Like {@link #execute}, for a short task that does no I/O and never waits. If the loop is idle, the task runs on
+     * the calling thread, which may be a network thread. Members that it marks dirty are never called there.
+     */
+    void executeNonBlocking(Runnable task);
+
     /** Calls the member at the end of the current iteration. Loop thread only. */
     void markDirty(LoopMember member);
 

@@ -1,24 +1,29 @@
 package io.flotilla.broker.partition.loop;
 
+import io.flotilla.broker.worker.Workers;
 import io.flotilla.model.time.Clock;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The event loop that runs all work of its partitions. Each iteration drains the queue, so that requests that arrive
- * together are appended together; then each dirty partition requests one fsync and responds. A thread calls
- * {@link #run}; the simulator calls {@link #runOne}. An exception that escapes a task is a bug and ends the loop; the
- * thread's owner decides what else stops. Closed by its creator.
+ * together are appended together; then each dirty partition requests one fsync and responds. After {@link #start} it
+ * runs on one thread at a time, the loop thread, and releases that thread when it is idle; the simulator calls
+ * {@link #runOne} instead. An exception that escapes a task is a bug and ends the loop; the threads' owner decides what
+ * else stops. Closed by its creator.
  */
 public final class PartitionLoop implements Loop, AutoCloseable {
-    private static final long IDLE_NANOS = 1_000_000_000L;
     /**
      * Ticks get a tenth of the loop's time, but their interval grows at most tenfold. Otherwise the ticks of thousands
      * of new partitions would starve the work that makes those ticks unnecessary.
@@ -37,8 +42,18 @@ public final class PartitionLoop implements Loop, AutoCloseable {
     private final Set<LoopMember> ticking = new LinkedHashSet<>();
 
     private long nextTickNanos;
-    private volatile @Nullable Thread parked;
+
+    /** Whether the timer will run the loop. Loop thread only. */
+    private boolean timerSet;
+
+    /** The thread that sets this runs the loop. It stays set before the start and after the end. */
+    private final AtomicBoolean running = new AtomicBoolean(true);
+
+    private final CountDownLatch terminated = new CountDownLatch(1);
+    private volatile @Nullable Threads threads;
     private volatile boolean closed;
+
+    private record Threads(Workers workers, ScheduledExecutorService timer) {}
 
     public PartitionLoop(LoopSettings settings, Clock clock) {
         this.settings = settings;
@@ -57,20 +72,97 @@ public final class PartitionLoop implements Loop, AutoCloseable {
 
     @Override
     public void execute(Runnable task) {
-        queued.incrementAndGet();
-        tasks.add(task);
-        Thread sleeper = parked;
-        if (sleeper != null) {
-            LockSupport.unpark(sleeper);
+        enqueue(task);
+        if (tryAcquire()) {
+            runOnWorker(this::runUntilIdle);
         }
     }
 
-    /** Runs until closed, finishing the current iteration. */
-    public void run() {
-        while (!closed) {
-            if (runOne() == 0) {
-                park();
+    @Override
+    public void executeNonBlocking(Runnable task) {
+        if (!tryAcquire()) {
+            execute(task);
+            return;
+        }
+        try {
+            if (tasks.isEmpty() && !closed) {
+                task.run();
+            } else {
+                enqueue(task);
             }
+        } catch (RuntimeException | Error bug) {
+            terminated.countDown();
+            runOnWorker(() -> {
+                throw bug; // the caller's thread might only log it
+            });
+            return;
+        }
+        if (!dirty.isEmpty() || !tryRelease()) {
+            runOnWorker(this::runUntilIdle);
+        }
+    }
+
+    private void enqueue(Runnable task) {
+        queued.incrementAndGet();
+        tasks.add(task);
+    }
+
+    /** Returns whether the loop was idle, in which case the caller has become the loop thread. */
+    private boolean tryAcquire() {
+        return !running.get() && running.compareAndSet(false, true);
+    }
+
+    /** Returns false if the caller is still the loop thread, because a task is queued or the loop is closed. */
+    private boolean tryRelease() {
+        if (!tasks.isEmpty() || closed) {
+            return false;
+        }
+        setTimer();
+        running.set(false);
+        return (tasks.isEmpty() && !closed) || !tryAcquire();
+    }
+
+    private void runOnWorker(Runnable work) {
+        Objects.requireNonNull(threads).workers().execute(work);
+    }
+
+    /**
+     * Runs the loop until it is closed. Call once.
+     *
+     * @param timer this loop's own thread for ticks, which may block on the disk
+     */
+    public void start(Workers workers, ScheduledExecutorService timer) {
+        threads = new Threads(workers, timer);
+        workers.execute(this::runUntilIdle);
+    }
+
+    private void runUntilIdle() {
+        boolean idle = false;
+        try {
+            while (!closed && !idle) {
+                runOne();
+                idle = tryRelease();
+            }
+        } finally {
+            if (!idle) {
+                terminated.countDown();
+            }
+        }
+    }
+
+    private void setTimer() {
+        if (!timerSet && !ticking.isEmpty()) {
+            timerSet = true;
+            var unused = Objects.requireNonNull(threads)
+                    .timer()
+                    .schedule(this::onTimer, nextTickNanos - clock.nanos(), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void onTimer() {
+        enqueue(() -> timerSet = false);
+        if (tryAcquire()) {
+            runUntilIdle();
         }
     }
 
@@ -82,6 +174,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
         int ran = 0;
         for (Runnable task = next(); task != null; task = ran < settings.iterationTasksMax() ? next() : null) {
             ran++;
+            Workers.handOff();
             task.run();
         }
         endIteration();
@@ -98,14 +191,18 @@ public final class PartitionLoop implements Loop, AutoCloseable {
         return queued.get();
     }
 
-    /** Stops {@link #run} after the current iteration and rejects further requests. Thread-safe. */
+    /** Stops the loop after the current iteration and rejects further requests. Thread-safe. */
     @Override
     public void close() {
         closed = true;
-        Thread sleeper = parked;
-        if (sleeper != null) {
-            LockSupport.unpark(sleeper);
+        if (tryAcquire()) {
+            terminated.countDown();
         }
+    }
+
+    /** Waits for the last iteration of a started loop; returns false on a timeout. Thread-safe. */
+    public boolean awaitTermination(long timeoutNanos) throws InterruptedException {
+        return terminated.await(timeoutNanos, TimeUnit.NANOSECONDS);
     }
 
     @Override
@@ -129,7 +226,13 @@ public final class PartitionLoop implements Loop, AutoCloseable {
         return task;
     }
 
+    /** The second pass serves the members that the first marks dirty: streams send what their partitions queued. */
     private void endIteration() {
+        callDirtyMembers();
+        callDirtyMembers();
+    }
+
+    private void callDirtyMembers() {
         if (dirty.isEmpty()) {
             return;
         }
@@ -146,6 +249,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
         if (ticking.isEmpty() || nowNanos - nextTickNanos < 0) {
             return 0;
         }
+        Workers.handOff();
         List<LoopMember> members = new ArrayList<>(ticking);
         for (LoopMember member : members) {
             if (!member.onTick(nowNanos)) {
@@ -156,16 +260,5 @@ public final class PartitionLoop implements Loop, AutoCloseable {
         long tookNanos = Math.min(clock.nanos() - nowNanos, settings.tickNanos());
         nextTickNanos = nowNanos + Math.max(settings.tickNanos(), tookNanos * TICKS_ONE_IN);
         return members.size();
-    }
-
-    private void park() {
-        parked = Thread.currentThread();
-        if (tasks.isEmpty() && !closed) {
-            long waitNanos = ticking.isEmpty() ? IDLE_NANOS : nextTickNanos - clock.nanos();
-            if (waitNanos > 0) {
-                LockSupport.parkNanos(this, Math.min(waitNanos, IDLE_NANOS));
-            }
-        }
-        parked = null;
     }
 }

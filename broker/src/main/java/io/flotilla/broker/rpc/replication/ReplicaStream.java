@@ -2,7 +2,7 @@ package io.flotilla.broker.rpc.replication;
 
 import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.partition.Partition;
-import io.flotilla.broker.partition.loop.Loop;
+import io.flotilla.broker.partition.loop.LoopMember;
 import io.flotilla.broker.partition.replication.FollowerStream;
 import io.flotilla.broker.partition.replication.ReplicaRequest;
 import io.flotilla.broker.partition.replication.ReplicaRequestType;
@@ -24,7 +24,6 @@ import io.grpc.ServerCall;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -36,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * they are small.
  */
 final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
-        implements ResponseQueue.Hooks<BatchesResponse> {
+        implements ResponseQueue.Hooks<BatchesResponse>, LoopMember {
     private static final BatchesResponse HEARTBEAT = BatchesResponse.of(
             FetchReplicaResponse.newBuilder().setHeartbeat(true).build());
 
@@ -56,9 +55,6 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
 
     /** Bytes of batches in queued responses. */
     private final AtomicLong queuedBytes = new AtomicLong();
-
-    /** The loops that have a task to send the queued responses. */
-    private final Set<Loop> sendScheduled = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -140,20 +136,22 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         queuedBytes.addAndGet(batches.sizeBytes());
         responses.enqueue(
                 new BatchesResponse(message(partition.id(), response.header(), batches.sizeBytes()), batches));
-        // The other partitions of this iteration respond first, and share the message.
-        Loop loop = partition.loop();
-        if (sendScheduled.add(loop)) {
-            loop.execute(() -> sendQueued(loop));
-        }
+        partition.loop().markDirty(this);
     }
 
-    private void sendQueued(Loop loop) {
-        sendScheduled.remove(loop);
+    /** Sends the responses of all partitions of a loop iteration together. */
+    @Override
+    public void afterIteration(long nowNanos) {
         if (queuedBytes.get() <= ON_LOOP_BYTES_MAX) {
             responses.sendOne();
         } else {
             responses.resume();
         }
+    }
+
+    @Override
+    public boolean onTick(long nowNanos) {
+        return false;
     }
 
     private void refuse(PartitionId id, ReplicaRequest params, FlotillaError error) {
