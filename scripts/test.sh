@@ -208,7 +208,7 @@ install_tools() {
   local packages=(shellcheck)
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
     # All at once, and before anything that goes on in the background: apt works for one at a time.
-    if $full; then packages+=(kcat python3-kafka); fi
+    if $full; then packages+=(kcat python3-kafka strace); fi
     if $containers; then packages+=(debootstrap debian-archive-keyring e2fsprogs iptables libfaketime xfsprogs); fi
     (ensure_debian_packages "${packages[@]}") || say "could not install ${packages[*]}"
   fi

@@ -1,6 +1,7 @@
 package io.flotilla.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.Lists;
 import io.flotilla.client.NewTopic;
@@ -14,6 +15,8 @@ import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,6 +25,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -58,6 +62,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -262,8 +267,8 @@ class KafkaWireTest {
     @Test
     void aFetchReturnsItsFirstBatchEvenAboveItsLimit() throws IOException {
         Uuid id = create("limited", Map.of());
-        produce("limited", KafkaRequests.records(CompressionType.GZIP, 100_000), 11);
-        produce("limited", KafkaRequests.records(CompressionType.GZIP, 100_000), 11);
+        produce("limited", KafkaRequests.records(CompressionType.NONE, 100_000), 11);
+        produce("limited", KafkaRequests.records(CompressionType.NONE, 100_000), 11);
 
         assertThat(records(fetch(KafkaRequests.fetch("limited", id, 0).setMaxBytes(50_000), 16)))
                 .hasSize(1);
@@ -284,7 +289,7 @@ class KafkaWireTest {
         }
 
         FetchRequestData request = KafkaRequests.fetch("backlog", Uuid.ZERO_UUID, 0);
-        request.topics().get(0).setPartitions(wanted);
+        request.setMaxBytes(2 << 20).topics().get(0).setPartitions(wanted);
         List<PartitionData> fetched = kafka.call(request, 12, FetchResponseData.class)
                 .responses()
                 .get(0)
@@ -470,6 +475,46 @@ class KafkaWireTest {
         assertThat(kafka.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class)
                         .errorCode())
                 .isZero();
+    }
+
+    @Test
+    void largeBatchesLeaveBySendfile(@TempDir Path folder) throws Exception {
+        boolean canTrace = Files.isExecutable(Path.of("/usr/bin/strace"))
+                && System.getProperty("user.name").equals("root");
+        assumeTrue(canTrace || System.getenv("CI") != null, "attaching to a node needs strace and root");
+        Uuid id = create("sendfile", Map.of());
+        MemoryRecords batch = KafkaRequests.records(CompressionType.NONE, 100_000);
+        Path trace = folder.resolve("trace");
+        Path log = folder.resolve("log");
+        String pid = Long.toString(CLUSTER.node(1).pid());
+        Process strace = new ProcessBuilder("strace", "-fy", "-e", "trace=sendfile", "-o", trace.toString(), "-p", pid)
+                .redirectError(log.toFile())
+                .start();
+        try {
+            Await.until("strace reports", Duration.ofSeconds(60), () -> Segments.size(log) > 0);
+            assertThat(log).content().contains("attached");
+            double bytesOut = Scrape.of(CLUSTER.http(1)).value("flotilla_bytes_out_total");
+            for (int i = 0; i < 3; i++) {
+                produce("sendfile", batch, 11);
+            }
+
+            assertThat(records(fetch(KafkaRequests.fetch("sendfile", id, 0), 12)))
+                    .hasSize(3);
+            assertThat(Scrape.of(CLUSTER.http(1)).value("flotilla_bytes_out_total"))
+                    .isEqualTo(bytesOut + 3 * batch.sizeInBytes());
+        } finally {
+            strace.destroy();
+            strace.waitFor();
+        }
+
+        // The result is on a line of its own if a signal to another thread interrupts the line.
+        assertThat(trace).content().containsPattern("sendfile\\(\\d+<(socket|TCP).*/sendfile-0\\..*\\.log>");
+        assertThat(Pattern.compile("sendfile.*\\) += (\\d+)")
+                        .matcher(Files.readString(trace))
+                        .results()
+                        .mapToInt(call -> Integer.parseInt(call.group(1)))
+                        .sum())
+                .isEqualTo(3 * batch.sizeInBytes());
     }
 
     private Uuid create(String topic, Map<String, String> configs) throws IOException {

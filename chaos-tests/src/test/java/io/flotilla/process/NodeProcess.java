@@ -162,4 +162,8 @@ final class NodeProcess extends ForkedNode {
             throw new IllegalStateException("interrupted", e);
         }
     }
+
+    long pid() {
+        return handle().pid();
+    }
 }

@@ -10,6 +10,7 @@ import io.flotilla.model.error.FlotillaError;
 import java.util.Objects;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /** One partition of a fetch request, and its latest result. Used by one thread at a time. */
@@ -17,7 +18,7 @@ final class FetchedPartition {
     private static final short LEADER_HINT_VERSION = 16;
 
     /** Stored batches are about 100 bytes larger than those that are sent, so a slice may exceed the limit by this. */
-    private static final int FRAMING_BYTES = 4 << 10;
+    static final int FRAMING_BYTES = 4 << 10;
 
     final SessionPartition wanted;
     final PartitionData response;
@@ -86,6 +87,11 @@ final class FetchedPartition {
     /** Whether waiting is pointless: it failed, or its slice already ends at a size limit or with a segment. */
     boolean isComplete() {
         return response.errorCode() != Errors.NONE.code() || nextOffset < response.highWatermark();
+    }
+
+    /** Whether the response has all of this partition's committed batches. */
+    boolean isExhausted() {
+        return !isComplete() && (availableBytes() == 0 || FetchResponse.recordsSize(response) > 0);
     }
 
     /** The reader of the available batches, until {@link #release}. */

@@ -69,6 +69,9 @@ final class PendingFetch {
     /** A read from a published log failed, so the next poll goes through the partitions' loops. */
     private boolean readFailed;
 
+    /** By how much the last read found the available batches to be larger on disk than in the response. */
+    private long framingBytes;
+
     private PendingFetch(
             KafkaContext context,
             FetchApi api,
@@ -147,6 +150,7 @@ final class PendingFetch {
         boolean onLoop = mayBeIsolated || readFailed;
         readFailed = false;
         long nowNanos = context.nowNanos();
+        int sliceBytesMax = isCapped(bytesMax) ? partitionBytesMax : bytesMax + FetchedPartition.FRAMING_BYTES;
         partitions.clear();
         for (SessionPartition wanted : session.activePartitions()) {
             FetchedPartition partition =
@@ -155,23 +159,22 @@ final class PendingFetch {
             partitions.add(partition);
             if (!wanted.idle) {
                 Poll poll = round.add(partition);
-                api.poll(partition.poll(partitionBytesMax, onLoop), caller, nowNanos, wanted.watch, poll);
+                api.poll(partition.poll(sliceBytesMax, onLoop), caller, nowNanos, wanted.watch, poll);
             }
         }
         round.onSubmitted();
     }
 
     private void onPolled(int bytesMax, int partitionBytesMax) {
-        long availableBytes =
-                partitions.stream().mapToLong(FetchedPartition::availableBytes).sum();
-        long waitMs = body.maxWaitMs() - TimeUnit.NANOSECONDS.toMillis(context.nowNanos() - arrivedNanos);
+        long availableBytes = availableBytes();
+        long waitMs = remainingWaitMs();
         if (result.isDone()) {
             abort();
         } else if (context.security().quotas().delayNanos(caller, QuotaKey.Type.CONSUMER_BYTE_RATE) > 0) {
             release(); // muting alone would not slow a client that reconnects
             respondThrottled();
         } else if (waitMs > 0
-                && availableBytes < Math.min(body.minBytes(), bytesMax)
+                && availableBytes - framingBytes < Math.min(body.minBytes(), bytesMax)
                 && session.size() > 0
                 && partitions.stream().noneMatch(FetchedPartition::isComplete)) {
             release();
@@ -184,6 +187,14 @@ final class PendingFetch {
         }
     }
 
+    private long availableBytes() {
+        return partitions.stream().mapToLong(FetchedPartition::availableBytes).sum();
+    }
+
+    private long remainingWaitMs() {
+        return body.maxWaitMs() - TimeUnit.NANOSECONDS.toMillis(context.nowNanos() - arrivedNanos);
+    }
+
     private void read(int bytesMax, int partitionBytesMax) {
         var request = new FetchReader.Request(version, body.maxBytes(), rotation::onServed);
         List<FetchedPartition> ready = partitions.stream()
@@ -192,7 +203,7 @@ final class PendingFetch {
         int bytes =
                 reader.tryRead(request, ready, quotaBytes(), context.budget().responseAllowance());
         if (bytes != FetchReader.DECLINED) {
-            onRead(bytes);
+            onRead(bytes, bytesMax);
         } else if (isCapped(bytesMax) && partitionBytesMax == bytesMax && shareBytes(bytesMax) < bytesMax) {
             int shareBytes = shareBytes(bytesMax);
             release(); // slices are read whole, so get smaller ones
@@ -200,7 +211,7 @@ final class PendingFetch {
         } else if (context.budget().makeRoom(expectedBytes(bytesMax))) {
             boolean shared = isCapped(bytesMax);
             List<FetchedPartition> ordered = shared ? rotation.leastRecentlyServedFirst(ready) : ready;
-            continueOnReader(() -> onRead(reader.read(request, ordered, bytesMax, shared)));
+            continueOnReader(() -> onRead(reader.read(request, ordered, bytesMax, shared), bytesMax));
         } else {
             release();
             var unused = loop.schedule(() -> continueOn(loop, this::poll), MEMORY_RETRY_MS, TimeUnit.MILLISECONDS);
@@ -250,17 +261,21 @@ final class PendingFetch {
     }
 
     /** Responds on the event loop, like cancellation, so that the records cannot be lost between the two. */
-    private void onRead(int bytes) {
+    private void onRead(int bytes, int bytesMax) {
         if (onReader) {
-            continueOn(loop, () -> onRead(bytes));
+            continueOn(loop, () -> onRead(bytes, bytesMax));
             return;
         }
+        boolean tooFew = bytes < Math.min(body.minBytes(), bytesMax)
+                && remainingWaitMs() > 0
+                && partitions.stream().allMatch(FetchedPartition::isExhausted);
+        framingBytes = tooFew ? availableBytes() - bytes : 0;
         release();
         boolean skipped = false;
         for (FetchedPartition partition : partitions) {
             skipped |= partition.skipEmptyBatches();
         }
-        if (result.isDone() || skipped) {
+        if (result.isDone() || skipped || tooFew) {
             dropRecords();
             continueOn(loop, this::poll);
         } else {

@@ -395,17 +395,16 @@ final class KafkaConnection extends ChannelDuplexHandler {
             account.resetStallTimer(true);
         }
         account.charge(bytes);
-        frame.writeTo(channel, this::closeStalled).addListener(written -> {
+        frame.writeTo(channel, this::warnStalled).addListener(written -> {
             closer.onWritten();
             account.release(bytes);
             account.resetStallTimer(--unsentResponses > 0);
         });
     }
 
-    private void closeStalled() {
+    private void warnStalled() {
         warnClosing("it did not read a fetch response within " + SliceFileRegion.STALL_TIMEOUT_MS
                 + " ms, and the response keeps segment files open");
-        close();
     }
 
     private void evict(String reason) {

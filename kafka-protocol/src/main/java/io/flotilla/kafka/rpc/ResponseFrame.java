@@ -118,8 +118,8 @@ final class ResponseFrame {
      * Queues the response without flushing. A failed write closes the channel, because no response can follow a partial
      * one.
      *
-     * @param onStalled must close the channel; runs if the response still pins segment files after
-     *     {@link SliceFileRegion#STALL_TIMEOUT_MS}
+     * @param onStalled runs if the response still pins segment files after {@link SliceFileRegion#STALL_TIMEOUT_MS},
+     *     before the channel is closed
      * @return completes when the last byte is written or dropped
      */
     ChannelFuture writeTo(Channel channel, Runnable onStalled) {
@@ -128,8 +128,12 @@ final class ResponseFrame {
             written = channel.write(message).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
         }
         if (hasRegions) {
+            Runnable close = () -> {
+                onStalled.run();
+                var unused = channel.close();
+            };
             Future<?> timer =
-                    channel.eventLoop().schedule(onStalled, SliceFileRegion.STALL_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+                    channel.eventLoop().schedule(close, SliceFileRegion.STALL_TIMEOUT_MS, TimeUnit.MILLISECONDS);
             written.addListener(done -> timer.cancel(false));
         }
         return written;
