@@ -44,7 +44,7 @@ public record KafkaContext(
     /**
      * This broker's configuration.
      *
-     * @param recompress whether fetches keep each batch's codec
+     * @param recompress whether fetches keep the codec of a batch that they convert
      * @param autoCreateTopics whether a Metadata request may create topics
      * @param configTypes the type of each key of server.properties
      */

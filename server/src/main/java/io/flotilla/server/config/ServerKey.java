@@ -173,8 +173,8 @@ public enum ServerKey {
             "kafka.fetch.compression.type",
             "uncompressed",
             ValueCheck.oneOf("uncompressed", "producer"),
-            "how Kafka consumers receive compressed batches; producer compresses them again with their codec, which"
-                    + " saves bandwidth and costs CPU"),
+            "how Kafka consumers receive compressed batches that the broker converts, such as those of gRPC producers;"
+                    + " producer compresses them again with their codec, which saves bandwidth and costs CPU"),
     MAX_INCREMENTAL_FETCH_SESSION_CACHE_SLOTS(
             "max.incremental.fetch.session.cache.slots",
             "1000",
