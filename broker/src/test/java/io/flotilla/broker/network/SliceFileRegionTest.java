@@ -54,6 +54,21 @@ class SliceFileRegionTest {
         assertThat(copy(0)).isEqualTo(stored);
     }
 
+    /** Reopening may fsync the file that it evicts, which must not happen on an event loop. */
+    @Test
+    void aVerifiedRangeOfAnEvictedFileIsNotCached() {
+        try (var slice = log.view().read(0, 1, 1)) {
+            slice.markVerified(slice.length(), 0);
+        }
+        assertThat(log.view().isCached(0, 1, 0)).isTrue();
+
+        for (int i = 0; i < 3 * SEGMENTS; i++) {
+            copy(1 + i % (SEGMENTS - 1));
+        }
+
+        assertThat(log.view().isCached(0, 1, 0)).isFalse();
+    }
+
     @Test
     void aRegionSurvivesEviction() throws IOException {
         byte[] stored = copy(0);

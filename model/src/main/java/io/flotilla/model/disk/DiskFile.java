@@ -7,6 +7,11 @@ import java.nio.ByteBuffer;
  * that use it must never be interrupted: that would close it for all.
  */
 public interface DiskFile extends AutoCloseable {
+    /** Whether the next operation has to reopen the file, which may wait for the disk. Does not block. */
+    default boolean isEvicted() {
+        return false;
+    }
+
     /** Bytes of the file. */
     long size();
 

@@ -48,8 +48,8 @@ final class ChannelFile implements DiskFile {
     /** An overwrite may have grown the file beyond the channel's position. */
     private volatile boolean overwritten;
 
-    /** Guarded by this: null while evicted and once closed. */
-    private @Nullable FileChannel cached;
+    /** Written under this: null while evicted and once closed. */
+    private volatile @Nullable FileChannel cached;
 
     /** Guarded by this: the hard link to reopen, once {@code path} may name another file or none. */
     private @Nullable Path link;
@@ -93,6 +93,11 @@ final class ChannelFile implements DiskFile {
         }
         file.release();
         return file;
+    }
+
+    @Override
+    public boolean isEvicted() {
+        return cached == null;
     }
 
     @Override

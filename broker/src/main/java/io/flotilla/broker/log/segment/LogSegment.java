@@ -400,6 +400,11 @@ public final class LogSegment {
         return file;
     }
 
+    /** Whether the file can be read without opening it. */
+    synchronized boolean hasOpenFile() {
+        return file != null && !file.isEvicted();
+    }
+
     /** Keeps the file open until {@link #release}; false when it is closed already. */
     public synchronized boolean retain() {
         if (refCount == 0) {

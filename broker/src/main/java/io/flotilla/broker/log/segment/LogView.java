@@ -94,13 +94,13 @@ public final class LogView {
     }
 
     /**
-     * Whether {@link #read} from this offset, which must be in the log, should not wait for the disk: it finds the
-     * index in memory, and the batch headers in a range that was appended or verified recently. Does no I/O.
+     * Whether {@link #read} from this offset, which must be in the log, should not wait for the disk: it finds the file
+     * open, the index in memory, and the batch headers in a range that was appended or verified recently. Does no I/O.
      */
     public boolean isCached(long fromOffset, int maxBytes, long nowNanos) {
         int i = segmentAt(fromOffset);
         var segment = segments[i];
-        if (!segment.hasIndexInMemory()) {
+        if (!segment.hasIndexInMemory() || !segment.hasOpenFile()) {
             return false;
         }
         int from = segment.index().positionAtOrBelow(fromOffset - segment.baseOffset());
