@@ -1,0 +1,94 @@
+package io.flotilla.broker.partition;
+
+import static io.flotilla.broker.partition.PartitionFixture.EPOCH;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.api.TopicReference;
+import io.flotilla.broker.api.data.DataPath;
+import io.flotilla.broker.api.data.FetchApi;
+import io.flotilla.broker.api.data.MetadataPartitionResolver;
+import io.flotilla.broker.api.data.PartitionWatch;
+import io.flotilla.broker.api.data.PollParams;
+import io.flotilla.broker.api.data.StreamLimits;
+import io.flotilla.broker.metadata.Cluster;
+import io.flotilla.broker.partition.request.Acks;
+import io.flotilla.broker.partition.request.CommittedLog;
+import io.flotilla.broker.partition.request.FetchParams;
+import io.flotilla.broker.partition.request.FetchResult;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.MetadataImage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Which polls of {@link FetchApi} need the partition's loop, which here runs only when the test lets it. */
+class PollTest implements FetchApi.PollCallback {
+    private final PartitionFixture leader = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
+    private final List<String> events = new ArrayList<>();
+    private final PartitionWatch watch = new PartitionWatch(() -> events.add("changed"));
+    private MetadataImage image = image(1, EPOCH);
+
+    @Test
+    void aLeaderIsPolledWithoutItsLoop() {
+        poll(false);
+        leader.produce(Acks.ALL, 1);
+        poll(false);
+        assertThat(events).containsExactly("at 0", "changed", "readable up to 1");
+        assertThat(leader.loop.queued()).isZero();
+    }
+
+    @Test
+    void aCancelledWatchReportsNothing() {
+        poll(false);
+        watch.cancel();
+        leader.produce(Acks.ALL, 1);
+        assertThat(events).containsExactly("at 0");
+    }
+
+    @Test
+    void aDeposedLeaderWhoseLoopIsStalledDoesNotReportThatNothingIsNew() {
+        image = image(2, EPOCH + 1);
+        poll(false);
+        assertThat(events).isEmpty();
+    }
+
+    @Test
+    void theLoopRejectsAPollAtTheEndOfAnIsolatedLeadersLog() {
+        leader.leadsWith(EPOCH + 1, 1, 2, 1, 2).after(10_000);
+        image = image(1, EPOCH + 1);
+        poll(true);
+        leader.settle();
+        assertThat(events).containsExactly("NOT_LEADER_OR_FOLLOWER");
+    }
+
+    private void poll(boolean onLoop) {
+        var partitions = new MetadataPartitionResolver(1, () -> image, id -> Optional.of(leader.partition), id -> "");
+        var path = new DataPath(partitions, null, leader.clock, Runnable::run, StreamLimits.defaults(), "CLIENT");
+        var topic = new TopicReference("orders", Optional.empty());
+        var caller = new CallContext(CallContext.ANONYMOUS, "", "", "CLIENT", Long.MAX_VALUE, "");
+        var params = new PollParams(topic, 0, Partition.ANY_EPOCH, 0, 1 << 20, onLoop);
+        new FetchApi(path).poll(params, caller, leader.clock.nanos(), watch, this);
+    }
+
+    private static MetadataImage image(int leaderId, int leaderEpoch) {
+        return Cluster.change(Cluster.threeBrokers(), Cluster.orders(Cluster.led(leaderId, leaderEpoch, 0)))
+                .after();
+    }
+
+    @Override
+    public void onReadable(CommittedLog log, FetchParams params) {
+        events.add("readable up to " + log.highWatermark());
+    }
+
+    @Override
+    public void onResult(FetchResult result) {
+        events.add("at " + result.highWatermark());
+    }
+
+    @Override
+    public void onFailure(FlotillaError error) {
+        events.add(error.code().name());
+    }
+}
