@@ -36,11 +36,13 @@ import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Settings;
@@ -60,11 +62,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A stock gRPC client fetches from a log with one batch per segment. */
 @Timeout(120)
+@ParameterizedClass(name = "internal listener: {0}")
+@ValueSource(booleans = {false, true})
 class FileRegionResponsesTest {
     private static final int SEGMENTS = 4;
     private static final int BATCH_BYTES = 3_000_000;
@@ -90,12 +96,17 @@ class FileRegionResponsesTest {
     private final OpenFileCache cache = new OpenFileCache(8);
 
     private final ExecutorService readers = Executors.newFixedThreadPool(2);
-    private final EventLoopGroup clientLoop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
     private final MemoryBudget budget = new MemoryBudget(256 << 20, 10_000, clock);
     private final ClientTransport transport = new ClientTransport(budget, 1 << 20, readers, clock);
+    private final PeerTransport peers = new PeerTransport(readers, clock);
     private final AtomicLong copiedBytes = new AtomicLong();
     private final Semaphore written = new Semaphore(0);
     private final Channel socket = new NioSocketChannel();
+
+    @Parameter
+    private boolean internal;
+
     private PartitionLog log;
     private Server server;
     private ManagedChannel channel;
@@ -115,11 +126,28 @@ class FileRegionResponsesTest {
                         (call, headers) -> new Fetches(call))
                 .build();
         var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        server = transport
-                .configure(NettyServerBuilder.forAddress(address), List.of(service), List.of(), kafka -> {})
-                .withChildOption(ChannelOption.SO_SNDBUF, 64 << 10)
+        var builder = NettyServerBuilder.forAddress(address).withChildOption(ChannelOption.SO_SNDBUF, 64 << 10);
+        server = (internal
+                        ? configureInternal(builder.addService(service))
+                        : transport.configure(builder, List.of(service), List.of(), kafka -> {}))
                 .build()
                 .start();
+    }
+
+    private NettyServerBuilder configureInternal(NettyServerBuilder builder) {
+        var listening = new NioServerSocketChannel();
+        listening.pipeline().addLast(new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object accepted) {
+                peers.onAccepted((Channel) accepted);
+                context.fireChannelRead(accepted);
+            }
+        });
+        return builder.directExecutor()
+                .bossEventLoopGroup(loops)
+                .workerEventLoopGroup(loops)
+                .channelFactory(() -> listening)
+                .intercept(peers);
     }
 
     @AfterEach
@@ -131,7 +159,7 @@ class FileRegionResponsesTest {
         Await.until("all files are closed", () -> cache.openFiles() == 0 && cache.pinnedFiles() == 0);
         Await.until("all memory is released", () -> budget.usedBytes() == 0);
         readers.shutdownNow();
-        var unused = clientLoop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
 
     @ParameterizedTest
@@ -212,12 +240,14 @@ class FileRegionResponsesTest {
     @Test
     void aClientThatStopsReadingItsSocketIsDisconnected() throws Exception {
         connect(LARGE_WINDOW_BYTES, LARGE_FRAME_BYTES);
-        socket.eventLoop().submit(() -> socket.config().setAutoRead(false)).sync();
         socket.eventLoop()
-                .submit(() -> socket.pipeline().addFirst(new ChannelOutboundHandlerAdapter() {
-                    @Override
-                    public void read(ChannelHandlerContext context) {} // Netty's decoder asks for more by itself
-                }))
+                .submit(() -> {
+                    socket.config().setAutoRead(false);
+                    socket.pipeline().addFirst(new ChannelOutboundHandlerAdapter() {
+                        @Override
+                        public void read(ChannelHandlerContext context) {} // Netty's decoder asks for more by itself
+                    });
+                })
                 .sync();
         stalledOn(0);
         deleteFirstSegment();
@@ -242,7 +272,7 @@ class FileRegionResponsesTest {
 
     private void connect(int windowBytes, int frameBytes) throws Exception {
         channel = NettyChannelBuilder.forAddress(server.getListenSockets().get(0))
-                .eventLoopGroup(clientLoop)
+                .eventLoopGroup(loops)
                 .channelFactory(() -> socket)
                 .withOption(ChannelOption.SO_RCVBUF, 64 << 10)
                 .flowControlWindow(windowBytes)
@@ -252,9 +282,11 @@ class FileRegionResponsesTest {
         probe.read();
         var http2 = socket.pipeline().context(Http2ConnectionHandler.class);
         socket.eventLoop()
-                .submit(() -> ((Http2ConnectionHandler) http2.handler())
-                        .encoder()
-                        .writeSettings(http2, new Http2Settings().maxFrameSize(frameBytes), http2.newPromise()))
+                .submit(() -> {
+                    var unused = ((Http2ConnectionHandler) http2.handler())
+                            .encoder()
+                            .writeSettings(http2, new Http2Settings().maxFrameSize(frameBytes), http2.newPromise());
+                })
                 .sync();
         probe.write(FetchRequest.newBuilder().setOffset(SEGMENTS).build()); // follows the settings
         probe.read();
@@ -311,6 +343,7 @@ class FileRegionResponsesTest {
     private void checkStallsAt(long ms) {
         nowNanos.set(TimeUnit.MILLISECONDS.toNanos(ms));
         transport.resetStalledStreams();
+        peers.resetStalledStreams();
     }
 
     private final class Fetches extends ServerCall.Listener<FetchRequest>
