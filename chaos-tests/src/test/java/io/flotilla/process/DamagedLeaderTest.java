@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ElectionKind;
 import io.flotilla.client.LogDirDescription.ReplicaDescription;
+import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.proto.v1.FetchRequest;
+import io.flotilla.proto.v1.FetchResponse;
+import io.flotilla.proto.v1.TopicRef;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -95,6 +99,35 @@ class DamagedLeaderTest {
         CLUSTER.awaitRepaired(reader, before);
     }
 
+    /** The segment is corrupted seconds after it was appended and read, while the broker remembers it as verified. */
+    @ParameterizedTest
+    @ValueSource(strings = {"consumer", "stub"})
+    void aClosedSegmentThatWasJustVerifiedIsNotServedCorrupt(String reader) {
+        String topic = "closed-" + reader;
+        String large = "x".repeat(700_000);
+        CLUSTER.createTopic(new NewTopic(topic, 1, 3).withConfigs(Map.of("segment.bytes", "1048576")));
+        produce(topic, large, large, "last");
+        assertThat(consume(topic).equals(List.of(large, large, "last"))).isTrue();
+        PartitionDescription before = CLUSTER.led(topic, 0);
+        List<Path> segments = Segments.of(CLUSTER.node(before.leader()), topic + "-0");
+        assertThat(segments).hasSize(2);
+        Segments.invertBit(segments.get(0), 500_000);
+
+        if (reader.equals("consumer")) {
+            assertThat(consume(topic).equals(List.of(large, large, "last"))).isTrue();
+        } else {
+            try (StubClient stub = new StubClient(CLUSTER.client(before.leader()))) {
+                FetchResponse response = stub.fetch(FetchRequest.newBuilder()
+                        .setTopic(TopicRef.newBuilder().setName(topic))
+                        .setAcceptKafkaEncoding(true));
+                assertThat(response.getBatchesCount()).isZero();
+                assertThat(response.getError().getMessage()).contains("does not match its crc");
+            }
+        }
+
+        CLUSTER.awaitRepaired(topic, before);
+    }
+
     @Test
     void corruptDirectoryFilesAreRebuiltAndTheAdviceRestoresTheOnlyCopy() {
         CLUSTER.createTopic("copied", 1, 3);
@@ -129,8 +162,12 @@ class DamagedLeaderTest {
     }
 
     private static void produce(String topic) {
+        produce(topic, "first", "last");
+    }
+
+    private static void produce(String topic, String... values) {
         try (Producer producer = new Producer(CLUSTER.config(Map.of()))) {
-            for (String value : List.of("first", "last")) {
+            for (String value : values) {
                 producer.send(ProducerRecord.of(topic, "key", value)).join();
             }
         }
