@@ -41,11 +41,15 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.util.SelfSignedCertificate;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -108,6 +112,7 @@ class FileRegionResponsesTest {
     private boolean internal;
 
     private PartitionLog log;
+    private volatile SslContext serverTls;
     private Server server;
     private ManagedChannel channel;
 
@@ -126,28 +131,34 @@ class FileRegionResponsesTest {
                         (call, headers) -> new Fetches(call))
                 .build();
         var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        var builder = NettyServerBuilder.forAddress(address).withChildOption(ChannelOption.SO_SNDBUF, 64 << 10);
+        var builder = NettyServerBuilder.forAddress(address)
+                .bossEventLoopGroup(loops)
+                .workerEventLoopGroup(loops)
+                .channelFactory(this::listen)
+                .withChildOption(ChannelOption.SO_SNDBUF, 64 << 10);
         server = (internal
-                        ? configureInternal(builder.addService(service))
+                        ? builder.addService(service).directExecutor().intercept(peers)
                         : transport.configure(builder, List.of(service), List.of(), kafka -> {}))
                 .build()
                 .start();
     }
 
-    private NettyServerBuilder configureInternal(NettyServerBuilder builder) {
+    private ServerChannel listen() {
         var listening = new NioServerSocketChannel();
         listening.pipeline().addLast(new ChannelInboundHandlerAdapter() {
             @Override
-            public void channelRead(ChannelHandlerContext context, Object accepted) {
-                peers.onAccepted((Channel) accepted);
+            public void channelRead(ChannelHandlerContext context, Object message) {
+                Channel accepted = (Channel) message;
+                if (serverTls != null) {
+                    accepted.pipeline().addFirst(serverTls.newHandler(accepted.alloc()));
+                }
+                if (internal) {
+                    peers.onAccepted(accepted);
+                }
                 context.fireChannelRead(accepted);
             }
         });
-        return builder.directExecutor()
-                .bossEventLoopGroup(loops)
-                .workerEventLoopGroup(loops)
-                .channelFactory(() -> listening)
-                .intercept(peers);
+        return listening;
     }
 
     @AfterEach
@@ -179,6 +190,24 @@ class FileRegionResponsesTest {
     @Test
     void aClientWithDefaultFramesGetsCopies() throws Exception {
         connect(LARGE_WINDOW_BYTES, DEFAULT_FRAME_BYTES);
+
+        assertReads(fetch(0), 0);
+        assertThat(copiedBytes).hasValue(stored(0).remaining());
+    }
+
+    @Test
+    @SuppressWarnings("deprecation") // its replacement needs another Netty module
+    void aClientWithTlsGetsCopies() throws Exception {
+        var certificate = new SelfSignedCertificate();
+        serverTls = SslContextBuilder.forServer(certificate.key(), certificate.cert())
+                .build();
+        var clientTls = SslContextBuilder.forClient()
+                .trustManager(certificate.cert())
+                .endpointIdentificationAlgorithm(null)
+                .build();
+        certificate.delete();
+        socket.pipeline().addFirst(clientTls.newHandler(socket.alloc()));
+        connect(LARGE_WINDOW_BYTES, LARGE_FRAME_BYTES);
 
         assertReads(fetch(0), 0);
         assertThat(copiedBytes).hasValue(stored(0).remaining());
