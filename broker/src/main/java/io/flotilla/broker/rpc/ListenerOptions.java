@@ -4,6 +4,8 @@ import io.grpc.Codec;
 import io.grpc.DecompressorRegistry;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.WriteBufferWaterMark;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -23,12 +25,16 @@ public final class ListenerOptions {
     private static final int RESETS_MAX = 512;
     private static final int RESETS_WINDOW_SECONDS = 30;
 
+    /** HTTP/2 fills a socket write only up to the high mark, by default 64 KiB. */
+    private static final WriteBufferWaterMark PEER_WATER_MARK = new WriteBufferWaterMark(256 << 10, 512 << 10);
+
     private ListenerOptions() {}
 
     /** A peer's gateway opens and cancels the streams of all its clients on one connection, and limits them itself. */
     public static NettyServerBuilder configureInternal(
             NettyServerBuilder builder, List<ServerServiceDefinition> services) {
         return configure(builder, services)
+                .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, PEER_WATER_MARK)
                 .maxConcurrentCallsPerConnection(Integer.MAX_VALUE)
                 .maxRstFramesPerWindow(Integer.MAX_VALUE, 1);
     }

@@ -18,6 +18,7 @@ import io.flotilla.server.config.SecurityConfig;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.Readings;
 import io.grpc.ManagedChannel;
+import io.grpc.netty.InternalNettyChannelBuilder;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.Channel;
@@ -137,8 +138,12 @@ public final class NodeSecurity implements MetricGroup {
     public ManagedChannel openChannel(Endpoint endpoint) {
         NettyChannelBuilder builder =
                 PeerChannelOptions.configure(NettyChannelBuilder.forTarget(JvmNameResolverProvider.target(endpoint)));
-        return (config.protocols().dialsTls() ? builder.sslContext(tls.orElseThrow().outbound) : builder.usePlaintext())
-                .build();
+        if (config.protocols().dialsTls()) {
+            builder.sslContext(tls.orElseThrow().outbound);
+        } else {
+            InternalNettyChannelBuilder.setProtocolNegotiatorFactory(builder, PlaintextPeerNegotiator::new);
+        }
+        return builder.build();
     }
 
     private Optional<NodeTls> betweenNodes() {

@@ -66,6 +66,11 @@ public final class LogSlice implements AutoCloseable {
         return baseOffset;
     }
 
+    /** The file position after the last batch; -1 if the slice lies in another segment or was truncated since. */
+    int endPositionIn(LogSegment other) {
+        return segment == other && current.isCurrent() ? position + length : -1;
+    }
+
     /** Offset after the last batch; the requested offset if empty. */
     public long nextOffset() {
         return nextOffset;

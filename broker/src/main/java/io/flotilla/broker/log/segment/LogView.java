@@ -108,6 +108,20 @@ public final class LogView {
         return segment.verified().covers(current.verificationEpoch(), from, to, nowNanos);
     }
 
+    /**
+     * Like {@link #read} from the end of an earlier slice, which may be closed, to the log end. If all of that is in
+     * the active segment and fits, no batch header is read, so the receiver must check them.
+     */
+    public @Nullable LogSlice readAfter(LogSlice previous, int maxBytes) {
+        var active = segments[segments.length - 1];
+        int start = previous.endPositionIn(active);
+        int length = lastSegmentBytes - start;
+        long offset = previous.nextOffset();
+        return start >= 0 && length > 0 && length <= maxBytes && offset >= logStart && tryRetain(active)
+                ? new LogSlice(active, start, length, offset, logEnd, true, current)
+                : read(offset, maxBytes, logEnd);
+    }
+
     private LogSlice readSegment(int i, long fromOffset, int maxBytes, long upper) {
         var segment = segments[i];
         int size = bytesOf(i);

@@ -2,6 +2,7 @@ package io.flotilla.broker.partition.leader;
 
 import io.flotilla.broker.isr.LeaderState;
 import io.flotilla.broker.log.segment.LogSlice;
+import io.flotilla.broker.log.segment.LogView;
 import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.replication.FollowerStream;
 import io.flotilla.broker.partition.replication.ReplicaRequest;
@@ -21,12 +22,14 @@ import org.jspecify.annotations.Nullable;
  * leader epoch; loop thread only.
  */
 final class PendingFollowerFetches {
+    /** @param previous the records last sent for a pipelined fetch */
     private record Pending(
             FollowerStream from,
             ReplicaRequest request,
             ReplicaRequestType.Fetch fetch,
             ReplicaResponseCallback callback,
-            long addedAtTick) {}
+            long addedAtTick,
+            @Nullable LogSlice previous) {}
 
     /** The offsets last sent to a follower, with the stream and session they were sent in. */
     private record SentOffsets(long streamId, long session, long highWatermark, long logStart) {}
@@ -53,7 +56,7 @@ final class PendingFollowerFetches {
             ReplicaRequest request,
             ReplicaRequestType.Fetch fetch,
             ReplicaResponseCallback callback) {
-        delayed.put(from.brokerId(), new Pending(from, request, fetch, callback, ticks));
+        delayed.put(from.brokerId(), new Pending(from, request, fetch, callback, ticks, null));
     }
 
     void drop(int brokerId) {
@@ -162,9 +165,11 @@ final class PendingFollowerFetches {
     /** Returns what stays pending. */
     private @Nullable Pending respond(Pending waiting) {
         ReplicaRequestType.Fetch fetch = waiting.fetch();
-        LogSlice records = context.log()
-                .view()
-                .read(fetch.logEnd(), fetch.maxBytes(), context.log().logEnd());
+        LogView view = context.log().view();
+        LogSlice previous = waiting.previous();
+        LogSlice records = previous == null
+                ? view.read(fetch.logEnd(), fetch.maxBytes(), context.log().logEnd())
+                : view.readAfter(previous, fetch.maxBytes());
         FollowerStream from = waiting.from();
         Pending rest = records != null && continues(waiting, records)
                 ? new Pending(
@@ -172,7 +177,8 @@ final class PendingFollowerFetches {
                         waiting.request(),
                         fetch.after(records.nextOffset(), records.length()),
                         waiting.callback(),
-                        ticks)
+                        ticks,
+                        records.isEmpty() ? previous : records)
                 : null;
         lastSent.put(
                 from.brokerId(),

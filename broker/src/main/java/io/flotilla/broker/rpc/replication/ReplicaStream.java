@@ -41,8 +41,8 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
 
     private static final int RESPONSES_PER_MESSAGE_MAX = 1_024;
 
-    /** Up to this much, reading the batches on the partition loop costs less than waking a reader. */
-    private static final int ON_LOOP_BYTES_MAX = 32 << 10;
+    /** Up to this much is read on the partition loop, which saves a wake-up. Above it, parallel readers matter more. */
+    private static final int ON_LOOP_BYTES_MAX = 256 << 10;
 
     private final ServerCall<FetchReplicaRequest, BatchesResponse> call;
     private final DataPath path;

@@ -46,7 +46,7 @@ public final class LargeFrames extends ChannelInboundHandlerAdapter {
         channel.config()
                 .setRecvByteBufAllocator(
                         new AdaptiveRecvByteBufAllocator(READ_BYTES_MIN, READ_BYTES_INITIAL, READ_BYTES_MAX));
-        channel.pipeline().addLast(new LargeFrames());
+        channel.pipeline().addFirst(new LargeFrames());
     }
 
     @Override
