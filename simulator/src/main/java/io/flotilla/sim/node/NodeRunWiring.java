@@ -326,9 +326,13 @@ public final class NodeRunWiring {
         if (stopping) {
             return;
         }
+        boolean trims = node.random().nextInt(4) == 0; // few runs last the two minutes until a file is recycled
         for (LogDirectory directory : directories) {
             try {
                 directory.checkpoint();
+                if (trims) {
+                    directory.trimJournal();
+                }
                 directory.releaseUnusedResources(process.clock().nanos());
             } catch (DiskException e) {
                 around.world().trace().say("node " + node.id(), "no checkpoint in " + directory.name());

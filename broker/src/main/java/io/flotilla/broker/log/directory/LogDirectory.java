@@ -397,8 +397,8 @@ public final class LogDirectory {
         shuttingDown = true;
     }
 
-    /** Checkpoint thread only. */
-    void trimJournal() {
+    /** Trims the commit journal now, which {@link #checkpoint} does when it is due. Checkpoint thread only. */
+    public void trimJournal() {
         if (DirectoryHealth.runIfSpace(
                 () -> content.offsets().trimJournal(this::abortsTrim, space.acceptsLeaderAppends()))) {
             checkpointsSinceTrim = 0;
