@@ -22,6 +22,13 @@ trap 'scripts/stop-cluster.sh --dir "$folder/cluster" --kill; rm -rf "$folder"' 
 say "JDK $major: $JAVA_HOME"
 scripts/quickstart.sh --dir "$folder/cluster" --base-port 19192
 
+for node in "$folder"/cluster/node-*; do
+  stored=$(scripts/flotilla dump-log --output json "$node"/data/quickstart-*/*.log |
+    sed -n 's/.*"codec":"\([a-z0-9]*\)".*"encoding":"\([a-z]*\)".*/\1 \2/p' | sort -u)
+  [ "$stored" = "zstd kafka" ] || die "expected only zstd batches in Kafka's encoding in $node, but found: $stored"
+done
+say "every replica holds the producer's zstd batches in Kafka's encoding"
+
 at=(--bootstrap-server 127.0.0.1:19192 --topic smoke)
 scripts/flotilla topics "${at[@]}" --create
 echo "carried on JDK $major" | scripts/flotilla console-producer "${at[@]}"

@@ -1,27 +1,30 @@
 #!/usr/bin/env bash
 # Builds a fresh clone, starts a cluster and streams a text file through it while a node is killed.
 #
-# Usage: quickstart.sh [FILE] [--kill leader|controller|both|none] [--nodes N] [--dir DIR] [--base-port PORT]
+# Usage: quickstart.sh [FILE] [--kill leader|controller|both|none] [--producer kafka|flotilla] [--nodes N]
+#                      [--dir DIR] [--base-port PORT]
 #
 #   FILE               text file (default: the largest found in standard locations, up to a million lines)
 #   --kill WHAT        node to kill -9 midway: the partition leader (default), the active controller, the node that is
 #                      both, or none
+#   --producer CLIENT  Kafka's Java producer with zstd (default), or Flotilla's without compression
 #   --nodes N          nodes to start if no cluster is running (default 3)
 #   --dir DIR          cluster directory (default run/cluster)
 #   --base-port PORT   client port of node 1 if no cluster is running (default 9092)
 #
 # Installs missing prerequisites (Debian, as root) or lists them, builds, starts the cluster, produces every line to a replicated
-# topic, kills the node, reads the topic with a new consumer and compares. Fails if a record is lost, duplicated or reordered,
-# if the leader epoch did not increase, or if less than 20% of the records were acknowledged after the kill.
-# The cluster is left running.
+# topic, kills the node, reads the topic with Flotilla's consumer and with Kafka's, and compares. Fails if a record is lost,
+# duplicated or reordered, if the leader epoch did not increase, or if less than 20% of the records were acknowledged after
+# the kill. The cluster is left running.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-file='' kill=leader start_options=()
+file='' kill=leader producer=kafka start_options=()
 while [ $# -gt 0 ]; do
   case "$1" in
     --kill) kill=${2:?--kill needs leader, controller, both or none}; shift 2 ;;
+    --producer) producer=${2:?--producer needs kafka or flotilla}; shift 2 ;;
     --nodes) start_options+=(--nodes "${2:?--nodes needs a number}"); shift 2 ;;
     --dir) FLOTILLA_CLUSTER=$(realpath -m "${2:?--dir needs a directory}"); shift 2 ;;
     --base-port) start_options+=(--base-port "${2:?--base-port needs a port}"); shift 2 ;;
@@ -31,6 +34,7 @@ while [ $# -gt 0 ]; do
   esac
 done
 case $kill in leader | controller | both | none) ;; *) die "--kill $kill: must be leader, controller, both or none" ;; esac
+case $producer in kafka | flotilla) ;; *) die "--producer $producer: must be kafka or flotilla" ;; esac
 [ -z "$file" ] || [ -r "$file" ] || die "cannot read '$file'"
 
 # A real text of up to a million lines: the package index where apt keeps one, else the largest text in the usual places.
@@ -66,7 +70,7 @@ fi
 
 status=0
 "$FLOTILLA_SCRIPTS/flotilla" chaos carry-file --bootstrap-server "$endpoints" --file "$file" --kill "$kill" \
-  --cluster-dir "$FLOTILLA_CLUSTER" || status=$?
+  --producer "$producer" --cluster-dir "$FLOTILLA_CLUSTER" || status=$?
 
 if [ "$kill" != none ]; then
   say ""

@@ -15,9 +15,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -294,6 +298,50 @@ class KafkaClientsTest {
     }
 
     @Test
+    void kcatCarriesAFileThroughALeadersDeathInKafkasEncoding() throws Exception {
+        CLUSTER.createTopic("kcat-file", 1, 3);
+        int leader = CLUSTER.leader("kcat-file", 0);
+        NodeProcess survivor = CLUSTER.node(leader % 3 + 1);
+        byte[] file = Files.readAllBytes(Path.of(KafkaProducer.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .toURI()));
+        byte[] lines = Base64.getMimeEncoder(1_000, bytes("\n")).encode(file);
+
+        Process producer = kcatCommand(
+                        leader, "-P", "-E", "-t", "kcat-file", "-z", "zstd", "-X", "enable.idempotence=true")
+                .start();
+        try (OutputStream stdin = producer.getOutputStream()) {
+            stdin.write(lines, 0, lines.length / 2);
+            stdin.flush();
+            readWithKafka(new TopicPartition("kcat-file", 0), 1);
+            CLUSTER.node(leader).kill();
+            stdin.write(lines, lines.length / 2, lines.length - lines.length / 2);
+        }
+        Command produced = Command.end(producer);
+        Command consumed = Command.end(kcatCommand(leader % 3 + 1, "-C", "-E", "-t", "kcat-file", "-e", "-q")
+                .redirectErrorStream(false)
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start());
+        CLUSTER.node(leader).start();
+        CLUSTER.awaitFullIsr();
+
+        assertThat(produced.code()).as(produced.output()).isZero();
+        assertThat(consumed.code()).isZero();
+        assertThat(sha256(Base64.getMimeDecoder().decode(consumed.output()))).isEqualTo(sha256(file));
+        Path segment = Segments.of(survivor, "kcat-file-0").get(0);
+        assertThat(Command.run("dump-log", "--output", "json", segment.toString())
+                        .output())
+                .contains("\"codec\":\"zstd\"", "\"encoding\":\"kafka\"")
+                .doesNotContain("\"encoding\":\"protobuf\"");
+    }
+
+    private static String sha256(byte[] bytes) throws NoSuchAlgorithmException {
+        return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
+    }
+
+    @Test
     void kcatIsToldThatThereAreNoTransactions() throws Exception {
         Command refused = kcat("v\n", "-P", "-t", "any", "-X", "transactional.id=payments");
 
@@ -301,12 +349,16 @@ class KafkaClientsTest {
         assertThat(refused.output()).contains("does not support transactions");
     }
 
-    private static Command kcat(String input, String... arguments) throws IOException {
+    private static ProcessBuilder kcatCommand(int bootstrapNode, String... arguments) {
         boolean installed = Files.isExecutable(Path.of("/usr/bin/kcat"));
         assumeTrue(installed || System.getenv("CI") != null, "kcat is not installed");
-        var builder = new ProcessBuilder("kcat", "-b", CLUSTER.client(1)).redirectErrorStream(true);
+        var builder = new ProcessBuilder("kcat", "-b", CLUSTER.client(bootstrapNode)).redirectErrorStream(true);
         builder.command().addAll(List.of(arguments));
-        Process process = builder.start();
+        return builder;
+    }
+
+    private static Command kcat(String input, String... arguments) throws IOException {
+        Process process = kcatCommand(1, arguments).start();
         try (OutputStream stdin = process.getOutputStream()) {
             stdin.write(bytes(input));
         }

@@ -1,5 +1,6 @@
 package io.flotilla.chaos.carry;
 
+import io.flotilla.chaos.workload.KafkaTopicClient;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.ClusterDescription.BrokerDescription;
@@ -23,7 +24,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the text, has a node killed midway, and reads everything back. Owned by one thread. */
+/** Sends the text, has a node killed midway, and reads everything back with both Java clients. Owned by one thread. */
 final class Carrier {
     private static final int REPLICAS_MAX = 3;
     private static final double KILL_AT_SHARE = 0.4;
@@ -49,7 +50,7 @@ final class Carrier {
         this.acks = new AckTimeline(text.count());
     }
 
-    CarryReport carry(@Nullable String durability) throws IOException, InterruptedException {
+    CarryReport carry(ProducerClient producer, @Nullable String durability) throws IOException, InterruptedException {
         try (Admin admin = new Admin(config(Map.of()))) {
             Roles before = createTopic(admin, durability);
             out.printf(
@@ -60,14 +61,17 @@ final class Carrier {
                     before.partition().leaderEpoch(),
                     before.controllerId(),
                     before.controllerEpoch());
-            Kill kill = send(before);
+            Kill kill = producer == ProducerClient.KAFKA ? sendWithKafka(before) : sendWithFlotilla(before);
             ReadBack readBack = readBack();
+            ReadBack kafkaReadBack = new ReadBack(text.count());
+            KafkaTopicClient.readAll(bootstrapServer, topic, kafkaReadBack::take);
             Roles after = settled(admin, before);
             return new CarryReport(
                     topic,
                     text,
                     acks,
                     readBack,
+                    kafkaReadBack,
                     new CarryReport.Roles(
                             target,
                             kill.ackedBefore(),
@@ -120,31 +124,47 @@ final class Carrier {
         return new Roles(partition, quorum.leaderId(), quorum.leaderEpoch());
     }
 
-    private Kill send(Roles before) throws IOException, InterruptedException {
-        Kill kill = new Kill(-1, 0);
+    private Kill sendWithKafka(Roles before) throws IOException {
+        out.println("producer    Kafka's Java client, zstd");
+        try (KafkaTopicClient producer = new KafkaTopicClient(bootstrapServer, topic, "zstd")) {
+            return send(before, line -> producer.send(line.key(), line.value(), this::onCompletion));
+        }
+    }
+
+    private Kill sendWithFlotilla(Roles before) throws IOException {
         try (Producer producer = new Producer(
                 config(Map.of("linger.ms", "5", "batch.size", "65536", "delivery.timeout.ms", "120000")))) {
-            int killAt = (int) (text.count() * KILL_AT_SHARE);
-            for (int number = 0; number < text.count(); number++) {
-                NumberedLine line = text.line(number);
-                producer.send(new ProducerRecord(topic, line.key(), line.value()), (done, failure) -> {
-                    if (failure == null && done != null) {
-                        acks.acknowledged(done.partition(), clock.nanos(), clock.wallMs());
-                    } else {
-                        acks.failed(failure == null ? new IllegalStateException("no metadata") : failure);
-                    }
-                });
-                if (target != KillTarget.NONE && kill.node() < 0 && acks.acknowledged() >= killAt) {
-                    kill = kill(before);
-                }
-            }
-            while (target != KillTarget.NONE && kill.node() < 0 && acks.share() < 1 && acks.failed() == 0) {
-                Thread.onSpinWait();
-                if (acks.acknowledged() >= killAt) {
-                    kill = kill(before);
-                }
-            }
+            Kill kill = send(before, line -> {
+                var unused = producer.send(
+                        new ProducerRecord(topic, line.key(), line.value()), (done, failure) -> onCompletion(failure));
+            });
             producer.flush();
+            return kill;
+        }
+    }
+
+    private void onCompletion(@Nullable Throwable failure) {
+        if (failure == null) {
+            acks.acknowledged(0, clock.nanos(), clock.wallMs());
+        } else {
+            acks.failed(failure);
+        }
+    }
+
+    private Kill send(Roles before, java.util.function.Consumer<NumberedLine> producer) throws IOException {
+        Kill kill = new Kill(-1, 0);
+        int killAt = (int) (text.count() * KILL_AT_SHARE);
+        for (int number = 0; number < text.count(); number++) {
+            producer.accept(text.line(number));
+            if (target != KillTarget.NONE && kill.node() < 0 && acks.acknowledged() >= killAt) {
+                kill = kill(before);
+            }
+        }
+        while (target != KillTarget.NONE && kill.node() < 0 && acks.share() < 1 && acks.failed() == 0) {
+            Thread.onSpinWait();
+            if (acks.acknowledged() >= killAt) {
+                kill = kill(before);
+            }
         }
         return kill;
     }

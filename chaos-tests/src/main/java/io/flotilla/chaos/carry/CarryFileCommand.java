@@ -35,6 +35,9 @@ public final class CarryFileCommand implements Callable<Integer> {
             description = "${COMPLETION-CANDIDATES}; default: ${DEFAULT-VALUE}")
     private KillTarget kill = KillTarget.LEADER;
 
+    @Option(names = "--producer", description = "flotilla (default), or kafka, which compresses with zstd")
+    private ProducerClient producer = ProducerClient.FLOTILLA;
+
     @Option(names = "--cluster-dir", description = "the cluster directory of start-cluster.sh")
     private Path clusterDir = Path.of("run", "cluster");
 
@@ -50,7 +53,7 @@ public final class CarryFileCommand implements Callable<Integer> {
         TextLines text = TextLines.read(file, linesMax);
         out.printf("text        %s, %,d lines, %,d bytes%n", file, text.count(), text.bytes());
         Carrier carrier = new Carrier(bootstrapServer, text, kill, new NodeProcesses(clusterDir), out);
-        CarryReport report = carrier.carry(durability);
+        CarryReport report = carrier.carry(producer, durability);
         report.print(out, startedAtMs);
         out.flush();
         return report.problems().isEmpty() ? 0 : 1;

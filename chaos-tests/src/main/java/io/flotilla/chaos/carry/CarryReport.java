@@ -5,7 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** What became of the text, and whether that is what was promised. */
-record CarryReport(String topic, TextLines text, AckTimeline acks, ReadBack readBack, Roles roles) {
+record CarryReport(
+        String topic, TextLines text, AckTimeline acks, ReadBack readBack, ReadBack kafkaReadBack, Roles roles) {
     private static final double SHARE_AFTER_KILL_MIN = 0.2;
     private static final double MB = 1e6;
 
@@ -30,16 +31,21 @@ record CarryReport(String topic, TextLines text, AckTimeline acks, ReadBack read
         if (acks.failed() > 0) {
             problems.add(acks.failed() + " records were rejected: " + acks.firstFailure());
         }
-        if (readBack.lost() + readBack.repeated() + readBack.reordered() + readBack.foreign() > 0) {
-            problems.add("the consumed records differ from the produced records");
-        }
-        if (!readBack.sha256().equals(text.sha256())) {
-            problems.add("the SHA-256 differs");
-        }
+        readProblems(problems, readBack, "Flotilla's consumer");
+        readProblems(problems, kafkaReadBack, "Kafka's consumer");
         if (roles.target() != KillTarget.NONE) {
             killProblems(problems);
         }
         return problems;
+    }
+
+    private void readProblems(List<String> problems, ReadBack read, String consumer) {
+        if (read.lost() + read.repeated() + read.reordered() + read.foreign() > 0) {
+            problems.add("the consumed records differ from the produced records, with " + consumer);
+        }
+        if (!read.sha256().equals(text.sha256())) {
+            problems.add("the SHA-256 differs, with " + consumer);
+        }
     }
 
     private void killProblems(List<String> problems) {
@@ -66,6 +72,7 @@ record CarryReport(String topic, TextLines text, AckTimeline acks, ReadBack read
                 "lost        %,d%nrepeated    %,d%nreordered   %,d (within a key)%n",
                 readBack.lost(), readBack.repeated(), readBack.reordered());
         out.printf("sent        SHA-256 %s%nread back   SHA-256 %s%n", text.sha256(), readBack.sha256());
+        out.printf("            SHA-256 %s with Kafka's consumer%n", kafkaReadBack.sha256());
         out.printf("longest gap %,d ms between acknowledgements%n", acks.longestGapMs());
         out.printf(
                 "throughput  %.1f MB/s, %,.0f records/s over %.1f s%n",

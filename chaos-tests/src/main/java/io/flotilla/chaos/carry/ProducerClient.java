@@ -1,0 +1,15 @@
+package io.flotilla.chaos.carry;
+
+import java.util.Locale;
+
+/** The Java client that writes the text. */
+enum ProducerClient {
+    FLOTILLA,
+    /** Compresses with zstd. */
+    KAFKA;
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}
