@@ -2,16 +2,21 @@
 # Benchmarks Flotilla against Apache Kafka on this host, with the same pregenerated records.
 #
 # Usage: bench.sh list
+#        bench.sh table [ROW...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
 #        bench.sh NAME... [OPTION]...
 #        bench.sh machine [--duration S] [--output FILE]
-#        bench.sh report FILE [--plots DIR]
+#        bench.sh report FILE [--plots DIR] [--update PAGE]...
 #        bench.sh failover [NAME...] [--rounds N] [--system flotilla|kafka] [--base-port PORT]
 #        bench.sh gateway [--nodes N] [--rounds N] [--base-port PORT]
 #
 #   list              list the benchmarks; "groups" selects group-join and group-replace, "headline" the main
 #                     throughput and latency workloads
+#   table             measure and print the table of docs/benchmarks.md, or only some rows (default: 3 rounds of 4 s
+#                     after 12 s of warm-up). They replace their earlier rounds in FILE (default
+#                     bench/target/table.jsonl); --update-docs rewrites the checked-in results and pages instead
 #   machine           measure raw disk and loopback rates
-#   report            print a file written by --output as a Markdown table; --plots also draws it with gnuplot
+#   report            print a file written by --output as a Markdown table; --plots also draws it with gnuplot, and
+#                     --update rewrites the figures of a page
 #   failover          measure failover under load against its targets (default: every NAME, 20 rounds each, Flotilla)
 #   gateway           compare PublishStream and Consume through a generated stub with the Java client
 #   --rounds N        rounds per system, run alternately (default 5); the medians are compared
@@ -34,7 +39,7 @@
 # Prints one line per round, the medians of each variant and, for replicated against kafka,
 #   result NAME flotilla=MEDIAN kafka=MEDIAN ratio=R unit=U
 # where a ratio above 1 means that Flotilla is better. Maven downloads Kafka's jars to bench/target/kafka.
-# Run it on an idle machine. Each round uses a fresh cluster with its data in bench/target/work.
+# Run it on an idle machine. Data goes to bench/target/work. Except in "table", each round uses a fresh cluster.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -75,6 +80,30 @@ if [[ " $* " == *" --flame-graph"[\ =]* ]]; then
   fi
   set -- "$@" --profiler "$target/profiler/$library"
 fi
-case $1 in failover | gateway | machine) ;; *) set -- run "$@" --certificate-script "$FLOTILLA_SCRIPTS/make-certificate.sh" ;; esac
-bench "$@" --flotilla-lib "$FLOTILLA_LIB" --bench-lib "$target/flotilla/lib" \
-  --kafka "$target/kafka" --work "$target/work"
+paths=(--flotilla-lib "$FLOTILLA_LIB" --bench-lib "$target/flotilla/lib" --kafka "$target/kafka" --work "$target/work")
+certificates=(--certificate-script "$FLOTILLA_SCRIPTS/make-certificate.sh")
+
+table() {
+  local output=$target/table.jsonl options=() pages=() status=0
+  while [ $# -gt 0 ]; do
+    case $1 in
+      --output) output=${2:?--output needs a file}; shift ;;
+      --output=*) output=${1#*=} ;;
+      --update-docs)
+        output=$FLOTILLA_ROOT/docs/benchmarks/results.jsonl
+        pages=(--update="$FLOTILLA_ROOT"/{docs/benchmarks.md,README.md,README.zh-CN.md}) ;;
+      -h | --help) usage_of "$0"; return ;;
+      *) options+=("$1") ;;
+    esac
+    shift
+  done
+  bench table "${options[@]}" --output "$output" "${certificates[@]}" "${paths[@]}" || status=$?
+  [ $status -gt 1 ] || bench report "$output" "${pages[@]}"
+  return $status
+}
+
+case $1 in
+  table) table "${@:2}" ;;
+  failover | gateway | machine) bench "$@" "${paths[@]}" ;;
+  *) bench run "$@" "${certificates[@]}" "${paths[@]}" ;;
+esac

@@ -7,6 +7,7 @@ import io.flotilla.bench.workload.GatewayCommand;
 import io.flotilla.bench.workload.ListCommand;
 import io.flotilla.bench.workload.MachineCommand;
 import io.flotilla.bench.workload.RunCommand;
+import io.flotilla.bench.workload.TableCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -21,6 +22,7 @@ import picocli.CommandLine.ParameterException;
         subcommands = {
             ListCommand.class,
             RunCommand.class,
+            TableCommand.class,
             FailoverCommand.class,
             GatewayCommand.class,
             MachineCommand.class,

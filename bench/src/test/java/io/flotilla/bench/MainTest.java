@@ -33,6 +33,26 @@ class MainTest {
     }
 
     @Test
+    void anUnknownRowFailsBeforeTheResultsFileIsWritten(@TempDir Path work) {
+        StringWriter err = new StringWriter();
+
+        int code = Main.commandLine()
+                .setErr(new PrintWriter(err))
+                .execute(
+                        "table",
+                        "produce",
+                        "--output=" + work.resolve("table.jsonl"),
+                        "--flotilla-lib=.",
+                        "--bench-lib=.",
+                        "--kafka=.",
+                        "--work=" + work);
+
+        assertThat(err.toString()).contains("unknown row 'produce'", "kafka-produce-json");
+        assertThat(code).isEqualTo(2);
+        assertThat(work).isEmptyDirectory();
+    }
+
+    @Test
     void anUnreadableArgumentFileIsAUsageError(@TempDir Path directory) {
         StringWriter err = new StringWriter();
 

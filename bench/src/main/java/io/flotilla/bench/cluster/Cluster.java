@@ -4,23 +4,32 @@ import io.flotilla.bench.load.ClientConfig;
 import io.flotilla.bench.load.LoadClients;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The processes of one cluster, for one round; closing it kills them and deletes their data. Used by one thread. */
+/**
+ * The processes of one cluster, for one or more rounds; closing it kills them and deletes their data. Used by one
+ * thread.
+ */
 public final class Cluster implements AutoCloseable {
     private static final double MILLIS = 1e3;
+    private static final Duration DELETION_POLL = Duration.ofMillis(50);
+    private static final int DELETION_POLLS = 200;
+    private static final int DELETION_ATTEMPTS = 12;
 
     private final Nodes nodes;
     private final Path folder;
@@ -29,7 +38,10 @@ public final class Cluster implements AutoCloseable {
     private final Home home;
     private final Optional<Security> security;
     private final Map<Integer, Process> processes = new TreeMap<>();
+    private final Map<LoadClients, Driver> shells = new EnumMap<>(LoadClients.class);
     private LoadClients client;
+    private boolean syncedTopics;
+    private boolean reuseDrivers;
     private double killedCpuSeconds;
     private boolean failed = true;
 
@@ -42,6 +54,7 @@ public final class Cluster implements AutoCloseable {
         this.home = home;
         this.security = security;
         this.client = nodes.variant().system();
+        this.syncedTopics = nodes.variant() == Variant.SYNCED;
         delete(folder);
         if (security.isPresent()) {
             security.get().issueCertificates(secrets(), size);
@@ -50,6 +63,7 @@ public final class Cluster implements AutoCloseable {
             Path of = folder(node);
             Files.createDirectories(of.resolve("data"));
             List<String> properties = new ArrayList<>(nodes.properties(node, size, of, ports));
+            properties.add("log.segment.delete.delay.ms=200"); // frees the disk between rounds
             if (security.isPresent()) {
                 properties.addAll(Security.properties(client, secrets(), node, size));
             }
@@ -118,16 +132,57 @@ public final class Cluster implements AutoCloseable {
     }
 
     private void signal(int node, String name) throws IOException {
-        int exit = new ProcessBuilder(
-                        "kill", "-" + name, Long.toString(running(node).pid()))
-                .inheritIO()
-                .start()
-                .onExit()
-                .join()
-                .exitValue();
-        if (exit != 0) {
-            throw new IOException("could not send SIG" + name + " to node " + node);
+        execute("kill", "-" + name, Long.toString(running(node).pid()));
+    }
+
+    /** Writes back every dirty page of the file system that holds the nodes' data. */
+    public void syncFileSystem() throws IOException {
+        execute("sync", "-f", folder.toString());
+    }
+
+    private static void execute(String... command) throws IOException {
+        if (new ProcessBuilder(command).inheritIO().start().onExit().join().exitValue() != 0) {
+            throw new IOException(String.join(" ", command) + " failed");
         }
+    }
+
+    /** Returns at once for a negative duration. */
+    public static void pause(Duration duration) throws IOException {
+        try {
+            TimeUnit.NANOSECONDS.sleep(duration.toNanos());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        }
+    }
+
+    /** Deletes a topic, and waits until its files are gone. */
+    public void deleteTopic(String topic) throws IOException {
+        useKafkaClient(false);
+        for (int attempt = 0; attempt < DELETION_ATTEMPTS; attempt++) {
+            try (Driver driver = drive("delete-topic", topic)) {
+                driver.await("requested");
+            }
+            for (int poll = 0; poll < DELETION_POLLS; poll++) {
+                if (!hasFiles(topic)) {
+                    return;
+                }
+                pause(DELETION_POLL);
+            }
+        }
+        throw new IOException("the files of deleted topic " + topic + " are still in " + folder);
+    }
+
+    private boolean hasFiles(String topic) throws IOException {
+        for (int node = 1; node <= size; node++) {
+            try (DirectoryStream<Path> logs =
+                    Files.newDirectoryStream(folder(node).resolve("data"), topic + "-*")) {
+                if (logs.iterator().hasNext()) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     private Process running(int node) {
@@ -169,6 +224,16 @@ public final class Cluster implements AutoCloseable {
         client = kafka ? LoadClients.KAFKA : nodes.variant().system();
     }
 
+    /** Whether later topics on Flotilla have {@code durability=synced}. */
+    public void useSyncedTopics(boolean synced) {
+        syncedTopics = synced;
+    }
+
+    /** Later load generators run one at a time, in one JVM per client library. */
+    public void reuseDrivers() {
+        reuseDrivers = true;
+    }
+
     /** Starts a load generator against this cluster. */
     public Driver drive(String command, String topic, String... more) throws IOException {
         return drive(client, Security.CLIENT, command, topic, more);
@@ -184,7 +249,7 @@ public final class Cluster implements AutoCloseable {
                 IntStream.rangeClosed(1, size)
                         .mapToObj(node -> nodes.client(node, ports))
                         .collect(Collectors.joining(",")),
-                "--synced=" + (nodes.variant() == Variant.SYNCED),
+                "--synced=" + syncedTopics,
                 "--topic",
                 topic));
         arguments.addAll(List.of(more));
@@ -192,7 +257,16 @@ public final class Cluster implements AutoCloseable {
         if (security.isPresent()) {
             jvmOptions.add("-D" + ClientConfig.FILE_PROPERTY + "=" + secrets().resolve(user + ".properties"));
         }
-        return Driver.start(home, jvmOptions, arguments, folder.resolve("driver.log"));
+        Path log = folder.resolve("driver.log");
+        if (!reuseDrivers) {
+            return Driver.start(home, jvmOptions, arguments, log);
+        }
+        Driver shell = shells.get(library);
+        if (shell == null) {
+            shell = Driver.start(home, jvmOptions, List.of("shell"), log);
+            shells.put(library, shell);
+        }
+        return shell.run(arguments);
     }
 
     /** The round was measured: nobody needs what the nodes leave. */
@@ -202,6 +276,7 @@ public final class Cluster implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        shells.values().forEach(Driver::close);
         processes.values().forEach(Process::destroyForcibly);
         for (Process process : processes.values()) {
             process.onExit().join();

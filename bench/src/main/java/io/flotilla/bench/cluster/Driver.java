@@ -2,6 +2,7 @@ package io.flotilla.bench.cluster;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,7 +15,11 @@ public final class Driver implements AutoCloseable {
     private final Path log;
     private final BufferedReader lines;
 
-    private Driver(String name, Process process, Path log) {
+    /** Whether the process is a shell that outlives this load generator. */
+    private final boolean borrowed;
+
+    private Driver(String name, Process process, Path log, boolean borrowed) {
+        this.borrowed = borrowed;
         this.name = name;
         this.process = process;
         this.log = log;
@@ -28,7 +33,13 @@ public final class Driver implements AutoCloseable {
         Process process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
                 .start();
-        return new Driver(arguments.get(0), process, log);
+        return new Driver(arguments.get(0), process, log, false);
+    }
+
+    /** Runs a load generator in this shell, after the previous one has ended. */
+    Driver run(List<String> arguments) throws IOException {
+        tell(String.join(" ", arguments));
+        return new Driver(arguments.get(0), process, log, true);
     }
 
     /**
@@ -62,6 +73,14 @@ public final class Driver implements AutoCloseable {
 
     @Override
     public void close() {
+        if (borrowed) {
+            try {
+                signal(); // ends a timed load generator; the shell ignores an empty line
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            return;
+        }
         process.destroyForcibly();
         process.onExit().join();
     }

@@ -15,11 +15,12 @@ import picocli.CommandLine.Spec;
 
 /**
  * Sends at an even pace. Says {@code running} once acknowledgements flow; any byte on standard input then starts the
- * watch, which lasts a fixed time.
+ * watch, which ends 4 s after the longest gap.
  */
 @Command(name = "ack-gap", description = "Print the longest time between two acknowledgements, in milliseconds.")
 final class AckGapCommand implements Callable<Integer> {
     private static final long SECOND_NANOS = 1_000_000_000;
+    private static final long RESUMED_NANOS = 4 * SECOND_NANOS;
     private static final double NANOS_PER_MS = 1e6;
 
     @Mixin
@@ -34,7 +35,7 @@ final class AckGapCommand implements Callable<Integer> {
     @Option(names = "--warm-up-records", defaultValue = "2500")
     private long warmUpRecords;
 
-    @Option(names = "--watch-seconds", defaultValue = "20")
+    @Option(names = "--watch-seconds", defaultValue = "20", description = "upper limit of the watch")
     private long watchSeconds;
 
     @Spec
@@ -50,7 +51,7 @@ final class AckGapCommand implements Callable<Integer> {
             long beganNanos = clock.nanos();
             long watchedNanos = 0;
             boolean running = false;
-            for (long i = 0; watchedNanos == 0 || clock.nanos() - watchedNanos < watchSeconds * SECOND_NANOS; i++) {
+            for (long i = 0; watchedNanos == 0 || watching(clock.nanos() - watchedNanos, gaps); i++) {
                 awaitNanos(clock, beganNanos + i * SECOND_NANOS / rate);
                 producer.send((int) (i % options.partitions), payload.value(i), gaps::ended);
                 if (!running && gaps.acks() >= warmUpRecords) {
@@ -67,6 +68,10 @@ final class AckGapCommand implements Callable<Integer> {
             gaps.throwFirst();
         }
         return 0;
+    }
+
+    private boolean watching(long elapsedNanos, AckGaps gaps) {
+        return elapsedNanos < Math.min(watchSeconds * SECOND_NANOS, gaps.longestNanos() + RESUMED_NANOS);
     }
 
     private static void awaitNanos(Clock clock, long dueNanos) {

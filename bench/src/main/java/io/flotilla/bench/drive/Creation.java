@@ -5,6 +5,7 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 
 /** Creates a topic on a cluster that may only be starting. */
 final class Creation {
@@ -30,6 +31,23 @@ final class Creation {
                     throw e;
                 }
                 LockSupport.parkNanos(PAUSE_NANOS);
+            }
+        }
+    }
+
+    /** Retries a query that a cluster cannot serve yet, or not within the admin client's short timeout. */
+    static <T> T retry(Supplier<T> query) {
+        Clock clock = new SystemClock();
+        long beganNanos = clock.nanos();
+        while (true) {
+            try {
+                return query.get();
+            } catch (RuntimeException e) {
+                if (clock.nanos() - beganNanos > PATIENCE_NANOS) {
+                    throw e;
+                }
+                System.err.println("retrying after " + e);
+                LockSupport.parkNanos(POLL_NANOS);
             }
         }
     }

@@ -2,7 +2,7 @@ package io.flotilla.bench.drive;
 
 import picocli.CommandLine.Command;
 
-/** The load generators; the workloads start them, each in a process of its own. */
+/** The load generators; the workloads start them in processes of their own. */
 @Command(
         name = "drive",
         hidden = true,
@@ -22,5 +22,7 @@ import picocli.CommandLine.Command;
             CreateAclsCommand.class,
             GroupMemberCommand.class,
             SteadyLoadCommand.class,
+            DeleteTopicCommand.class,
+            ShellCommand.class,
         })
 public final class DriveCommand {}

@@ -21,8 +21,9 @@ final class LeaderCommand implements Callable<Integer> {
         try (LoadAdmin admin = options.system.client().admin(options.bootstrap)) {
             spec.commandLine()
                     .getOut()
-                    .println("leader " + admin.leaders(options.topic).get(0));
-            spec.commandLine().getOut().println("controller " + admin.controller());
+                    .println("leader "
+                            + Creation.retry(() -> admin.leaders(options.topic).get(0)));
+            spec.commandLine().getOut().println("controller " + Creation.retry(admin::controller));
         }
         return 0;
     }

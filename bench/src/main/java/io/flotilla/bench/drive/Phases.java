@@ -31,6 +31,10 @@ final class Phases {
                         .collect(Collectors.joining(" ")));
     }
 
+    void skipWarmUp() {
+        warmUpSeconds = 0;
+    }
+
     private static void report(String line) throws IOException {
         System.out.println(line);
         if (System.in.read() < 0) {

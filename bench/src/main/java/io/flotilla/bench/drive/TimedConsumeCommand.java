@@ -26,8 +26,14 @@ final class TimedConsumeCommand implements Callable<Integer> {
     @Option(names = "--records", required = true, description = "number of records in the topic")
     private long records;
 
+    @Option(names = "--once", description = "read the topic once, without a warm-up")
+    private boolean once;
+
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
+        if (once) {
+            phases.skipWarmUp();
+        }
         try (LoadConsumer consumer =
                 options.system.client().consumer(options.bootstrap, options.topic, options.partitions, value -> {})) {
             phases.run(seconds -> read(consumer, seconds));
@@ -40,7 +46,7 @@ final class TimedConsumeCommand implements Callable<Integer> {
         long bytes = 0;
         long nanos = 0;
         long deadline = clock.nanos() + TimeUnit.SECONDS.toNanos(seconds);
-        while (clock.nanos() < deadline) {
+        do {
             consumer.toBeginning();
             // Not timed: after a seek, the first fetch may queue behind a long poll at the end of the log.
             long remaining = records - consumer.awaitRecords().records();
@@ -52,7 +58,7 @@ final class TimedConsumeCommand implements Callable<Integer> {
                 bytes += polled.valueBytes();
             }
             nanos += clock.nanos() - start;
-        }
+        } while (!once && clock.nanos() < deadline);
         return Phases.throughput(count, bytes, nanos);
     }
 }

@@ -134,6 +134,11 @@ public final class FlotillaLoad implements LoadClient {
             }
 
             @Override
+            public void deleteTopic(String topic) {
+                admin.deleteTopics(List.of(topic)).forEach(TopicResult::orThrow);
+            }
+
+            @Override
             public List<Integer> leaders(String topic) {
                 return partitions(topic).stream()
                         .map(PartitionDescription::leader)

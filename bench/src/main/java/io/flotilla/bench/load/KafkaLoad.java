@@ -135,59 +135,64 @@ public final class KafkaLoad implements LoadClient {
 
     @Override
     public LoadAdmin admin(String bootstrap) {
-        Admin admin = Admin.create(new HashMap<>(
-                ClientConfig.of(bootstrap, Map.of("default.api.timeout.ms", "5000", "request.timeout.ms", "2000"))));
-        return new LoadAdmin() {
-            /** A request for each, all at once: Kafka limits how many partitions one may create. */
-            @Override
-            public void createTopics(List<Topic> topics) {
-                List<KafkaFuture<Void>> answers = topics.stream()
-                        .map(topic ->
-                                admin.createTopics(List.of(newTopic(topic))).all())
-                        .toList();
-                answers.forEach(KafkaLoad::await);
-            }
+        return new KafkaAdmin(Admin.create(new HashMap<>(
+                ClientConfig.of(bootstrap, Map.of("default.api.timeout.ms", "5000", "request.timeout.ms", "2000")))));
+    }
 
-            @Override
-            public List<Integer> leaders(String topic) {
-                return partitions(topic).stream()
-                        .map(TopicPartitionInfo::leader)
-                        .map(leader -> leader == null ? -1 : leader.id())
-                        .toList();
-            }
+    private record KafkaAdmin(Admin admin) implements LoadAdmin {
+        /** A request for each, all at once: Kafka limits how many partitions one may create. */
+        @Override
+        public void createTopics(List<Topic> topics) {
+            List<KafkaFuture<Void>> answers = topics.stream()
+                    .map(topic -> admin.createTopics(List.of(newTopic(topic))).all())
+                    .toList();
+            answers.forEach(KafkaLoad::await);
+        }
 
-            @Override
-            public boolean isWhole(String topic) {
-                return partitions(topic).stream()
-                        .allMatch(partition ->
-                                partition.isr().size() == partition.replicas().size());
-            }
+        @Override
+        public void deleteTopic(String topic) {
+            await(admin.deleteTopics(List.of(topic)).all());
+        }
 
-            private List<TopicPartitionInfo> partitions(String topic) {
-                Map<String, TopicDescription> described =
-                        await(admin.describeTopics(List.of(topic)).allTopicNames());
-                return Objects.requireNonNull(described.get(topic)).partitions();
-            }
+        @Override
+        public List<Integer> leaders(String topic) {
+            return partitions(topic).stream()
+                    .map(TopicPartitionInfo::leader)
+                    .map(leader -> leader == null ? -1 : leader.id())
+                    .toList();
+        }
 
-            @Override
-            public int servedPartitions(String topic, int partitions) {
-                Map<TopicPartition, OffsetSpec> all = new HashMap<>();
-                for (int partition = 0; partition < partitions; partition++) {
-                    all.put(new TopicPartition(topic, partition), OffsetSpec.latest());
-                }
-                return await(admin.listOffsets(all).all()).size();
-            }
+        @Override
+        public boolean isWhole(String topic) {
+            return partitions(topic).stream()
+                    .allMatch(partition ->
+                            partition.isr().size() == partition.replicas().size());
+        }
 
-            @Override
-            public int controller() {
-                return await(admin.describeMetadataQuorum().quorumInfo()).leaderId();
-            }
+        private List<TopicPartitionInfo> partitions(String topic) {
+            Map<String, TopicDescription> described =
+                    await(admin.describeTopics(List.of(topic)).allTopicNames());
+            return Objects.requireNonNull(described.get(topic)).partitions();
+        }
 
-            @Override
-            public void close() {
-                admin.close();
+        @Override
+        public int servedPartitions(String topic, int partitions) {
+            Map<TopicPartition, OffsetSpec> all = new HashMap<>();
+            for (int partition = 0; partition < partitions; partition++) {
+                all.put(new TopicPartition(topic, partition), OffsetSpec.latest());
             }
-        };
+            return await(admin.listOffsets(all).all()).size();
+        }
+
+        @Override
+        public int controller() {
+            return await(admin.describeMetadataQuorum().quorumInfo()).leaderId();
+        }
+
+        @Override
+        public void close() {
+            admin.close();
+        }
     }
 
     private static <T> T await(Future<T> answer) {

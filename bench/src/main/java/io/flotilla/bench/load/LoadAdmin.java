@@ -18,6 +18,8 @@ public interface LoadAdmin extends AutoCloseable {
      */
     void createTopics(List<Topic> topics);
 
+    void deleteTopic(String topic);
+
     /** The brokers that lead a topic's partitions, by partition; below 1 where none does. */
     List<Integer> leaders(String topic);
 

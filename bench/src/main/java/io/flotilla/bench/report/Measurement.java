@@ -83,12 +83,16 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
         return option("--partitions").isPresent() || option("--connections").isPresent();
     }
 
+    boolean has(String metric) {
+        return rounds.get(0).has(metric);
+    }
+
     boolean isLatency() {
-        return rounds.get(0).has("ack_p50_ms");
+        return has("ack_p50_ms");
     }
 
     /** The prefix of the latency percentiles that the workload is about. */
     String latencyMetric() {
-        return workload.startsWith("e2e-") ? "e2e" : "ack";
+        return has("e2e_p50_ms") ? "e2e" : "ack";
     }
 }

@@ -5,6 +5,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -24,6 +25,9 @@ public final class ReportCommand implements Callable<Integer> {
     @Option(names = "--plots", paramLabel = "DIR", description = "also write SVG plots; needs gnuplot")
     private @Nullable Path plots;
 
+    @Option(names = "--update", paramLabel = "PAGE", description = "rewrite the figures of a Markdown page; repeatable")
+    private List<Path> pages = new ArrayList<>();
+
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -31,6 +35,9 @@ public final class ReportCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         List<Measurement> measurements = Measurement.read(file);
         ResultTable.format(measurements).forEach(spec.commandLine().getOut()::println);
+        for (Path page : pages) {
+            Files.writeString(page, Pages.update(Files.readString(page), measurements));
+        }
         if (plots != null) {
             Files.createDirectories(plots);
             for (Map.Entry<String, String> plot : Plots.scripts(measurements).entrySet()) {

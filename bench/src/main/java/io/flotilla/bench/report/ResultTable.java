@@ -4,48 +4,68 @@ import io.flotilla.bench.cluster.Variant;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Formats measurements as a Markdown table: medians, ranges, and Flotilla's medians divided by Kafka's. */
 final class ResultTable {
     private static final MathContext DIGITS = new MathContext(3);
+    private static final String NOT_MEASURED = "–";
 
     private ResultTable() {}
 
+    /** Has a column for each variant that was measured. */
     static List<String> format(List<Measurement> measurements) {
+        List<Variant> columns = Stream.of(Variant.values())
+                .filter(variant -> measurements.stream()
+                        .anyMatch(measured ->
+                                !measured.values(variant, Measurement.VALUE).isEmpty()))
+                .toList();
         List<String> lines = new ArrayList<>(List.of(
-                "| Workload | Metric | `synced` | `replicated` | `kafka` | `kafka-fsync` |",
-                "|---|---|---|---|---|---|"));
+                row("Workload", "Metric", columns.stream().map(variant -> "`" + variant + "`")),
+                "|---".repeat(2 + columns.size()) + "|"));
         for (Measurement measured : measurements) {
             String name = measured.options().stream()
                     .filter(option -> option.matches("--(partitions|connections|rate)=.*"))
                     .map(option -> " " + option)
                     .collect(Collectors.joining("", "`" + measured.workload(), "`"));
-            boolean latency = measured.isLatency();
-            lines.add(row(name, latency ? "p50, ms" : measured.unit(), measured, Measurement.VALUE));
-            if (latency) {
-                lines.add(row("", "p99, ms", measured, measured.latencyMetric() + "_p99_ms"));
-            } else if (measured.unit().equals("MB/s") && !measured.overridesScale()) {
-                lines.add(row("", "CPU s/GB", measured, "broker_cpu_s_per_gb"));
+            for (Map.Entry<String, String> metric : labelsByMetric(measured).entrySet()) {
+                lines.add(row(
+                        metric.getKey().equals(Measurement.VALUE) ? name : "",
+                        metric.getValue(),
+                        columns.stream().map(variant -> cell(measured, variant, metric.getKey()))));
             }
         }
         return lines;
     }
 
-    private static String row(String name, String label, Measurement measured, String metric) {
-        StringBuilder row = new StringBuilder("| " + name + " | " + label + " |");
-        for (Variant variant : Variant.values()) {
-            row.append(' ').append(cell(measured, variant, metric)).append(" |");
+    private static Map<String, String> labelsByMetric(Measurement measured) {
+        Map<String, String> labels = new LinkedHashMap<>();
+        labels.put(Measurement.VALUE, measured.isLatency() ? "p50, ms" : measured.unit());
+        if (measured.isLatency()) {
+            labels.put(measured.latencyMetric() + "_p99_ms", "p99, ms");
         }
-        return row.toString();
+        // An acknowledgement workload moves too few bytes for a cost per byte.
+        if (!measured.overridesScale() && (!measured.isLatency() || measured.has("e2e_p50_ms"))) {
+            labels.put("broker_cpu_s_per_gb", "CPU s/GB");
+            labels.put("wire_bytes_per_byte", "Wire bytes");
+        }
+        labels.keySet().removeIf(metric -> !measured.has(metric));
+        return labels;
+    }
+
+    private static String row(String name, String label, Stream<String> cells) {
+        return cells.collect(Collectors.joining(" | ", "| " + name + " | " + label + " | ", " |"));
     }
 
     private static String cell(Measurement measured, Variant variant, String metric) {
         List<Double> values = measured.values(variant, metric);
         if (values.isEmpty()) {
-            return "";
+            return NOT_MEASURED;
         }
         double median = measured.median(variant, metric);
         String cell = "%s (%s–%s)".formatted(round(median), round(values.get(0)), round(values.get(values.size() - 1)));
@@ -54,7 +74,9 @@ final class ResultTable {
         return flotilla && Double.isFinite(ratio) ? cell + String.format(Locale.ROOT, " **%.2f×**", ratio) : cell;
     }
 
-    private static String round(double value) {
-        return BigDecimal.valueOf(value).round(DIGITS).stripTrailingZeros().toPlainString();
+    static String round(double value) {
+        return Double.isNaN(value)
+                ? NOT_MEASURED
+                : BigDecimal.valueOf(value).round(DIGITS).stripTrailingZeros().toPlainString();
     }
 }

@@ -41,13 +41,23 @@ record Consume(String name, int nodes, Client client, Records records, long coun
     }
 
     @Override
+    public boolean readsOnly() {
+        return true;
+    }
+
+    @Override
     public Figure run(Cluster cluster, Round round) throws IOException {
+        return read(cluster, round, false);
+    }
+
+    Figure read(Cluster cluster, Round round, boolean once) throws IOException {
         cluster.useKafkaClient(client == Client.KAFKA);
         return round.measure(
                 cluster,
                 "mb_per_s",
                 "timed-consume",
                 "--partitions=" + round.partitions(PARTITIONS),
-                "--records=" + count);
+                "--records=" + count,
+                "--once=" + once);
     }
 }

@@ -45,6 +45,17 @@ final class LoadOptions {
     @Option(names = "--profiler", hidden = true)
     Path profiler = Path.of("");
 
+    /** Multiplies the rate of a fixed-rate workload. */
+    int rateFactor = 1;
+
+    static LoadOptions of(int warmUp, int duration, int rateFactor) {
+        LoadOptions options = new LoadOptions();
+        options.warmUp = warmUp;
+        options.duration = duration;
+        options.rateFactor = rateFactor;
+        return options;
+    }
+
     void validate(CommandLine command) {
         requireRange(command, "--warm-up", warmUp, 0, 3_600);
         requireRange(command, "--duration", duration, 1, 3_600);

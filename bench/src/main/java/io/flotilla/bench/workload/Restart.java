@@ -10,15 +10,14 @@ import java.io.IOException;
  * From the start of a node that holds many small logs until the end of every partition was told; after a clean stop, or
  * after SIGKILL.
  */
-record Restart(String name, boolean clean) implements TimedWorkload {
+record Restart(String name, int partitionsPerTopic, boolean clean) implements TimedWorkload {
     private static final int TOPICS = 10;
-    private static final int PARTITIONS = 1_000;
     private static final double NANOS = 1e9;
 
     @Override
     public String description() {
         return ("start of one node with %,d partitions of 10 records after %s, until each returns its" + " end offset")
-                .formatted(TOPICS * PARTITIONS, clean ? "a clean shutdown" : "kill -9");
+                .formatted(TOPICS * partitionsPerTopic, clean ? "a clean shutdown" : "kill -9");
     }
 
     @Override
@@ -31,7 +30,11 @@ record Restart(String name, boolean clean) implements TimedWorkload {
         Clock clock = new SystemClock();
         cluster.start();
         try (Driver driver = cluster.drive(
-                "many", Topics.NAME, "--partitions=" + PARTITIONS, "--topics=" + TOPICS, "--replication-factor=1")) {
+                "many",
+                Topics.NAME,
+                "--partitions=" + partitionsPerTopic,
+                "--topics=" + TOPICS,
+                "--replication-factor=1")) {
             driver.await("filled");
             if (clean) {
                 cluster.stop(1);

@@ -1,11 +1,13 @@
 package io.flotilla.bench.workload;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.flotilla.bench.cluster.Variant;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
@@ -24,11 +26,29 @@ final class Results {
     }
 
     void append(Map<String, Object> result) throws IOException {
+        write(toJson(result) + "\n");
+    }
+
+    static Map<String, Object> round(
+            Workload workload, Variant variant, int round, Workload.Figure figure, List<String> options) {
+        Map<String, Object> result = new TreeMap<>(figure.metrics());
+        result.put("workload", workload.name());
+        result.put("variant", variant.toString());
+        result.put("round", round);
+        result.put("value", figure.value());
+        result.put("unit", workload.unit());
+        result.put("broker_cpu_s", figure.cpuSeconds());
+        result.put("options", options);
+        return result;
+    }
+
+    /** Adds the Java version, the core count and the load average. */
+    static String toJson(Map<String, Object> result) throws IOException {
         Map<String, Object> line = new TreeMap<>(result);
         line.put("java", Runtime.version().toString());
         line.put("cores", Runtime.getRuntime().availableProcessors());
         line.put("load", ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
-        write(new ObjectMapper().writeValueAsString(line) + "\n");
+        return new ObjectMapper().writeValueAsString(line);
     }
 
     private void write(String text) throws IOException {

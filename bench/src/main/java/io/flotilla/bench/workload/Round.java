@@ -23,7 +23,7 @@ record Round(String name, String topic, LoadOptions options) {
     }
 
     int rate(int byDefault) {
-        return Objects.requireNonNullElse(options.rate, byDefault);
+        return options.rateFactor * Objects.requireNonNullElse(options.rate, byDefault);
     }
 
     /** Runs a timed load generator; the metric named by {@code headline} becomes the figure's value. */

@@ -7,7 +7,6 @@ import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -144,15 +143,7 @@ public final class RunCommand implements Callable<Integer> {
                     workload.unit(),
                     figure.cpuSeconds(),
                     ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
-            Map<String, Object> result = new HashMap<>(figure.metrics());
-            result.put("workload", workload.name());
-            result.put("variant", variant.toString());
-            result.put("round", round);
-            result.put("value", figure.value());
-            result.put("unit", workload.unit());
-            result.put("broker_cpu_s", figure.cpuSeconds());
-            result.put("options", options());
-            results.append(result);
+            results.append(Results.round(workload, variant, round, figure, options()));
             return figure;
         }
     }

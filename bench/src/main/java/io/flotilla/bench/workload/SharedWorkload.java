@@ -2,6 +2,7 @@ package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
 import java.io.IOException;
+import java.time.Duration;
 
 /** A workload that can run on a running cluster that it shares with other workloads. */
 interface SharedWorkload extends Workload {
@@ -9,6 +10,16 @@ interface SharedWorkload extends Workload {
     void prepare(Cluster cluster, Round round) throws IOException;
 
     Figure run(Cluster cluster, Round round) throws IOException;
+
+    /** Whether {@link #run} leaves the topic unchanged, so that the next round can use it again. */
+    default boolean readsOnly() {
+        return false;
+    }
+
+    /** How long the topic must be unused before a measured {@link #run}. */
+    default Duration idleBeforeRun() {
+        return Duration.ZERO;
+    }
 
     @Override
     default Figure measure(Cluster cluster, Round round) throws IOException {

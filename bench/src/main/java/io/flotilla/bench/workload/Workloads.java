@@ -5,6 +5,10 @@ import java.util.Map;
 
 /** Everything that can be measured. */
 final class Workloads {
+    private static final Consume CONSUME_1K = new Consume("consume-1k", 1, Client.OWN, Records.KIB, 1_000_000);
+    private static final Consume KAFKA_CONSUME_1K =
+            new Consume("kafka-consume-1k", 1, Client.KAFKA, Records.KIB, 1_000_000);
+
     static final List<Workload> ALL = List.of(
             new Produce("produce-rf3-1k", 3, Client.OWN, Records.KIB, 6, 128),
             new Produce("produce-rf3-100", 3, Client.OWN, Records.SMALL, 6, 128),
@@ -18,14 +22,16 @@ final class Workloads {
             new Latency("ack-rf3-300p", 3, 300, 1_000, false),
             new Latency("e2e-rf3", 3, 6, 300, true),
             new Latency("e2e-rf3-300p", 3, 300, 1_000, true),
-            new Consume("consume-1k", 1, Client.OWN, Records.KIB, 1_000_000),
+            CONSUME_1K,
+            new FirstRead("consume-1k-old", CONSUME_1K),
             new Consume("consume-100", 1, Client.OWN, Records.SMALL, 5_000_000),
             new Produce("kafka-produce-json", 1, Client.KAFKA, Records.JSON, 6, 128),
             new Produce("kafka-produce-1k", 1, Client.KAFKA, Records.KIB, 6, 128),
             new Produce("kafka-produce-rf3-json", 3, Client.KAFKA, Records.JSON, 6, 128),
             new Produce("kafka-produce-rf3-1k", 3, Client.KAFKA, Records.KIB, 6, 128),
             new Consume("kafka-consume-json", 1, Client.KAFKA, Records.JSON, 2_500_000),
-            new Consume("kafka-consume-1k", 1, Client.KAFKA, Records.KIB, 1_000_000),
+            KAFKA_CONSUME_1K,
+            new FirstRead("kafka-consume-1k-old", KAFKA_CONSUME_1K),
             new Tail("kafka-tail-json", 1, Client.KAFKA, 5, 10_000),
             new KafkaPerfTest("kafka-produce", 1, false),
             new KafkaPerfTest("kafka-produce-rf3", 3, false),
@@ -34,8 +40,9 @@ final class Workloads {
             new LeaderKill("kafka-leader-kill", true),
             new ColdStart("cold-start", 3),
             new ColdStart("cold-start-1", 1),
-            new Restart("restart-10k", true),
-            new Restart("restart-10k-crash", false),
+            new Restart("restart-10k", 1_000, true),
+            new Restart("restart-1k-crash", 100, false),
+            new Restart("restart-10k-crash", 1_000, false),
             new CreateMany("create-1k", 10, 100, false),
             new CreateMany("create-10k", 10, 1_000, false),
             new CreateMany("create-10k-more", 10, 1_000, true),

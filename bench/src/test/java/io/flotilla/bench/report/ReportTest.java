@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReportTest {
     @TempDir
@@ -22,10 +24,48 @@ class ReportTest {
                 produce("synced", 90.04, "--warm-up=30"),
                 produce("synced", 1234, "--warm-up=30"));
 
-        assertThat(ResultTable.format(measured).subList(2, 4))
+        assertThat(ResultTable.format(measured))
                 .containsExactly(
-                        "| `produce-300p` | MB/s | 150 (90–1230) **1.50×** |  | 100 (100–100) |  |",
-                        "|  | CPU s/GB | 2 (2–2) **1.00×** |  | 2 (2–2) |  |");
+                        "| Workload | Metric | `synced` | `kafka` |",
+                        "|---|---|---|---|",
+                        "| `produce-300p` | MB/s | 150 (90–1230) **1.50×** | 100 (100–100) |",
+                        "|  | CPU s/GB | 2 (2–2) **1.00×** | 2 (2–2) |");
+    }
+
+    @Test
+    void updateRewritesTheTableAndTheMarkedMediansOnly() throws IOException {
+        var results = read(produce("synced", 150, "--duration=4"), produce("kafka", 100, "--duration=4"));
+        String page = """
+                | Produce | Own | 1 | 2 | 3 <!-- produce-300p value --> |
+                | Other | Own | 1 | 2 | 3 |
+
+                | Workload | Metric |
+                |---|---|
+                | stale |
+
+                Measured long ago.
+                The end.
+                """;
+
+        assertThat(Pages.update(page, results))
+                .startsWith(
+                        "| Produce | Own | 150 | – | 100 <!-- produce-300p value --> |\n| Other | Own | 1 | 2 | 3 |")
+                .contains("| `produce-300p` | MB/s | 150 (150–150) **1.50×** |", "`--rounds=1 --duration=4`")
+                .doesNotContain("stale", "long ago")
+                .endsWith("The end.\n");
+        assertThatThrownBy(() -> Pages.update(page, List.of())).hasMessageContaining("bench.sh table produce-300p");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"docs/benchmarks.md", "README.md", "README.zh-CN.md"})
+    void pageShowsTheCheckedInResults(String name) throws IOException {
+        String page = Files.readString(Path.of("..", name));
+        var results = Measurement.read(Path.of("../docs/benchmarks/results.jsonl"));
+
+        assertThat(page).containsPattern("(?m)<!-- produce-1k value -->|^Measured with ");
+        assertThat(page)
+                .as("run: scripts/bench.sh report docs/benchmarks/results.jsonl --update " + name)
+                .isEqualTo(Pages.update(page, results));
     }
 
     @Test

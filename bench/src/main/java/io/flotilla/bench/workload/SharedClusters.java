@@ -1,0 +1,96 @@
+package io.flotilla.bench.workload;
+
+import io.flotilla.bench.cluster.Cluster;
+import io.flotilla.bench.cluster.Security;
+import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.load.LoadClients;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.time.SystemClock;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A running cluster of each system. One is under load at a time and the other is idle; SIGSTOP would expire its
+ * sessions. Used by one thread.
+ */
+final class SharedClusters implements AutoCloseable {
+    private static final Duration QUIET_SAMPLE = Duration.ofMillis(200);
+    private static final double QUIET_CPU_SECONDS = 0.05;
+    private static final int QUIET_SAMPLES_MAX = 15;
+
+    private final Clock clock = new SystemClock();
+    private final Cluster flotilla;
+    private final Cluster kafka;
+    /** The topics that are kept between rounds, by workload and variant. */
+    private final Map<List<Object>, Topic> kept = new HashMap<>();
+
+    private int topicCount;
+
+    private record Topic(String name, long lastUsedNanos) {}
+
+    SharedClusters(Place place, int nodes, Optional<Security> security) throws IOException {
+        flotilla = place.cluster(Variant.REPLICATED, nodes, security);
+        kafka = place.cluster(Variant.KAFKA, nodes, security);
+    }
+
+    void start() throws IOException {
+        for (Cluster cluster : List.of(flotilla, kafka)) {
+            cluster.start();
+            cluster.reuseDrivers();
+        }
+    }
+
+    /** Runs a workload once. Unless {@code measured}, it does not wait for an idle machine or topic. */
+    Workload.Figure run(SharedWorkload workload, Variant variant, LoadOptions options, boolean measured)
+            throws IOException {
+        Cluster cluster = variant.system() == LoadClients.KAFKA ? kafka : flotilla;
+        cluster.useSyncedTopics(variant == Variant.SYNCED);
+        Topic existing = kept.get(List.of(workload, variant));
+        String topic = existing == null ? Topics.NAME + ++topicCount : existing.name();
+        Round round = new Round(workload.name(), topic, options);
+        if (existing == null) {
+            workload.prepare(cluster, round);
+        }
+        if (measured) {
+            long idleNanos = existing == null ? 0 : clock.nanos() - existing.lastUsedNanos();
+            Cluster.pause(workload.idleBeforeRun().minusNanos(idleNanos));
+            settle();
+        }
+        Workload.Figure figure = workload.run(cluster, round);
+        if (workload.readsOnly()) {
+            kept.put(List.of(workload, variant), new Topic(topic, clock.nanos()));
+        } else {
+            cluster.deleteTopic(topic);
+        }
+        return figure;
+    }
+
+    /** Keeps the writeback and the JIT compilation that one round leaves behind out of the next. */
+    private void settle() throws IOException {
+        flotilla.syncFileSystem();
+        for (int i = 0; i < QUIET_SAMPLES_MAX; i++) {
+            double before = flotilla.cpuSeconds() + kafka.cpuSeconds();
+            Cluster.pause(QUIET_SAMPLE);
+            if (flotilla.cpuSeconds() + kafka.cpuSeconds() - before <= QUIET_CPU_SECONDS) {
+                return;
+            }
+        }
+    }
+
+    /** Lets {@link #close} delete the data and logs. */
+    void measured() {
+        flotilla.measured();
+        kafka.measured();
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (kafka) {
+            flotilla.close();
+        }
+    }
+}
