@@ -135,6 +135,19 @@ class KafkaDataPathTest {
     }
 
     @Test
+    void partitionsBeyondAFullResponseReportTheirOffsetsAndGetTheirTurn() throws IOException {
+        int partitions = 8;
+        fill("beyond", partitions, 1, KafkaRequests.records(CompressionType.NONE, 100_000));
+        try (var client = new SessionClient(NODE.address(1), SessionClient.IDS_VERSION)) {
+            IntStream.range(0, partitions).forEach(i -> client.add("beyond", i, 0));
+            assertThat(client.maxBytes(150_000).fetch()).containsOnlyOnce("@").endsWith("beyond-7 0..1]");
+            for (int i = 0; i < partitions; i++) {
+                assertThat(client.maxBytes(150_000).longPoll(1).fetch()).isEqualTo("same [beyond-" + i + " 0..1 @0]");
+            }
+        }
+    }
+
+    @Test
     void theClientsOwnLimitIsFilledInRequestOrder() throws IOException {
         fill("ordered", 3, 3, KafkaRequests.records(CompressionType.NONE, 100_000));
 

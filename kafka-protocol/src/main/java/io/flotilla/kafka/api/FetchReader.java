@@ -15,7 +15,7 @@ final class FetchReader {
     static final int DECLINED = -1;
 
     /** Bounds a response that holds no memory; the default of Kafka's {@code fetch.max.bytes} broker setting. */
-    private static final int RESPONSE_BYTES_MAX = 55 << 20;
+    static final int RESPONSE_BYTES_MAX = 55 << 20;
 
     private static final short ZSTD_VERSION = 10;
 

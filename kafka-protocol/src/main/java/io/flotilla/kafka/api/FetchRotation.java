@@ -16,9 +16,11 @@ final class FetchRotation {
     private long turn;
 
     List<FetchedPartition> leastRecentlyServedFirst(List<FetchedPartition> partitions) {
-        return partitions.stream()
-                .sorted(Comparator.comparingLong(partition -> lastServed.getOrDefault(partition.key(), 0L)))
-                .toList();
+        return partitions.stream().sorted(order()).toList();
+    }
+
+    Comparator<FetchedPartition> order() {
+        return Comparator.comparingLong(partition -> lastServed.getOrDefault(partition.key(), 0L));
     }
 
     /** The first partition of a response may have got more than the others, so it goes last. */

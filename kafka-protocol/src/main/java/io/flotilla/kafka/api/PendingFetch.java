@@ -14,8 +14,8 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.QuotaKey;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -146,7 +146,7 @@ final class PendingFetch {
             session.activateAll();
         }
         session.revalidate(context.image().revision(), context.authorizer().aclsFor(caller.principal()), caller.host());
-        var round = new Round(() -> onPolled(bytesMax, partitionBytesMax));
+        var round = new Round(bytesMax, partitionBytesMax);
         boolean onLoop = mayBeIsolated || readFailed;
         readFailed = false;
         long nowNanos = context.nowNanos();
@@ -390,10 +390,12 @@ final class PendingFetch {
     private final class Round {
         private final List<Poll> polls = new ArrayList<>();
         private final AtomicInteger unfinished = new AtomicInteger(1);
-        private final Runnable next;
+        private final int bytesMax;
+        private final int partitionBytesMax;
 
-        Round(Runnable next) {
-            this.next = next;
+        Round(int bytesMax, int partitionBytesMax) {
+            this.bytesMax = bytesMax;
+            this.partitionBytesMax = partitionBytesMax;
         }
 
         Poll add(FetchedPartition partition) {
@@ -409,7 +411,7 @@ final class PendingFetch {
             }
         }
 
-        void onPolled() {
+        void onPollFinished() {
             if (unfinished.decrementAndGet() == 0) {
                 continueOn(loop, this::onFinished);
             }
@@ -424,14 +426,23 @@ final class PendingFetch {
             }
         }
 
+        /** Takes slices in the order in which they will fill the response, and no more than it can use. */
         private void read() {
-            if (polls.stream().allMatch(Poll::read)) {
-                next.run();
-            } else {
-                release();
-                readFailed = true;
-                poll();
+            long bytesLeft = Math.max(0, Math.min(body.maxBytes(), FetchReader.RESPONSE_BYTES_MAX)) + (long) bytesMax;
+            if (partitionBytesMax < bytesMax) {
+                bytesLeft = bytesMax;
+                polls.sort(Comparator.comparing(poll -> poll.partition, rotation.order()));
             }
+            for (Poll poll : polls) {
+                if (!poll.read(bytesLeft > 0)) {
+                    release();
+                    readFailed = true;
+                    poll();
+                    return;
+                }
+                bytesLeft -= poll.partition.availableBytes();
+            }
+            onPolled(bytesMax, partitionBytesMax);
         }
     }
 
@@ -450,20 +461,20 @@ final class PendingFetch {
         public void onReadable(CommittedLog committed, FetchParams fetch) {
             log = committed;
             params = fetch;
-            round.onPolled();
+            round.onPollFinished();
         }
 
         @Override
         public void onResult(FetchResult fetched) {
             partition.onResult(fetched);
             partition.wanted.idle = partition.wanted.fetchOffset >= fetched.highWatermark();
-            round.onPolled();
+            round.onPollFinished();
         }
 
         @Override
         public void onFailure(FlotillaError error) {
             partition.onFailure(error);
-            round.onPolled();
+            round.onPollFinished();
         }
 
         boolean mayBlock(long nowNanos) {
@@ -471,11 +482,11 @@ final class PendingFetch {
         }
 
         /** Finds the batches, if the partition is readable. Returns false if that failed. */
-        boolean read() {
-            if (log == null) {
+        boolean read(boolean withRecords) {
+            if (log == null || params == null) {
                 return true;
             }
-            FetchResult fetched = log.read(Objects.requireNonNull(params));
+            FetchResult fetched = withRecords ? log.read(params) : log.skip(params);
             if (fetched != null) {
                 partition.onResult(fetched);
             }

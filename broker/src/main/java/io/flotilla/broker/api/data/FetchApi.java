@@ -14,7 +14,6 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.proto.v1.FetchRequest;
-import java.util.Objects;
 
 /**
  * Validates fetch requests and submits them to their partitions. One instance per stream or connection, called by one
@@ -114,7 +113,7 @@ public final class FetchApi {
         } else if (params.offset() < log.highWatermark()) {
             callback.onReadable(log, params);
         } else {
-            callback.onResult(Objects.requireNonNull(log.read(params)));
+            callback.onResult(log.skip(params));
         }
     }
 

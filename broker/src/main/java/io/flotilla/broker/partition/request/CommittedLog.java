@@ -6,6 +6,7 @@ import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.log.segment.LogTruncatedException;
 import io.flotilla.broker.log.segment.LogView;
 import io.flotilla.model.disk.DiskException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A leader's log and high watermark at one moment, from which any thread can serve a fetch. Immutable. */
@@ -30,5 +31,11 @@ public record CommittedLog(LogView view, long highWatermark, int leaderEpoch) {
         } catch (LogTruncatedException | CorruptLogException | DiskException e) {
             return null;
         }
+    }
+
+    /** The result without records, for a fetch that this log covers. Does no I/O. */
+    public FetchResult skip(FetchParams params) {
+        LogSlice empty = Objects.requireNonNull(view.read(params.offset(), 0, params.offset()));
+        return new FetchResult(empty, highWatermark, view.logStart(), leaderEpoch);
     }
 }
