@@ -62,11 +62,13 @@ import java.util.stream.Stream;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.login.AppConfigurationEntry;
 import org.apache.kafka.clients.admin.AdminClient;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerTokenCallback;
 import org.apache.kafka.common.security.oauthbearer.internals.secured.BasicOAuthBearerToken;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -276,6 +278,28 @@ class SecureClusterTest {
         try (var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
             var record = new org.apache.kafka.clients.producer.ProducerRecord<byte[], byte[]>(BULK, new byte[200_000]);
             assertThat(producer.send(record).get().hasOffset()).isTrue();
+        }
+    }
+
+    /** Without TLS, a batch of this size would leave by sendfile. */
+    @Test
+    void aKafkaConsumerReadsALargeBatchOverTls() throws Exception {
+        Map<String, Object> config = new HashMap<>(CLUSTER.as("admin").config(CLUSTER.client()));
+        byte[] value = new byte[200_000];
+        new Random(1).nextBytes(value);
+        try (var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
+                var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+            var sent = producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>(BULK, value))
+                    .get();
+            var partition = new org.apache.kafka.common.TopicPartition(BULK, sent.partition());
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, sent.offset());
+
+            assertThat(consumer.poll(Duration.ofMinutes(1))
+                            .records(partition)
+                            .get(0)
+                            .value())
+                    .isEqualTo(value);
         }
     }
 
