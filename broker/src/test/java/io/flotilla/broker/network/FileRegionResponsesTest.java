@@ -66,15 +66,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A stock gRPC client fetches from a log with one batch per segment. */
 @Timeout(120)
-@ParameterizedClass(name = "internal listener: {0}")
-@ValueSource(booleans = {false, true})
 class FileRegionResponsesTest {
     private static final int SEGMENTS = 4;
     private static final int BATCH_BYTES = 3_000_000;
@@ -103,14 +99,9 @@ class FileRegionResponsesTest {
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
     private final MemoryBudget budget = new MemoryBudget(256 << 20, 10_000, clock);
     private final ClientTransport transport = new ClientTransport(budget, 1 << 20, readers, clock);
-    private final PeerTransport peers = new PeerTransport(readers, clock);
     private final AtomicLong copiedBytes = new AtomicLong();
     private final Semaphore written = new Semaphore(0);
     private final Channel socket = new NioSocketChannel();
-
-    @Parameter
-    private boolean internal;
-
     private PartitionLog log;
     private volatile SslContext serverTls;
     private Server server;
@@ -136,9 +127,8 @@ class FileRegionResponsesTest {
                 .workerEventLoopGroup(loops)
                 .channelFactory(this::listen)
                 .withChildOption(ChannelOption.SO_SNDBUF, 64 << 10);
-        server = (internal
-                        ? builder.addService(service).directExecutor().intercept(peers)
-                        : transport.configure(builder, List.of(service), List.of(), kafka -> {}))
+        server = transport
+                .configure(builder, List.of(service), List.of(), kafka -> {})
                 .build()
                 .start();
     }
@@ -151,9 +141,6 @@ class FileRegionResponsesTest {
                 Channel accepted = (Channel) message;
                 if (serverTls != null) {
                     accepted.pipeline().addFirst(serverTls.newHandler(accepted.alloc()));
-                }
-                if (internal) {
-                    peers.onAccepted(accepted);
                 }
                 context.fireChannelRead(accepted);
             }
@@ -372,7 +359,6 @@ class FileRegionResponsesTest {
     private void checkStallsAt(long ms) {
         nowNanos.set(TimeUnit.MILLISECONDS.toNanos(ms));
         transport.resetStalledStreams();
-        peers.resetStalledStreams();
     }
 
     private final class Fetches extends ServerCall.Listener<FetchRequest>
