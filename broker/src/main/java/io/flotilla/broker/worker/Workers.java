@@ -28,7 +28,7 @@ public final class Workers implements Executor {
         if (worker != null && worker.threads == threads && worker.next == null) {
             worker.next = task;
         } else {
-            threads.execute(new Worker(threads, task));
+            start(threads, task);
         }
     }
 
@@ -37,7 +37,19 @@ public final class Workers implements Executor {
         Worker worker = CURRENT.get();
         Runnable deferred = worker == null ? null : worker.take();
         if (worker != null && deferred != null) {
-            worker.threads.execute(new Worker(worker.threads, deferred));
+            start(worker.threads, deferred);
+        }
+    }
+
+    /**
+     * A loop or flusher whose task is lost never runs again, while the broker keeps sending heartbeats. A network
+     * thread would only log the error, and -XX:+ExitOnOutOfMemoryError does not cover a thread that fails to start.
+     */
+    private static void start(Executor threads, Runnable task) {
+        try {
+            threads.execute(new Worker(threads, task));
+        } catch (OutOfMemoryError noThread) {
+            report(noThread);
         }
     }
 
@@ -103,8 +115,12 @@ public final class Workers implements Executor {
         try {
             task.run();
         } catch (RuntimeException | Error failure) {
-            Thread thread = Thread.currentThread();
-            thread.getUncaughtExceptionHandler().uncaughtException(thread, failure);
+            report(failure);
         }
+    }
+
+    private static void report(Throwable failure) {
+        Thread thread = Thread.currentThread();
+        thread.getUncaughtExceptionHandler().uncaughtException(thread, failure);
     }
 }

@@ -71,6 +71,30 @@ class WorkersTest {
     }
 
     @Test
+    void failureToStartAThreadReachesTheHandlerInsteadOfTheCaller() throws InterruptedException {
+        var failure = new OutOfMemoryError("unable to create native thread");
+        var exhausted = new Workers(task -> {
+            throw failure;
+        });
+        List<Throwable> handled = new ArrayList<>();
+        List<Throwable> onlyLogged = new ArrayList<>();
+        var networkThread = new Thread(() -> {
+            try {
+                exhausted.execute(() -> ran.add("append"));
+            } catch (OutOfMemoryError e) {
+                onlyLogged.add(e);
+            }
+        });
+        networkThread.setUncaughtExceptionHandler((thread, cause) -> handled.add(cause));
+
+        networkThread.start();
+        networkThread.join();
+
+        assertThat(handled).containsExactly(failure);
+        assertThat(onlyLogged).isEmpty();
+    }
+
+    @Test
     void serialExecutorKeepsTheOrderAndDoesNotHoldBackDeferredTasks() {
         Executor serial = workers.newSerialExecutor();
         serial.execute(() -> workers.execute(() -> ran.add("deferred")));
