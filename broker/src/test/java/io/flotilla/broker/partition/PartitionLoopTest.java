@@ -187,6 +187,31 @@ class PartitionLoopTest {
     }
 
     @Test
+    void loopDoesNotGoIdleWhileAMemberIsDirty() {
+        var loop = loop(10, 10);
+        var woken = new ArrayDeque<Runnable>();
+        loop.start(new Workers(woken::add), timer);
+        loop.execute(() -> loop.markDirty(new LoopMember() {
+            @Override
+            public void afterIteration(long nowNanos) {
+                story.add("call");
+                if (story.size() < 3) {
+                    loop.markDirty(this);
+                }
+            }
+
+            @Override
+            public boolean onTick(long nowNanos) {
+                return false;
+            }
+        }));
+
+        woken.remove().run();
+
+        assertThat(story).hasSize(3);
+    }
+
+    @Test
     void idleLoopKeepsTicking() throws InterruptedException {
         var loop = startedLoop();
         var ticks = new CountDownLatch(5);

@@ -97,7 +97,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
             });
             return;
         }
-        if (!dirty.isEmpty() || !tryRelease()) {
+        if (!tryRelease()) {
             runOnWorker(this::runUntilIdle);
         }
     }
@@ -112,9 +112,9 @@ public final class PartitionLoop implements Loop, AutoCloseable {
         return !running.get() && running.compareAndSet(false, true);
     }
 
-    /** Returns false if the caller is still the loop thread, because a task is queued or the loop is closed. */
+    /** Returns false if the caller is still the loop thread, because work is left or the loop is closed. */
     private boolean tryRelease() {
-        if (!tasks.isEmpty() || closed) {
+        if (!tasks.isEmpty() || !dirty.isEmpty() || closed) {
             return false;
         }
         setTimer();
