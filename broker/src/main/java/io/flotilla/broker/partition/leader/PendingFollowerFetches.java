@@ -10,6 +10,7 @@ import io.flotilla.broker.partition.replication.ReplicaRequestType;
 import io.flotilla.broker.partition.replication.ReplicaResponse;
 import io.flotilla.broker.partition.replication.ReplicaResponseCallback;
 import io.flotilla.broker.partition.replication.ReplicaResponseHeader;
+import io.flotilla.broker.worker.Workers;
 import io.flotilla.model.error.FlotillaError;
 import java.util.List;
 import java.util.Map;
@@ -162,11 +163,21 @@ final class PendingFollowerFetches {
                 && isInSync(waiting);
     }
 
+    private boolean mayWaitForDisk(LogView view, ReplicaRequestType.Fetch fetch) {
+        long offset = fetch.logEnd();
+        return offset >= view.logStart()
+                && offset < view.logEnd()
+                && !view.isCached(offset, fetch.maxBytes(), context.nowNanos());
+    }
+
     /** Returns what stays pending. */
     private @Nullable Pending respond(Pending waiting) {
         ReplicaRequestType.Fetch fetch = waiting.fetch();
         LogView view = context.log().view();
         LogSlice previous = waiting.previous();
+        if (previous == null && mayWaitForDisk(view, fetch)) {
+            Workers.handOff(); // a deferred flusher would hold up every log of its directory
+        }
         LogSlice records = previous == null
                 ? view.read(fetch.logEnd(), fetch.maxBytes(), context.log().logEnd())
                 : view.readAfter(previous, fetch.maxBytes());
