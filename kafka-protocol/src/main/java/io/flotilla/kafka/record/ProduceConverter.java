@@ -75,6 +75,11 @@ public final class ProduceConverter {
         if (!mayValidate(records, featureLevel)) {
             return null;
         }
+        if (!isCompressed(records)) { // runs on any event loop, and each would add a buffer to the pool
+            try (var validator = new KafkaBatchValidator(0)) {
+                return counted(records, validator.validate(records));
+            }
+        }
         KafkaBatchValidator.Result result = VALIDATORS.validate(records);
         if (result == KafkaBatchValidator.Rejected.TOO_LARGE) {
             result = DecompressionLimit.run(UNCOMPRESSED_BYTES_MAX, () -> validateLarge(records));
