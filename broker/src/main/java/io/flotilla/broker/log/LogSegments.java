@@ -111,7 +111,7 @@ public final class LogSegments {
         var taken = new ArrayList<LogSegment>();
         while (segments.size() > 1 && segments.get(1).baseOffset() <= logStart) {
             var oldest = segments.remove(0);
-            oldest.release();
+            oldest.releaseFromLog();
             taken.add(oldest);
         }
         return taken;
@@ -138,6 +138,6 @@ public final class LogSegments {
     }
 
     void release() {
-        segments.forEach(LogSegment::release);
+        segments.forEach(LogSegment::releaseFromLog);
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.broker.network;
 
+import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.SplicedMessage;
@@ -144,6 +145,11 @@ final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall
     @Override
     public boolean prefersFileRegion(int bytes) {
         return connection.output().prefersFileRegion(bytes);
+    }
+
+    @Override
+    public void onSliceQueued(LogSlice slice) {
+        Objects.requireNonNull(writer).onSliceQueued(slice);
     }
 
     @Override

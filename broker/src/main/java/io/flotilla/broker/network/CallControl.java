@@ -1,5 +1,6 @@
 package io.flotilla.broker.network;
 
+import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.model.error.ErrorCode;
 import io.grpc.Attributes;
 import io.netty.channel.Channel;
@@ -12,6 +13,12 @@ public interface CallControl {
 
     /** Whether {@link FileBackedBytes} of this size are sent without being read. Any thread. */
     boolean prefersFileRegion(int bytes);
+
+    /**
+     * Reports a slice that stays open until its response is sent. If the client stops reading and the segment is
+     * deleted, the transport cancels the call. Any thread.
+     */
+    void onSliceQueued(LogSlice slice);
 
     /** Fails the call, which its service sees as a cancellation. */
     void refuse(ErrorCode code, String message);

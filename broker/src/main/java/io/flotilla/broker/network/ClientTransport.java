@@ -104,7 +104,7 @@ public final class ClientTransport {
         });
     }
 
-    /** Resets the streams whose clients have stopped reading stored batches. To be called every few seconds. */
+    /** Resets the streams that hold deleted segments and are not being read. To be called every few seconds. */
     public void resetStalledStreams() {
         writers.resetStalled();
     }

@@ -1,5 +1,6 @@
 package io.flotilla.broker.network;
 
+import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.model.wire.SplicedMessage;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Stream;
@@ -19,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * if the connection can send file regions. Thread-safe.
  */
 final class ResponseWriter {
-    /** A stalled stream holds deleted segments open. Kafka closes such a connection after the same time. */
+    /** How long a stalled stream may hold a deleted segment open. Kafka closes its connection after the same time. */
     static final long STALL_TIMEOUT_MS = 600_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(ResponseWriter.class);
@@ -41,6 +42,10 @@ final class ResponseWriter {
     /** Read from the log and not yet written to the socket. */
     private int unsentBytes;
 
+    /** The slices of the service's responses, oldest first. Some may have been closed. */
+    private final ArrayDeque<LogSlice> slices = new ArrayDeque<>(1);
+
+    private final ArrayDeque<SliceFileRegion> unsentRegions = new ArrayDeque<>(1);
     private long unsentRegionBytes;
 
     /** When the socket last took a chunk or region, or the first unsent one was queued. */
@@ -86,6 +91,18 @@ final class ResponseWriter {
         return ready;
     }
 
+    /** See {@link CallControl#onSliceQueued}. */
+    synchronized void onSliceQueued(LogSlice slice) {
+        dropClosedSlices();
+        slices.add(slice);
+    }
+
+    private void dropClosedSlices() {
+        while (!slices.isEmpty() && !slices.element().isOpen()) {
+            slices.remove();
+        }
+    }
+
     /** Sends and closes a message of known length. Reads its first chunks on the calling thread, which may block. */
     void send(SplicedMessage content) {
         SliceFileRegion tail =
@@ -127,19 +144,30 @@ final class ResponseWriter {
         }
     }
 
-    /** Resets a stream whose client reads nothing. If regions are left at the next call, closes the connection. */
+    /**
+     * Resets a stream that holds a deleted segment and whose client reads nothing. If a region still holds one at the
+     * next call, closes the connection.
+     */
     synchronized void resetIfStalled(long nowNanos) {
         long timeoutMs = unsentRegionBytes > 0 ? SliceFileRegion.STALL_TIMEOUT_MS : STALL_TIMEOUT_MS;
-        if (isDrained() || nowNanos - progressNanos < TimeUnit.MILLISECONDS.toNanos(timeoutMs)) {
+        if (isDrained()
+                || nowNanos - progressNanos < TimeUnit.MILLISECONDS.toNanos(timeoutMs)
+                || !holdsRemovedSegment()) {
             return;
         }
         if (!resetAsStalled) {
             resetAsStalled = true;
-            writers.warnOfStall("Resetting a stream of " + output + ": it read no response for " + timeoutMs + " ms");
+            writers.warnOfStall("Resetting a stream of " + output + ": it read no response for " + timeoutMs
+                    + " ms, and keeps a deleted segment open");
             reset();
         } else if (unsentRegionBytes > 0) {
             output.execute(output::abort);
         }
+    }
+
+    private boolean holdsRemovedSegment() {
+        return slices.stream().anyMatch(LogSlice::holdsRemovedSegment)
+                || unsentRegions.stream().anyMatch(SliceFileRegion::holdsRemovedSegment);
     }
 
     private boolean isDrained() {
@@ -164,7 +192,7 @@ final class ResponseWriter {
         boolean queued = output.execute(() -> {
             output.write(stream, data).addListener(done -> onWritten(bytes));
             if (tail != null) {
-                output.write(stream, tail).addListener(done -> onRegionWritten(tail.count(), done.isSuccess()));
+                output.write(stream, tail).addListener(done -> onRegionWritten(tail, done.isSuccess()));
             }
             output.flush();
         });
@@ -236,6 +264,7 @@ final class ResponseWriter {
     private synchronized @Nullable SliceFileRegion removeSentMessage() {
         Message message = removeMessage();
         if (message.tail() != null) {
+            unsentRegions.add(message.tail());
             unsentRegionBytes += message.tailBytes();
             writers.add(this); // the stream may have stopped since the chunk was taken
         }
@@ -246,6 +275,7 @@ final class ResponseWriter {
         prefixSent = false;
         Message message = messages.remove();
         message.content().close();
+        dropClosedSlices();
         return message;
     }
 
@@ -271,9 +301,10 @@ final class ResponseWriter {
         onProgress();
     }
 
-    private void onRegionWritten(long bytes, boolean sent) {
+    private void onRegionWritten(SliceFileRegion region, boolean sent) {
         synchronized (this) {
-            unsentRegionBytes -= bytes;
+            unsentRegions.remove(region);
+            unsentRegionBytes -= region.count();
             if (!sent) {
                 reset();
             }

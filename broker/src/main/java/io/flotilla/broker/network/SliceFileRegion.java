@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A region keeps the segment and its descriptor open until it is released, whether or not the slice is closed, the
  * segment deleted or the open file cache full. Writing it to a channel releases it; otherwise call {@link #release}. A
- * peer that stops reading holds the region, so the sender must close such a connection after {@link #STALL_TIMEOUT_MS}.
- * Any thread may slice and release a region.
+ * peer that stops reading holds the region, so the sender must close such a connection after {@link #STALL_TIMEOUT_MS}
+ * if the region {@link #holdsRemovedSegment}. Any thread may slice and release a region.
  *
  * <p>Once a truncation of the log has begun, the next sendfile fails with an {@link IOException}, on which Netty closes
  * the channel. As in Kafka, bytes that are already in the socket's buffer are shared with the page cache and can still
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * {@link LogSlice#isRecentlyVerified recently verified}, or that the caller has just read.
  */
 public final class SliceFileRegion extends DefaultFileRegion {
-    /** How long a peer that reads nothing may keep a segment, and so its disk space, from being released. */
+    /** How long a peer that reads nothing may keep a deleted segment's disk space from being freed. */
     public static final long STALL_TIMEOUT_MS = 60_000;
 
     private final PinnedSlice pinned;
@@ -69,6 +69,11 @@ public final class SliceFileRegion extends DefaultFileRegion {
     /** False once a truncation has begun. Checking before a write lets the sender fail one stream, not the channel. */
     public boolean isCurrent() {
         return pinned.isCurrent();
+    }
+
+    /** Whether this region keeps open a segment that was deleted or replaced. Any thread. */
+    public boolean holdsRemovedSegment() {
+        return refCnt() > 0 && pinned.isSegmentRemoved();
     }
 
     /** Both the epoll and the NIO transport call this before every transfer. */

@@ -100,6 +100,7 @@ class FileRegionResponsesTest {
     private final MemoryBudget budget = new MemoryBudget(256 << 20, 10_000, clock);
     private final ClientTransport transport = new ClientTransport(budget, 1 << 20, readers, clock);
     private final AtomicLong copiedBytes = new AtomicLong();
+    private final Semaphore queued = new Semaphore(0);
     private final Semaphore written = new Semaphore(0);
     private final Channel socket = new NioSocketChannel();
     private PartitionLog log;
@@ -253,6 +254,34 @@ class FileRegionResponsesTest {
         assertReads(fetch(1), 1);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {DEFAULT_FRAME_BYTES, LARGE_FRAME_BYTES})
+    void aStalledStreamThatHoldsNoDeletedSegmentResumes(int frameBytes) throws Exception {
+        connect(SMALL_WINDOW_BYTES, frameBytes);
+        var call = stalledOn(1);
+        deleteFirstSegment();
+
+        checkStallsAt(10 * ResponseWriter.STALL_TIMEOUT_MS);
+
+        assertReads(call, 1);
+    }
+
+    @Test
+    void aStalledStreamIsResetForADeletedSegmentThatIsStillQueued() throws Exception {
+        connect(SMALL_WINDOW_BYTES, DEFAULT_FRAME_BYTES);
+        var call = stalledOn(1);
+        queued.drainPermits();
+        call.write(FetchRequest.newBuilder().setOffset(0).build());
+        queued.acquire();
+        deleteFirstSegment();
+        assertThat(cache.openFiles()).isEqualTo(SEGMENTS);
+
+        Await.until("the deleted file is closed", () -> {
+            checkStallsAt(TimeUnit.NANOSECONDS.toMillis(nowNanos.get()) + ResponseWriter.STALL_TIMEOUT_MS);
+            return cache.openFiles() == SEGMENTS - 1;
+        });
+    }
+
     @Test
     void aClientThatStopsReadingItsSocketIsDisconnected() throws Exception {
         connect(LARGE_WINDOW_BYTES, LARGE_FRAME_BYTES);
@@ -364,9 +393,11 @@ class FileRegionResponsesTest {
     private final class Fetches extends ServerCall.Listener<FetchRequest>
             implements ResponseQueue.Hooks<BatchesResponse> {
         private final ResponseQueue<BatchesResponse> responses;
+        private final CallControl control;
 
         Fetches(ServerCall<FetchRequest, BatchesResponse> call) {
             responses = new ResponseQueue<>(call, readers, this);
+            control = call.getAttributes().get(CallControl.ATTRIBUTE);
             call.sendHeaders(new Metadata());
             call.request(100);
         }
@@ -374,6 +405,8 @@ class FileRegionResponsesTest {
         @Override
         public void onMessage(FetchRequest request) {
             LogSlice slice = log.view().read(request.getOffset(), 1, SEGMENTS);
+            control.onSliceQueued(slice);
+            queued.release();
             var fields = FetchResponse.newBuilder().setCorrelationId(1).build();
             responses.add(new BatchesResponse(fields, new FileBackedBytes(new Counted(new SliceRegion(slice)), slice)));
         }

@@ -404,7 +404,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
 
     private void warnStalled() {
         warnClosing("it did not read a fetch response within " + SliceFileRegion.STALL_TIMEOUT_MS
-                + " ms, and the response keeps segment files open");
+                + " ms, and the response keeps a deleted segment open");
     }
 
     private void evict(String reason) {

@@ -118,8 +118,8 @@ final class ResponseFrame {
      * Queues the response without flushing. A failed write closes the channel, because no response can follow a partial
      * one.
      *
-     * @param onStalled runs if the response still pins segment files after {@link SliceFileRegion#STALL_TIMEOUT_MS},
-     *     before the channel is closed
+     * @param onStalled runs before the channel is closed because the unsent response holds a deleted segment, which is
+     *     checked every {@link SliceFileRegion#STALL_TIMEOUT_MS}
      * @return completes when the last byte is written or dropped
      */
     ChannelFuture writeTo(Channel channel, Runnable onStalled) {
@@ -128,14 +128,22 @@ final class ResponseFrame {
             written = channel.write(message).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
         }
         if (hasRegions) {
-            Runnable close = () -> {
-                onStalled.run();
-                var unused = channel.close();
+            Runnable check = () -> {
+                if (holdsRemovedSegment()) {
+                    onStalled.run();
+                    var unused = channel.close();
+                }
             };
+            long periodMs = SliceFileRegion.STALL_TIMEOUT_MS;
             Future<?> timer =
-                    channel.eventLoop().schedule(close, SliceFileRegion.STALL_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+                    channel.eventLoop().scheduleWithFixedDelay(check, periodMs, periodMs, TimeUnit.MILLISECONDS);
             written.addListener(done -> timer.cancel(false));
         }
         return written;
+    }
+
+    private boolean holdsRemovedSegment() {
+        return messages.stream()
+                .anyMatch(message -> message instanceof SliceFileRegion region && region.holdsRemovedSegment());
     }
 }

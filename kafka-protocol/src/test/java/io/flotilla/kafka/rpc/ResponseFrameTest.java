@@ -61,6 +61,7 @@ class ResponseFrameTest {
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final AtomicInteger stalls = new AtomicInteger();
     private LogSegment segment;
+    private boolean deleted;
 
     @BeforeEach
     void createSegment(@TempDir Path directory) {
@@ -74,7 +75,7 @@ class ResponseFrameTest {
     @AfterEach
     void everythingIsReleased() {
         channel.finishAndReleaseAll();
-        segment.delete();
+        deleteSegment();
         assertThat(cache.openFiles()).isZero();
         assertThat(allocator.metric().usedDirectMemory()).isZero();
     }
@@ -116,8 +117,24 @@ class ResponseFrameTest {
     }
 
     @Test
-    void aReaderThatKeepsAFileOpenForTooLongIsDisconnected() {
+    void aPausedReaderStaysConnectedUntilItsSegmentIsDeleted() {
         write(encode(response(LARGE)));
+
+        for (int i = 0; i < 5; i++) {
+            pass(SliceFileRegion.STALL_TIMEOUT_MS);
+        }
+        assertThat(channel.isOpen()).isTrue();
+
+        deleteSegment();
+        pass(SliceFileRegion.STALL_TIMEOUT_MS);
+        assertThat(channel.isOpen()).isFalse();
+        assertThat(cache.openFiles()).isZero();
+    }
+
+    @Test
+    void aReaderThatKeepsADeletedSegmentOpenForTooLongIsDisconnected() {
+        write(encode(response(LARGE)));
+        deleteSegment();
 
         pass(SliceFileRegion.STALL_TIMEOUT_MS - 1);
         assertThat(cache.pinnedFiles()).isOne();
@@ -134,6 +151,7 @@ class ResponseFrameTest {
         write(encode(response(LARGE)));
         channel.flush();
         write(encode(new FetchResponseData()));
+        deleteSegment();
 
         pass(2 * SliceFileRegion.STALL_TIMEOUT_MS);
 
@@ -225,6 +243,13 @@ class ResponseFrameTest {
     /** Returns whether the write has failed. */
     private boolean write(ResponseFrame frame) {
         return frame.writeTo(channel, stalls::incrementAndGet).cause() != null;
+    }
+
+    private void deleteSegment() {
+        if (!deleted) {
+            deleted = true;
+            segment.delete();
+        }
     }
 
     private void pass(long ms) {

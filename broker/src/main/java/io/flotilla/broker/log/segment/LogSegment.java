@@ -81,6 +81,8 @@ public final class LogSegment {
     /** Replaced by a cleaned segment, or the log moved to another directory. */
     private volatile boolean replaced;
 
+    private volatile boolean releasedByLog;
+
     /** Guarded by this: the file was renamed to {@code .deleted}. */
     private boolean markedDeleted;
 
@@ -430,7 +432,18 @@ public final class LogSegment {
             disk.delete(path());
         }
         deleteIndexFile();
+        releaseFromLog();
+    }
+
+    /** Releases the log's own reference, when the log drops the segment or closes. */
+    public void releaseFromLog() {
+        releasedByLog = true;
         release();
+    }
+
+    /** Whether the log no longer has this segment, so that a reference only delays freeing its disk space. */
+    boolean isRemoved() {
+        return releasedByLog || replaced;
     }
 
     /** Returns whether it existed. */

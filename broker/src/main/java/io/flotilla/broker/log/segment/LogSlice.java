@@ -26,7 +26,7 @@ public final class LogSlice implements AutoCloseable {
     /** Taken before any byte is read, so that a report of corruption also voids a verification in progress. */
     private final int verificationEpoch;
 
-    private boolean open;
+    private volatile boolean open;
 
     /** Takes over the caller's reference to the segment. */
     LogSlice(
@@ -169,6 +169,16 @@ public final class LogSlice implements AutoCloseable {
         return current.corrupt(
                 offset,
                 Objects.requireNonNull(segment).path() + " is corrupt at byte " + (position + at) + ": " + defect);
+    }
+
+    /** False once it is closed, and for a slice without a segment. Any thread. */
+    public boolean isOpen() {
+        return open;
+    }
+
+    /** Whether this slice keeps open a segment that was deleted or replaced. Any thread. */
+    public boolean holdsRemovedSegment() {
+        return open && segment != null && segment.isRemoved();
     }
 
     /** The file and position, for messages. */

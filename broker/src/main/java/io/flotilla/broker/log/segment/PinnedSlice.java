@@ -33,6 +33,11 @@ public final class PinnedSlice implements AutoCloseable {
         return current.isCurrent();
     }
 
+    /** Whether the segment was deleted or replaced. */
+    public boolean isSegmentRemoved() {
+        return segment.isRemoved();
+    }
+
     @Override
     public void close() {
         file.close();

@@ -215,6 +215,9 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
             if (slice.isEmpty()) {
                 return stored;
             }
+            if (transport != null) {
+                transport.onSliceQueued(slice);
+            }
             if (conversion != null) {
                 return new ProtobufOnlyRegion(slice, conversion, memory);
             }
