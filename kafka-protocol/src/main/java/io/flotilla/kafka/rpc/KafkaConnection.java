@@ -395,7 +395,9 @@ final class KafkaConnection extends ChannelDuplexHandler {
             account.resetStallTimer(true);
         }
         account.charge(bytes);
-        frame.writeTo(channel, this::warnStalled).addListener(written -> {
+        // A response with regions can be tens of megabytes, so a client that is reading it must not count as stalled.
+        Runnable onProgress = () -> account.resetStallTimer(true);
+        frame.writeTo(channel, onProgress, this::warnStalled).addListener(written -> {
             closer.onWritten();
             account.release(bytes);
             account.resetStallTimer(--unsentResponses > 0);

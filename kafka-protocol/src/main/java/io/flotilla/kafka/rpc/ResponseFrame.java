@@ -118,14 +118,18 @@ final class ResponseFrame {
      * Queues the response without flushing. A failed write closes the channel, because no response can follow a partial
      * one.
      *
+     * @param onRegionSent runs for each batch that has left by sendfile
      * @param onStalled runs before the channel is closed because the unsent response holds a deleted segment, which is
      *     checked every {@link SliceFileRegion#STALL_TIMEOUT_MS}
      * @return completes when the last byte is written or dropped
      */
-    ChannelFuture writeTo(Channel channel, Runnable onStalled) {
+    ChannelFuture writeTo(Channel channel, Runnable onRegionSent, Runnable onStalled) {
         ChannelFuture written = channel.newSucceededFuture();
         for (ReferenceCounted message : messages) {
             written = channel.write(message).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+            if (message instanceof SliceFileRegion) {
+                written.addListener(done -> onRegionSent.run());
+            }
         }
         if (hasRegions) {
             Runnable check = () -> {

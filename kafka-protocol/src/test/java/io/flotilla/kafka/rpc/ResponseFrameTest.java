@@ -60,6 +60,7 @@ class ResponseFrameTest {
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final AtomicInteger stalls = new AtomicInteger();
+    private final AtomicInteger regionsSent = new AtomicInteger();
     private LogSegment segment;
     private boolean deleted;
 
@@ -90,6 +91,15 @@ class ResponseFrameTest {
         assertThat(channel.outboundMessages())
                 .filteredOn(FileRegion.class::isInstance)
                 .hasSize(BATCHES);
+    }
+
+    @Test
+    void eachRegionThatIsSentCountsAsProgress() {
+        write(encode(response(LARGE)));
+        assertThat(regionsSent).hasValue(0);
+
+        channel.flush();
+        assertThat(regionsSent).hasValue(BATCHES);
     }
 
     @Test
@@ -242,7 +252,9 @@ class ResponseFrameTest {
 
     /** Returns whether the write has failed. */
     private boolean write(ResponseFrame frame) {
-        return frame.writeTo(channel, stalls::incrementAndGet).cause() != null;
+        return frame.writeTo(channel, regionsSent::incrementAndGet, stalls::incrementAndGet)
+                        .cause()
+                != null;
     }
 
     private void deleteSegment() {
