@@ -21,18 +21,12 @@ public final class FrameAligner extends ChannelInboundHandlerAdapter {
     private int length;
 
     /** Bytes until the next frame. */
-    private int remaining;
+    private int remaining = PREFACE_BYTES;
 
-    private FrameAligner(int prefaceBytes) {
-        this.remaining = prefaceBytes;
-    }
-
-    public static FrameAligner forClient() {
-        return new FrameAligner(0);
-    }
+    private FrameAligner() {}
 
     public static FrameAligner forServer() {
-        return new FrameAligner(PREFACE_BYTES);
+        return new FrameAligner();
     }
 
     @Override

@@ -19,33 +19,43 @@ class FrameAlignerTest {
     void readIsSplitAfterTheFrameThatAnEarlierReadBegan() {
         byte[] frames = frames(0, 300, 0, 20, 20);
         for (int first = 1; first < 309; first++) {
-            assertThat(pass(FrameAligner.forClient(), frames, first)).containsExactly(first, 309 - first, 67);
+            assertThat(pass(afterPreface(), frames, first)).containsExactly(first, 309 - first, 67);
         }
     }
 
     @Test
     void readThatStartsWithAFrameIsNotSplit() {
-        assertThat(pass(FrameAligner.forClient(), frames(0, 11, 0, 20, 20), 29)).containsExactly(29, 58);
+        assertThat(pass(afterPreface(), frames(0, 11, 0, 20, 20), 29)).containsExactly(29, 58);
     }
 
     @Test
     void serverSkipsThePreface() {
-        assertThat(pass(FrameAligner.forServer(), frames(24, 11, 11), 30)).containsExactly(24, 6, 14, 20);
+        assertThat(pass(connect(), frames(24, 11, 11), 30)).containsExactly(24, 6, 14, 20);
     }
 
     @Test
     void otherProtocolsPassUnchanged() {
         byte[] noise = new byte[10_000];
         new SplittableRandom(1).nextBytes(noise);
-        pass(FrameAligner.forServer(), noise, 100);
+        pass(connect(), noise, 100);
         assertThat(passed.toByteArray()).isEqualTo(noise);
     }
 
+    private static EmbeddedChannel connect() {
+        return new EmbeddedChannel(FrameAligner.forServer());
+    }
+
+    private static EmbeddedChannel afterPreface() {
+        EmbeddedChannel channel = connect();
+        channel.writeInbound(Unpooled.wrappedBuffer(frames(24)));
+        channel.releaseInbound();
+        return channel;
+    }
+
     /** Delivers the bytes in two reads, and returns the sizes of the buffers that come out. */
-    private List<Integer> pass(FrameAligner aligner, byte[] bytes, int firstRead) {
+    private List<Integer> pass(EmbeddedChannel channel, byte[] bytes, int firstRead) {
         ByteBuf first = Unpooled.copiedBuffer(bytes, 0, firstRead);
         ByteBuf second = Unpooled.copiedBuffer(bytes, firstRead, bytes.length - firstRead);
-        EmbeddedChannel channel = new EmbeddedChannel(aligner);
         channel.writeInbound(first, second);
         List<Integer> sizes = new ArrayList<>();
         for (ByteBuf next = channel.readInbound(); next != null; next = channel.readInbound()) {
