@@ -118,7 +118,7 @@ final class FutureLogs {
         directory.health().runOrFail(() -> {
             var offsets = content.offsets().of(partition);
             openCopies.put(partition, LogRecovery.open(directory.storageOf(partition), offsets));
-            content.offsets().syncJournal();
+            content.offsets().syncJournalWithReserve();
             return 0;
         });
         return Objects.requireNonNull(openCopies.get(partition), "the future log is missing after it was opened");

@@ -276,7 +276,7 @@ public final class LogDirectory {
     /** Makes the new recovery points durable with one fsync, so later corruption below them is detected. */
     public void completeRecovery() {
         health.runOrFail(() -> {
-            content.offsets().syncJournal();
+            content.offsets().syncJournalWithReserve();
             return 0;
         });
     }

@@ -111,6 +111,11 @@ public final class OffsetCheckpoint {
         journal.sync();
     }
 
+    /** Like {@link #syncJournal}, but uses the ballast if a copy-on-write file system is too full for the write. */
+    void syncJournalWithReserve() {
+        file.ballast().runWithReserve(this::syncJournal);
+    }
+
     final class LogCheckpoint implements LogStorage.Checkpoint {
         private final PartitionId partition;
 
@@ -362,7 +367,7 @@ public final class OffsetCheckpoint {
     private void writeFile(NavigableMap<PartitionId, LogOffsets> offsets, @Nullable JournalState state) {
         checkReplayed();
         if (state != null) {
-            file.ballast().runWithReserve(journal::sync); // the recovery points cover journaled data
+            syncJournalWithReserve(); // the recovery points cover journaled data
         }
         var next = new CheckpointContents(contents.generation() + 1, offsets, state);
         file.replace(next.encode());

@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -167,6 +168,24 @@ class PreallocatedJournalTest extends CommitJournalTest {
         losePageCache();
         restart();
         assertThat(log.logEnd()).isEqualTo(5);
+    }
+
+    @Test
+    void aLogIsCreatedOnAFullCopyOnWriteDisk() {
+        settings = new DirectorySettings("cluster", 1, settings.idWhenNew(), LogConfig.DEFAULT, 1 << 16);
+        restart();
+        enableJournal();
+        commit(log);
+        var created = new PartitionId(PARTITION.topic(), 1);
+        directory.create(Map.of(created, "orders"));
+        overwritesNeedSpace = true;
+        disk.limitFreeBytes(2L * BATCH_BYTES);
+        commit(log);
+        assertThat(log.durableEnd()).isEqualTo(2);
+
+        directory.openLog(created);
+
+        assertThat(directory.health().isOffline()).isFalse();
     }
 
     @Test
