@@ -4,6 +4,7 @@ import static io.flotilla.model.disk.Disk.BLOCK_BYTES;
 
 import io.flotilla.broker.log.file.DirectoryHealth;
 import io.flotilla.model.disk.DiskFile;
+import io.flotilla.model.error.Invariant;
 import java.nio.ByteBuffer;
 
 /**
@@ -23,7 +24,7 @@ final class BlockWriter {
     private final DiskFile file;
 
     /** The entries from {@code bufferStart} on, up to its position. */
-    private ByteBuffer buffer = allocate(BLOCK_BYTES);
+    private ByteBuffer buffer;
 
     /** A multiple of the block size. */
     private long bufferStart;
@@ -42,10 +43,23 @@ final class BlockWriter {
      * @param tail the bytes between the last block boundary and {@code size}
      */
     BlockWriter(DiskFile file, long size, ByteBuffer tail) {
+        this(file, allocate(BLOCK_BYTES).put(tail), size);
+    }
+
+    private BlockWriter(DiskFile file, ByteBuffer buffer, long size) {
         this.file = file;
-        this.bufferStart = size - tail.remaining();
+        this.buffer = buffer;
+        this.bufferStart = size - buffer.position();
         this.allocatedBytes = file.size() / BLOCK_BYTES * BLOCK_BYTES;
-        buffer.put(tail);
+    }
+
+    /**
+     * Passes the buffer to the writer of a file without entries; this one must not append again. A discarded direct
+     * buffer that has been promoted would keep its memory until the old generation is collected.
+     */
+    synchronized BlockWriter continueIn(DiskFile next) {
+        Invariant.check(!hasUnwritten, "the journal rolled before its entries were written");
+        return new BlockWriter(next, buffer.clear(), 0);
     }
 
     private static ByteBuffer allocate(int bytes) {

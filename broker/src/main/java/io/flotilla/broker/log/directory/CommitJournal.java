@@ -65,7 +65,9 @@ public final class CommitJournal implements FlushJournal {
             rolledSizes.put(number, fileSize(number));
         }
         this.rolledBytes = sum(rolledSizes);
-        this.active = open(lastFile, fileSize(lastFile));
+        this.active = isPreallocated(lastFile)
+                ? JournalFile.preallocated(disk, fileName(lastFile), fileSize(lastFile))
+                : new JournalFile(disk, disk.open(fileName(lastFile)));
         this.replayed = sizeBytes() > 0;
     }
 
@@ -77,12 +79,6 @@ public final class CommitJournal implements FlushJournal {
 
     private static long sum(Map<Long, Long> sizes) {
         return sizes.values().stream().mapToLong(Long::longValue).sum();
-    }
-
-    private JournalFile open(long number, long size) {
-        return isPreallocated(number)
-                ? JournalFile.preallocated(disk, fileName(number), size)
-                : new JournalFile(disk, disk.open(fileName(number)));
     }
 
     /** Whether the file with this number may have zeros or stale entries after its own. */
@@ -293,7 +289,7 @@ public final class CommitJournal implements FlushJournal {
         dirty.keySet().retainAll(state.replayFrom().keySet());
         if (state.lastFile() > lastFile) {
             var rolled = active;
-            active = open(state.lastFile(), 0);
+            active = rolled.next(disk, fileName(state.lastFile()));
             rolledSizes.put(lastFile, rolled.size());
             rolled.close();
         }

@@ -54,6 +54,15 @@ final class JournalFile {
         return new JournalFile(disk, file, size, new BlockWriter(file, size, tail.rewind()));
     }
 
+    /** Opens the file that replaces this one, which must have been fsynced and takes no more entries. */
+    JournalFile next(Disk disk, String name) {
+        if (blocks == null) {
+            return new JournalFile(disk, disk.open(name));
+        }
+        var next = disk.openDirect(name);
+        return new JournalFile(disk, next, 0, blocks.continueIn(next));
+    }
+
     /** The disk space that the file takes. */
     long allocatedBytes() {
         return blocks == null ? size : Math.max(size, blocks.allocatedBytes());

@@ -33,6 +33,7 @@ class PreallocatedJournalTest extends CommitJournalTest {
     private static final int COMMITS = 100;
 
     private int writes;
+    private ByteBuffer lastWritten = ByteBuffer.allocate(0);
     private boolean overwritesNeedSpace;
 
     @Override
@@ -57,6 +58,7 @@ class PreallocatedJournalTest extends CommitJournalTest {
                             throw new DiskException(DiskException.Kind.FULL, "no space left for " + path);
                         }
                         writes++;
+                        lastWritten = bytes.duplicate();
                         super.overwrite(position, bytes);
                     }
                 };
@@ -186,6 +188,16 @@ class PreallocatedJournalTest extends CommitJournalTest {
         directory.openLog(created);
 
         assertThat(directory.health().isOffline()).isFalse();
+    }
+
+    @Test
+    void theNextFileReusesTheWriteBuffer() {
+        commit(log);
+        var first = lastWritten;
+        directory.trimJournal();
+        commit(log);
+
+        assertThat(JournalEntry.read(first, 0, FIRST + 1, 0)).isNotNull();
     }
 
     @Test
