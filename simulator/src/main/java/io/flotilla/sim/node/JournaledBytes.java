@@ -74,6 +74,9 @@ final class JournaledBytes {
         positions.clear();
         ByteBuffer bytes = ByteBuffer.wrap(current);
         long format = bytes.hasRemaining() ? bytes.getLong() : 0;
+        if (format == PREALLOCATED) {
+            bytes.get(); // padding
+        }
         if (format < 0) {
             LongStream.rangeClosed(bytes.getLong(), bytes.getLong()).forEach(file -> positions.put(file, 0));
             if (format == PREALLOCATED) {

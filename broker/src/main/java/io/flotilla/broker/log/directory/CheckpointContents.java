@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The contents of the {@code offsets} file. With a commit journal, the file starts with -2, or -3 if it is
- * preallocated, and the journal's state; the generation, which comes first otherwise, is always positive.
+ * preallocated, and the journal's state; the generation, which comes first otherwise, is always positive. A zero byte
+ * follows -3: the odd length keeps older versions from reading the file as a generation and a list of logs.
  *
  * @param journal null while the directory uses {@link RecoveryPointJournal}
  */
@@ -52,6 +53,9 @@ public record CheckpointContents(
         var bytes = file.read();
         try {
             long first = bytes.getLong();
+            if (first == WITH_PREALLOCATED_JOURNAL) {
+                bytes.get();
+            }
             var journal = first == WITH_JOURNAL || first == WITH_PREALLOCATED_JOURNAL ? readJournalState(bytes) : null;
             long generation = journal == null ? first : bytes.getLong();
             var offsets = new TreeMap<PartitionId, LogOffsets>();
@@ -97,12 +101,17 @@ public record CheckpointContents(
         int journalBytes = journal == null
                 ? 0
                 : (3 + journal.syncedBytes().size()) * Long.BYTES
+                        + Byte.BYTES
                         + Integer.BYTES
                         + journal.replayFrom().size() * (PARTITION_BYTES + Long.BYTES);
         var bytes =
                 ByteBuffer.allocate(journalBytes + Long.BYTES + offsets.size() * (PARTITION_BYTES + 3 * Long.BYTES));
         if (journal != null) {
-            bytes.putLong(CommitJournal.isPreallocated(journal.firstFile()) ? WITH_PREALLOCATED_JOURNAL : WITH_JOURNAL);
+            if (CommitJournal.isPreallocated(journal.firstFile())) {
+                bytes.putLong(WITH_PREALLOCATED_JOURNAL).put((byte) 0);
+            } else {
+                bytes.putLong(WITH_JOURNAL);
+            }
             bytes.putLong(journal.firstFile()).putLong(journal.lastFile());
             journal.syncedBytes().forEach(bytes::putLong);
             bytes.putInt(journal.replayFrom().size());

@@ -6,6 +6,7 @@ import io.flotilla.broker.log.Batches;
 import io.flotilla.broker.log.ForwardingDisk;
 import io.flotilla.broker.log.LogConfig;
 import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.log.directory.CheckpointContents.JournalState;
 import io.flotilla.broker.log.disk.FileDisk;
 import io.flotilla.broker.log.dump.DumpEntry;
 import io.flotilla.broker.log.dump.LogDump;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -198,6 +200,20 @@ class PreallocatedJournalTest extends CommitJournalTest {
         commit(log);
 
         assertThat(JournalEntry.read(first, 0, FIRST + 1, 0)).isNotNull();
+    }
+
+    /** A version that does not know the marker reads it as the generation, and the rest as whole logs. */
+    @Test
+    void olderVersionsCannotParseTheCheckpoint() {
+        int logBytes = CheckpointContents.PARTITION_BYTES + 3 * Long.BYTES;
+        var replayFrom = new TreeMap<PartitionId, Long>();
+        for (int logs = 0; logs < logBytes; logs++) {
+            var state = new JournalState(FIRST, FIRST, replayFrom, List.of(0L));
+            int bytes =
+                    new CheckpointContents(1, new TreeMap<>(), state).encode().remaining();
+            assertThat((bytes - Long.BYTES) % logBytes).as("%d logs", logs).isNotZero();
+            replayFrom.put(new PartitionId(PARTITION.topic(), logs), 1L);
+        }
     }
 
     @Test
