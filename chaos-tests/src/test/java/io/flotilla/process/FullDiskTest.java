@@ -9,6 +9,7 @@ import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicResult;
 import io.flotilla.testkit.internal.Await;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -16,6 +17,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -29,8 +32,10 @@ class FullDiskTest {
     private static final int MIB = 1 << 20;
     private static final int DISK_MIB = 48;
     private static final int FREE_MIB_MIN = 16;
+    private static final int RESUME_BYTES = FREE_MIB_MIN * MIB / 8 * 9;
     private static final int VALUE_CHARS = 8_000;
     private static final String LOW = "bytes free, too few to accept writes with log.free.bytes.min";
+    private static final String RESUMED = "accepts writes again";
 
     @RegisterExtension
     static final SmallDisk DISK = SmallDisk.inMemory(DISK_MIB);
@@ -71,8 +76,12 @@ class FullDiskTest {
     void writesAreRefusedClearlyReadsGoOnAndAllGoesOnByItself() throws IOException {
         CLUSTER.createTopic("filling", 2, 1);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "filling").valuesOf(VALUE_CHARS)) {
-            Await.until("the node says that it is low on space", PATIENCE, () -> saysLow(1));
+            Await.until("the node says that it is low on space", PATIENCE, FullDiskTest::saysLow);
             assertThat(DISK.freeBytes()).isBetween(FREE_MIB_MIN / 2L * MIB, FREE_MIB_MIN * (long) MIB);
+            Await.until(
+                    "releasing the commit journal cannot resume writes",
+                    PATIENCE,
+                    () -> saysLow() && journalBytes() + DISK.freeBytes() < RESUME_BYTES);
 
             assertThatThrownBy(FullDiskTest::produceOne)
                     .hasMessageContaining("KAFKA_STORAGE_ERROR")
@@ -87,9 +96,10 @@ class FullDiskTest {
                             .dirs())
                     .allMatch(dir -> dir.online());
 
+            int refusing = CLUSTER.node(1).output().length();
             DISK.resize(3 * DISK_MIB);
             load.awaitMore(500);
-            assertThat(CLUSTER.node(1).output()).contains("accepts writes again");
+            assertThat(CLUSTER.node(1).output().substring(refusing)).contains(RESUMED);
             load.end();
             assertThat(load.judge()).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         }
@@ -101,7 +111,7 @@ class FullDiskTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, "crowded").valuesOf(VALUE_CHARS)) {
             load.awaitMore(500);
             Path filler = DISK.fill();
-            Await.until("nothing is acknowledged any more", PATIENCE, () -> saysLow(2));
+            Await.until("nothing is acknowledged any more", PATIENCE, FullDiskTest::saysLow);
             assertThat(readSome("crowded")).isPositive();
 
             CLUSTER.createTopic("late", 1, 1);
@@ -123,8 +133,14 @@ class FullDiskTest {
         assertThat(readSome("crowded")).isPositive();
     }
 
-    private static boolean saysLow(int timesMin) {
-        return CLUSTER.node(1).output().split(LOW, -1).length > timesMin;
+    private static boolean saysLow() {
+        String output = CLUSTER.node(1).output();
+        return output.lastIndexOf(LOW) > output.lastIndexOf(RESUMED);
+    }
+
+    private static long journalBytes() {
+        File[] files = DISK.path().resolve("data").toFile().listFiles((parent, name) -> name.contains("journal"));
+        return Stream.of(Objects.requireNonNull(files)).mapToLong(File::length).sum();
     }
 
     private static void produceOne() {
