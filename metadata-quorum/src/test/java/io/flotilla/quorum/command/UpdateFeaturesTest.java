@@ -19,7 +19,7 @@ class UpdateFeaturesTest {
     void theLevelIsNeverLowered() {
         assertThat(update(1).getError().getMessage()).contains("downgrades are not supported");
         assertThat(update(1).getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(cluster.image().featureLevel()).isEqualTo(8);
+        assertThat(cluster.image().featureLevel()).isEqualTo(9);
     }
 
     @Test
@@ -36,15 +36,15 @@ class UpdateFeaturesTest {
         assertThat(Decisions.decide(low, raise.build(), 1))
                 .isInstanceOfSatisfying(
                         Decision.Accepted.class,
-                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(8)));
+                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(9)));
     }
 
     @Test
     void aBrokerThatDoesNotUnderstandALevelStandsInItsWay() {
-        UpdateFeaturesResponse refused = update(9);
+        UpdateFeaturesResponse refused = update(10);
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 8, not 9");
+        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 9, not 10");
     }
 
     private UpdateFeaturesResponse update(int level) {
