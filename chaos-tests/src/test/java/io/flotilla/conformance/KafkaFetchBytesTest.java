@@ -174,16 +174,19 @@ class KafkaFetchBytesTest {
         }
     }
 
-    @Test
-    void aFlippedByteInAClosedSegmentIsNotServed() throws IOException {
-        create("flipped", Map.of("segment.bytes", String.valueOf(MIB)));
-        for (int i = 0; i < 11; i++) {
-            produce(CompressionType.NONE, LARGE);
+    /** Small batches are sent from a buffer, and large ones from the file. */
+    @ParameterizedTest
+    @ValueSource(ints = {10_000, LARGE})
+    void aFlippedByteInAClosedSegmentIsNotServed(int valueBytes) throws IOException {
+        create("flipped-" + valueBytes, Map.of("segment.bytes", String.valueOf(MIB)));
+        for (int i = 0; i < 10; i++) {
+            produce(CompressionType.NONE, valueBytes);
         }
+        produce(CompressionType.NONE, MIB - 5_000); // rolls the segment
         assertThat(batches(fetch(request(0), 12))).isEqualTo(sent.subList(0, 10));
 
         try (var segment = new RandomAccessFile(firstSegment().toFile(), "rw")) {
-            segment.seek(5 * LARGE + LARGE / 2);
+            segment.seek(5L * valueBytes + valueBytes / 2);
             int original = segment.read();
             segment.seek(segment.getFilePointer() - 1);
             segment.write(original ^ 1);

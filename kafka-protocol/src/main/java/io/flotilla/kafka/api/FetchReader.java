@@ -17,6 +17,7 @@ final class FetchReader {
     /** Bounds a response that holds no memory; the default of Kafka's {@code fetch.max.bytes} broker setting. */
     static final int RESPONSE_BYTES_MAX = 55 << 20;
 
+    private static final int ON_LOOP_VERIFY_BYTES_MAX = 1 << 20;
     private static final short ZSTD_VERSION = 10;
 
     private final KafkaContext context;
@@ -30,10 +31,25 @@ final class FetchReader {
         this.records = records;
     }
 
+    /** Whether an event loop may call {@link #tryRead}: the slices are in the page cache, and few need a checksum. */
+    boolean isQuick(Request request, List<FetchedPartition> ready) {
+        SliceReader.Options options = options(request);
+        long nowNanos = context.nowNanos();
+        long untrustedBytes = 0;
+        for (FetchedPartition partition : ready) {
+            SliceReader reader = partition.reader(options, nowNanos);
+            untrustedBytes += reader.untrustedBytes();
+            if (!reader.isCached() || untrustedBytes > ON_LOOP_VERIFY_BYTES_MAX) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /**
-     * Fills the response on the calling thread if that cannot block: the slices are in the page cache, need no
-     * conversion, and their buffers fit the memory allowance. Batches that go out from the file take no memory, so only
-     * the client's limit and its quota bound them.
+     * Fills the response if the slices need no conversion and their buffers fit the memory allowance. Batches that go
+     * out from the file take no memory, so only the client's limit and its quota bound them. Blocks unless it
+     * {@link #isQuick}.
      *
      * @param ready the partitions that have batches, in request order
      * @return the size of the records, or {@link #DECLINED}
@@ -50,9 +66,6 @@ final class FetchReader {
         for (long left = bytesMax; left > 0 && readers.size() < ready.size(); ) {
             FetchedPartition partition = ready.get(readers.size());
             SliceReader reader = partition.reader(options, nowNanos);
-            if (!reader.isCached()) {
-                return DECLINED;
-            }
             bufferBytes += reader.bufferBytes();
             if (bufferBytes > allowanceBytes) {
                 return DECLINED;

@@ -200,6 +200,10 @@ final class PendingFetch {
         List<FetchedPartition> ready = partitions.stream()
                 .filter(partition -> partition.availableBytes() > 0)
                 .toList();
+        if (!onReader && !reader.isQuick(request, ready)) {
+            continueOnReader(() -> read(bytesMax, partitionBytesMax));
+            return;
+        }
         int bytes =
                 reader.tryRead(request, ready, quotaBytes(), context.budget().responseAllowance());
         if (bytes != FetchReader.DECLINED) {

@@ -3,6 +3,7 @@ package io.flotilla.kafka.record;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.log.segment.LogTruncatedException;
+import io.flotilla.broker.log.segment.VerifiedSlice;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -24,7 +25,8 @@ import org.xerial.snappy.SnappyError;
  * Turns one log slice into the records of a fetch response, in the cheapest of three ways:
  *
  * <ol>
- *   <li>Large Kafka-encoded batches of a trusted slice are sent from the file. Only their headers are read.
+ *   <li>Large Kafka-encoded batches are sent from the file. Of a trusted slice only their headers are read; any other
+ *       is verified first.
  *   <li>Other Kafka-encoded batches are read into a pooled buffer, verified, and sent from there.
  *   <li>If any batch needs conversion, the verified batches go through a {@link FetchConverter}.
  * </ol>
@@ -33,7 +35,7 @@ import org.xerial.snappy.SnappyError;
  */
 public final class SliceReader implements AutoCloseable {
     /** Below this average batch size, a header read and a sendfile per batch cost more than copying the batch. */
-    static final int REGION_BYTES_MIN = 64 << 10;
+    static final int REGION_BYTES_MIN = 24 << 10;
 
     /** Moving a smaller batch over the gap before it costs less than another buffer in a gathering write. */
     private static final int GATHER_BYTES_MIN = 8 << 10;
@@ -51,7 +53,7 @@ public final class SliceReader implements AutoCloseable {
     private boolean scanned;
     private boolean loaded;
 
-    /** The loaded buffer holds valid batches up to here. */
+    /** The slice holds valid batches up to here. */
     private int verifiedBytes;
 
     private boolean needsConversion;
@@ -84,14 +86,19 @@ public final class SliceReader implements AutoCloseable {
         return slice.isRecentlyVerified(nowNanos);
     }
 
-    /** The size of the buffer that {@link #load} takes; 0 if the batches go out from the file. May read headers. */
+    /** How much of the slice has to be checksummed even if it goes out from the file. */
+    public int untrustedBytes() {
+        return slice.isTrusted(nowNanos) ? 0 : slice.length();
+    }
+
+    /**
+     * The size of the buffer that {@link #load} takes; 0 if the batches go out from the file. May read headers, which
+     * blocks unless the slice {@link #isCached}.
+     */
     public int bufferBytes() {
         if (!scanned) {
             scanned = true;
-            if (slice.length() >= REGION_BYTES_MIN
-                    && options.factory().supportsFiles()
-                    && slice.isTrusted(nowNanos)
-                    && scanHeaders()) {
+            if (slice.length() >= REGION_BYTES_MIN && options.factory().supportsFiles() && scanHeaders()) {
                 stored = options.factory().inFile(slice);
             }
             if (stored == null) {
@@ -131,25 +138,36 @@ public final class SliceReader implements AutoCloseable {
     }
 
     /**
-     * Reads and verifies the slice unless it goes out from the file, and reports corruption to its log. Blocks unless
-     * it {@link #isCached}.
+     * Reads and verifies the slice unless it is trusted and goes out from the file, and reports corruption to its log.
+     * Blocks unless it {@link #isCached}.
      *
      * @return whether {@link #read} will need no conversion, and so cannot block
      */
     public boolean load() {
-        if (!loaded && bufferBytes() > 0) {
+        if (!loaded) {
             loaded = true;
-            stored = options.factory().inBuffer(slice.length());
             try {
-                ByteBuffer bytes = stored.buffer();
-                slice.read(0, bytes);
-                verify(bytes.flip());
-                slice.markVerified(verifiedBytes, nowNanos);
+                if (bufferBytes() > 0) {
+                    loadBuffer();
+                } else if (untrustedBytes() > 0) {
+                    verifiedBytes = VerifiedSlice.of(slice).sizeBytes();
+                    slice.markVerified(verifiedBytes, nowNanos);
+                } else {
+                    verifiedBytes = slice.length();
+                }
             } catch (LogTruncatedException | CorruptLogException | DiskException e) {
                 fail(ErrorCode.KAFKA_STORAGE_ERROR, e);
             }
         }
         return !needsConversion;
+    }
+
+    private void loadBuffer() {
+        stored = options.factory().inBuffer(slice.length());
+        ByteBuffer bytes = stored.buffer();
+        slice.read(0, bytes);
+        verify(bytes.flip());
+        slice.markVerified(verifiedBytes, nowNanos);
     }
 
     /** R19: not every Kafka consumer checks CRCs, and conversion computes a new one, which would hide corruption. */
@@ -198,7 +216,9 @@ public final class SliceReader implements AutoCloseable {
 
     private void addFromFile(StoredRecords records, int firstBatchLimit, int limit) {
         for (Header header : headers) {
-            if (records.sizeInBytes() + header.payloadBytes > (records.sizeInBytes() == 0 ? firstBatchLimit : limit)) {
+            if (header.payloadPosition >= verifiedBytes
+                    || records.sizeInBytes() + header.payloadBytes
+                            > (records.sizeInBytes() == 0 ? firstBatchLimit : limit)) {
                 return;
             }
             records.add(header.payloadPosition, header.payloadBytes);
