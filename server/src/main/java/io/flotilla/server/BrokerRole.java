@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.log.disk.DiskProbe;
+import io.flotilla.broker.network.PeerTransport;
 import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.loop.PartitionLoop;
@@ -9,6 +10,7 @@ import io.flotilla.broker.worker.Workers;
 import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.model.time.Clock;
+import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.flotilla.server.config.KafkaConfig;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.http.Health;
@@ -173,6 +175,10 @@ final class BrokerRole implements AutoCloseable {
 
     void disconnectClients() {
         network.disconnectAll();
+    }
+
+    PeerTransport newReplicationTransport() {
+        return new PeerTransport(ReplicationServiceGrpc.getFetchReplicaMethod(), base.ports.readers(), base.clock);
     }
 
     List<ServerServiceDefinition> internalServices() {

@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.network.PeerTransport;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.quorum.raft.PeerConnections;
 import io.flotilla.server.config.FileDescriptors;
@@ -46,8 +47,14 @@ final class InternalNetwork extends ChannelInboundHandlerAdapter implements Serv
             new DefaultThreadFactory("internal-network", true),
             Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     private volatile @Nullable Channel socket;
+    private volatile @Nullable PeerTransport replication;
 
-    NettyServerBuilder configure(NettyServerBuilder builder) {
+    /** @param replication null on a node that is not a broker */
+    NettyServerBuilder configure(NettyServerBuilder builder, @Nullable PeerTransport replication) {
+        if (replication != null) {
+            this.replication = replication;
+            builder.intercept(replication);
+        }
         return builder.bossEventLoopGroup(loops)
                 .workerEventLoopGroup(loops)
                 .channelFactory(this::openSocket)
@@ -79,6 +86,10 @@ final class InternalNetwork extends ChannelInboundHandlerAdapter implements Serv
             connections.onClosed(remote);
             resumeAccepting();
         });
+        PeerTransport transport = replication;
+        if (transport != null) {
+            transport.onAccepted(connection);
+        }
         context.fireChannelRead(connection);
     }
 

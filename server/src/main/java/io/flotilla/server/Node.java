@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.network.PeerTransport;
 import io.flotilla.broker.rpc.ListenerOptions;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
@@ -100,11 +101,12 @@ final class Node implements AutoCloseable {
             }
             pages.began("controller", controller::health, controller.metrics());
         }
+        PeerTransport replication = holder == null ? null : holder.newReplicationTransport();
         // The quorum does not wait for logs: after a power loss of all nodes their recovery may take minutes.
         listen(
                 BrokerRegistration.INTERNAL_LISTENER,
                 builder -> ListenerOptions.configureInternal(
-                        security.secureInternal(network.configure(builder)), internal),
+                        security.secureInternal(network.configure(builder, replication)), internal),
                 () -> {});
         counts = true;
         if (holder != null) {
