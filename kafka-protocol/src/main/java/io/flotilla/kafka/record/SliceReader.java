@@ -35,7 +35,7 @@ import org.xerial.snappy.SnappyError;
  */
 public final class SliceReader implements AutoCloseable {
     /** Below this average batch size, a header read and a sendfile per batch cost more than copying the batch. */
-    static final int REGION_BYTES_MIN = 24 << 10;
+    static final int REGION_BYTES_MIN = 16 << 10;
 
     /** Moving a smaller batch over the gap before it costs less than another buffer in a gathering write. */
     private static final int GATHER_BYTES_MIN = 8 << 10;
