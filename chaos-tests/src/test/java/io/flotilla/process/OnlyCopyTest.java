@@ -52,6 +52,9 @@ class OnlyCopyTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, "only").valuesOf(1_000)) {
             load.awaitMore(400);
             load.end();
+            node.stop(); // empties the commit journal, whose replay would restore the flipped bit
+            node.start();
+            CLUSTER.awaitReady(1);
             Path segment = Segments.of(node, "only-0").get(0);
             Segments.invertBit(segment, Segments.size(segment) / 2);
             byte[] stored = Files.readAllBytes(segment);
