@@ -23,6 +23,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -294,7 +295,7 @@ class ProduceAndFetchTest {
         Path segment = directory.resolve("1/p/00000000000000000000.log");
         byte[] stored = Files.readAllBytes(segment);
         stored[stored.length - 1] ^= 1;
-        Files.write(segment, stored);
+        Files.write(segment, stored, StandardOpenOption.WRITE); // in place: broker 2 may be fetching
 
         assertThat(fetchRefusal(fetchFrom(1).build())).isEqualTo("KAFKA_STORAGE_ERROR");
 
@@ -303,7 +304,10 @@ class ProduceAndFetchTest {
                 () -> cluster.node(1).partition.log().isLost());
         cluster.lead(1, 6, 1);
         fetch.send(fetchFrom(0).build());
-        assertThat(StubBatches.payloads(fetch.next().getBatchesList())).containsExactly("a");
+        FetchResponse intact = fetch.next();
+        assertThat(StubBatches.payloads(intact.getBatchesList()))
+                .as("%s", intact)
+                .containsExactly("a");
         fetch.send(fetchFrom(1).build());
         assertThat(fetch.next().getError().getMessage())
                 .contains("corrupt from offset 1", "00.log", "restore the file");
