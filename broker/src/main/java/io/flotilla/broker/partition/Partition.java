@@ -648,7 +648,6 @@ public final class Partition implements FollowerPartition {
             log().updateHighWatermark(role.highWatermark());
         }
         publishCommittedLog();
-        publisher().notifyWatchers();
     }
 
     private final class LoopCallbacks implements LoopMember {

@@ -51,6 +51,17 @@ class CommittedLogTest {
         }
     }
 
+    /** A fetch session skips a partition whose watch has not fired. */
+    @Test
+    void aWatchFiresBeforeTheRecordsAreAcknowledged() {
+        var leader = watched(alone());
+        List<Integer> atAcknowledgement = new ArrayList<>();
+        leader.holdingSyncs().produce(Acks.ALL, 1);
+        leader.partition.afterPendingAcks(() -> atAcknowledgement.add(seen.size()));
+        leader.settle().syncsFinish();
+        assertThat(atAcknowledgement).containsExactly(1);
+    }
+
     @Test
     void aWatchFiresOnceAndNotAfterItIsRemoved() {
         var leader = watched(alone());

@@ -18,9 +18,6 @@ public final class CommittedLogPublisher {
     /** Null if there are none. Written under the lock. */
     private volatile @Nullable Set<Consumer<CommittedLogPublisher>> watchers;
 
-    /** The watchers have not been notified of a change yet. */
-    private boolean changed;
-
     /** Null unless this replica leads and its log is readable. Any thread. */
     public @Nullable CommittedLog current() {
         return current;
@@ -44,35 +41,31 @@ public final class CommittedLogPublisher {
         }
     }
 
-    /** Takes effect for readers at once, and for watchers with {@link #notifyWatchers}. */
+    /** Notifies the watchers before it returns, so that a response sent afterwards cannot overtake the change. */
     public void publish(LogView view, long highWatermark, int leaderEpoch) {
         CommittedLog last = current;
-        if (last == null || last.highWatermark() != highWatermark || last.leaderEpoch() != leaderEpoch) {
-            changed = true;
-        } else if (last.view() == view) {
-            return;
-        } else {
-            changed |= last.view().logStart() != view.logStart();
+        if (last == null
+                || last.highWatermark() != highWatermark
+                || last.leaderEpoch() != leaderEpoch
+                || last.view().logStart() != view.logStart()) {
+            current = new CommittedLog(view, highWatermark, leaderEpoch);
+            notifyWatchers();
+        } else if (last.view() != view) {
+            current = new CommittedLog(view, highWatermark, leaderEpoch);
         }
-        current = new CommittedLog(view, highWatermark, leaderEpoch);
     }
 
     /** Sends readers to the loop, and notifies the watchers. */
     public void withdraw() {
         if (current != null) {
             current = null;
-            changed = true;
             notifyWatchers();
         }
     }
 
-    /** Does nothing unless there was a change since the last call. */
-    public void notifyWatchers() {
-        if (changed) {
-            changed = false;
-            if (watchers != null) {
-                takeWatchers().forEach(watcher -> watcher.accept(this));
-            }
+    private void notifyWatchers() {
+        if (watchers != null) {
+            takeWatchers().forEach(watcher -> watcher.accept(this));
         }
     }
 
