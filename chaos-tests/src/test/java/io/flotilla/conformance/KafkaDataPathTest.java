@@ -89,7 +89,7 @@ class KafkaDataPathTest {
     @EnumSource(names = {"NONE", "ZSTD"})
     void aCappedResponseIsSharedByAllPartitions(CompressionType codec) throws IOException {
         String topic = "shared-" + codec;
-        fill(topic, 5, 24, KafkaRequests.records(codec, 50_000));
+        fill(topic, 5, 100, KafkaRequests.records(codec, 12_000));
 
         List<Integer> sizes = sizes(kafka.call(fetchRequest(topic, 5, 50 * MIB), 9, FetchResponseData.class));
 
@@ -121,13 +121,12 @@ class KafkaDataPathTest {
 
     @Test
     void partitionsTakeTurnsIfTheirBatchesExceedTheirShare() throws IOException {
-        // The second batch closes the first one's segment, which is then read into memory.
-        var topic = new NewTopic("turns", 6, 1).withConfigs(Map.of("segment.bytes", String.valueOf(MIB)));
-        fill(topic, 6, 2, KafkaRequests.records(CompressionType.NONE, 900_000));
+        // Fetch version 9 gets zstd decompressed, so the response is held in memory.
+        fill("turns", 6, 2, KafkaRequests.records(CompressionType.ZSTD, 900_000));
         List<Integer> served = new ArrayList<>();
 
         for (int i = 0; i < 3; i++) {
-            List<Integer> sizes = sizes(fetch(kafka, "turns", 6, 50 * MIB));
+            List<Integer> sizes = sizes(kafka.call(fetchRequest("turns", 6, 50 * MIB), 9, FetchResponseData.class));
             IntStream.range(0, 6).filter(partition -> sizes.get(partition) > 0).forEach(served::add);
         }
 
@@ -190,14 +189,9 @@ class KafkaDataPathTest {
     }
 
     private void fill(String topic, int partitions, int batches, MemoryRecords records) throws IOException {
-        fill(new NewTopic(topic, partitions, 1), partitions, batches, records);
-    }
-
-    private void fill(NewTopic topic, int partitions, int batches, MemoryRecords records) throws IOException {
-        NODE.createTopic(topic);
+        NODE.createTopic(new NewTopic(topic, partitions, 1));
         for (int i = 0; i < partitions * batches; i++) {
-            assertThat(produce(topic.name(), i % partitions, records).errorCode())
-                    .isZero();
+            assertThat(produce(topic, i % partitions, records).errorCode()).isZero();
         }
     }
 
