@@ -42,9 +42,12 @@ class StorageSyncTest {
                 .toList();
         for (String node : List.of("node-1/", "node-2/")) {
             String current = node + GROUP + "/current";
-            assertThat(election)
-                    .filteredOn(path -> path.startsWith(current))
-                    .endsWith(current + "/raft-meta.tmp", current);
+            List<String> own =
+                    election.stream().filter(path -> path.startsWith(current)).toList();
+            int vote = own.lastIndexOf(current + "/raft-meta.tmp");
+            assertThat(vote).as("the vote's fsync in %s", own).isNotNegative();
+            // Creating the first segment may fsync the directory once more.
+            assertThat(own.subList(vote + 1, own.size())).containsOnly(current);
         }
     }
 
