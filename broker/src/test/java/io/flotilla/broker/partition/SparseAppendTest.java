@@ -14,6 +14,7 @@ import io.flotilla.broker.partition.request.AppendResult;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.SparseSequence;
@@ -25,6 +26,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SparseAppendTest {
     private static final long PRODUCER = 5;
@@ -68,6 +70,17 @@ class SparseAppendTest {
             assertThat(retry.timesConsumed()).isOne();
             assertThat(append(ANY, batch(sequence - 1)).outcome()).isEqualTo(Outcome.NOT_APPLIED);
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {BatchLayout.PRODUCER_ID, BatchLayout.BASE_SEQUENCE})
+    void aCorruptOriginalIsNotTakenForOneThatWasNeverStored(int field) {
+        append(ANY, batch(10));
+        append(ANY, batch(20));
+        int body = BatchView.at(batch(10), 0).bodyPosition();
+        leader.storage.disk().flipBit("p/00000000000000000000.log", body + field, 0);
+
+        assertThat(append(ANY, batch(10)).outcome()).isEqualTo(Outcome.UNKNOWN);
     }
 
     @Test

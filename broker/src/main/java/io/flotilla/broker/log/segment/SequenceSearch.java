@@ -10,10 +10,17 @@ import org.jspecify.annotations.Nullable;
  * loop.
  */
 public final class SequenceSearch {
+    private static final long VERIFIED_BYTES_MAX = 256L << 20;
+
     private final LogView view;
     private final long producerId;
     private final long sequence;
+    private final int headersMax;
     private int headersLeft;
+    /** Whether probes read and checksum whole batches. */
+    private boolean verifying;
+
+    private long verifiedBytes;
     /** The last probe passed offsets whose batches were removed. */
     private boolean passedRemoved;
 
@@ -36,7 +43,7 @@ public final class SequenceSearch {
         this.view = view;
         this.producerId = producerId;
         this.sequence = sequence;
-        this.headersLeft = headersMax;
+        this.headersMax = headersMax;
     }
 
     /**
@@ -46,6 +53,21 @@ public final class SequenceSearch {
      * @throws CorruptLogException if a segment is corrupt
      */
     public Result run(long baseOffsetMax) {
+        Result result = search(baseOffsetMax);
+        if (result != Missing.NEVER_STORED) {
+            return result;
+        }
+        // The client will store these records again, and only the whole batch's CRC covers the producer fields.
+        verifying = true;
+        return search(baseOffsetMax);
+    }
+
+    private boolean isWithinLimits() {
+        return headersLeft >= 0 && verifiedBytes <= VERIFIED_BYTES_MAX;
+    }
+
+    private Result search(long baseOffsetMax) {
+        headersLeft = headersMax;
         long low = view.logStart();
         long high = baseOffsetMax + 1;
         boolean removedBelow = low > 0;
@@ -53,7 +75,7 @@ public final class SequenceSearch {
         for (long step = 1; low < high; step = Math.min(step * 4, high - low)) {
             long from = Math.max(high - step, low + (high - low) / 2);
             BatchView batch = probe(from, high);
-            if (headersLeft < 0) {
+            if (!isWithinLimits()) {
                 return Missing.LIMIT_REACHED;
             } else if (batch == null || SparseSequence.of(batch) > sequence) {
                 removedAbove = passedRemoved || (batch == null && removedAbove);
@@ -76,7 +98,7 @@ public final class SequenceSearch {
         passedRemoved = false;
         BatchView found = null;
         int last = view.segmentAt(to - 1);
-        for (int i = view.segmentAt(from); i <= last && found == null && headersLeft >= 0; i++) {
+        for (int i = view.segmentAt(from); i <= last && found == null && isWithinLimits(); i++) {
             LogSegment segment = view.segment(i);
             if (!LogView.tryRetain(segment)) {
                 passedRemoved = true;
@@ -93,10 +115,13 @@ public final class SequenceSearch {
     }
 
     private @Nullable BatchView scan(SegmentReader reader, long from, long to) {
-        while (headersLeft >= 0 && reader.advance() && reader.batch().baseOffset() < to) {
+        while (isWithinLimits() && reader.advance() && reader.batch().baseOffset() < to) {
             BatchView batch = reader.batch();
             if (batch.baseOffset() < from) {
                 continue;
+            }
+            if (verifying) {
+                verifiedBytes += reader.wholeBatch().sizeBytes();
             }
             if (batch.producerId() == producerId) {
                 return SparseSequence.of(batch) == sequence ? reader.wholeBatch() : batch;

@@ -134,7 +134,8 @@ final class SparseRetry implements AppendCallback {
                         "the sequence was never stored in this partition, and a higher one was;"
                                 + " send these records with a new, higher sequence");
             case POSSIBLY_REMOVED -> unverifiable("retention or compaction has removed that part of the log");
-            case LIMIT_REACHED -> unverifiable("the search reached its limit of " + HEADERS_MAX + " batches");
+            case LIMIT_REACHED ->
+                unverifiable("the search reached its limit of " + HEADERS_MAX + " batches or 256 MiB");
         };
     }
 
