@@ -47,7 +47,7 @@ class StorageSyncTest {
             int vote = own.lastIndexOf(current + "/raft-meta.tmp");
             assertThat(vote).as("the vote's fsync in %s", own).isNotNegative();
             // Creating the first segment may fsync the directory once more.
-            assertThat(own.subList(vote + 1, own.size())).containsOnly(current);
+            assertThat(own.subList(vote + 1, own.size())).containsOnly(current).hasSizeLessThanOrEqualTo(2);
         }
     }
 
