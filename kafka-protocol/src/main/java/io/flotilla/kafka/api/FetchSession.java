@@ -2,6 +2,7 @@ package io.flotilla.kafka.api;
 
 import io.flotilla.broker.api.TopicReference;
 import io.flotilla.kafka.protocol.TopicIds;
+import io.flotilla.model.id.TopicName;
 import io.flotilla.model.security.AclsImage;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -28,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  * {@link FetchSessionCache}.
  */
 final class FetchSession {
-    /** No topic has a longer name. */
-    private static final int NAME_CHARS_MAX = 249;
-
     private static final Comparator<SessionPartition> READ_ORDER =
             Comparator.comparingLong(partition -> partition.position);
 
@@ -74,7 +72,7 @@ final class FetchSession {
     void add(FetchRequestData request) {
         for (FetchTopic topic : request.topics()) {
             TopicReference reference = reference(topic.topic(), topic.topicId());
-            hasInvalidName |= reference.name().length() > NAME_CHARS_MAX;
+            hasInvalidName |= reference.name().length() > TopicName.LENGTH_MAX;
             for (FetchPartition wanted : topic.partitions()) {
                 var key = new SessionPartition.Key(reference, wanted.partition());
                 SessionPartition partition = partitions.get(key);

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * loop.
  */
 public final class SequenceSearch {
-    private static final long VERIFIED_BYTES_MAX = 256L << 20;
+    /** The most that a search reads to prove that a batch is absent. */
+    public static final long VERIFIED_BYTES_MAX = 256L << 20;
 
     private final LogView view;
     private final long producerId;

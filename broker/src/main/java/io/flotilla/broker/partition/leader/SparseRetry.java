@@ -135,7 +135,8 @@ final class SparseRetry implements AppendCallback {
                                 + " send these records with a new, higher sequence");
             case POSSIBLY_REMOVED -> unverifiable("retention or compaction has removed that part of the log");
             case LIMIT_REACHED ->
-                unverifiable("the search reached its limit of " + HEADERS_MAX + " batches or 256 MiB");
+                unverifiable("the search reached its limit of " + HEADERS_MAX + " batches or "
+                        + SequenceSearch.VERIFIED_BYTES_MAX + " bytes");
         };
     }
 
