@@ -182,7 +182,7 @@ final class ResponseWriter {
             }
         } catch (IOException | RuntimeException e) {
             // The length prefix may have been sent, so the stream cannot continue.
-            LOG.warn("Resetting a stream of client {}: failed to read a response: {}", output, e.getMessage());
+            LOG.warn("Resetting a stream of {}: failed to read a response: {}", output, e.getMessage());
             abortPumping();
         }
     }

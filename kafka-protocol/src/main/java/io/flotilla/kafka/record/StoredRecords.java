@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The records of one partition in a fetch response, as ranges of a segment file or of a pooled buffer that go to the
- * socket unchanged. Used by one thread at a time. Whoever drops or sends the response calls {@link #release}.
+ * socket unchanged. Used by one thread at a time. The connection calls {@link #release} after encoding or discarding
+ * the response, and the fetch calls it if it aborts.
  */
 public interface StoredRecords extends BaseRecords, AutoCloseable {
     /** Creates empty records that one connection can send. Thread-safe. */

@@ -73,11 +73,14 @@ public final class BatchPatch {
         sign(emptied);
     }
 
-    /** Lets a batch without records end later; at most {@link Integer#MAX_VALUE} behind its first offset. */
-    public static void endAt(BatchView emptied, long lastOffset) {
-        int delta = (int) (lastOffset - emptied.baseOffset());
-        LittleEndian.writeInt(emptied.buffer(), emptied.bodyPosition() + BatchLayout.LAST_OFFSET_DELTA, delta);
-        sign(emptied);
+    /**
+     * Sets the last offset of a protobuf-encoded batch: not before its last record, and at most
+     * {@link Integer#MAX_VALUE} after its first offset.
+     */
+    public static void endAt(BatchView batch, long lastOffset) {
+        int delta = (int) (lastOffset - batch.baseOffset());
+        LittleEndian.writeInt(batch.buffer(), batch.bodyPosition() + BatchLayout.LAST_OFFSET_DELTA, delta);
+        sign(batch);
     }
 
     /** Sets {@code max_timestamp_ms} and recomputes {@code crc}, which the caller has checked. */

@@ -30,7 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts one Fetch stream to {@link FetchApi}. gRPC calls it on one thread, results arrive from partition loops, and
+ * Adapts one Fetch stream to {@link FetchApi}. gRPC calls it on one thread. Partition loops deliver the results, and
  * send the responses that cannot block. The reader pool sends the others. Requests beyond the in-flight limit wait in
  * the transport. Cancelling the call cancels all pending fetches.
  */
