@@ -30,6 +30,8 @@ public record CleanerStats(
         PART,
         /** Not even the keys of one batch fit. */
         KEYS_DO_NOT_FIT,
+        /** Rewritten batches grew so much that the cleaned segment would exceed the maximum file size. */
+        SEGMENT_TOO_LARGE,
         /** The log was truncated or deleted. */
         LOG_CHANGED,
         /** A segment is corrupt. */

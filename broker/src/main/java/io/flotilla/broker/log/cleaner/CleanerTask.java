@@ -36,7 +36,7 @@ final class CleanerTask {
     private final CompactionState.Claim claim;
     private final CleanableRange part;
     private final CompactionRules rules;
-    private final int keysMax;
+    private final Limits limits;
     private final CleanerThrottler pace;
     private final DirectorySpace space;
     private final long nowMs;
@@ -48,11 +48,17 @@ final class CleanerTask {
     /** Null unless aborted. */
     private CleanerStats.@Nullable Outcome abortReason;
 
+    /**
+     * @param keysMax capacity of the offset map
+     * @param cleanedBytesMax size of one cleaned segment
+     */
+    record Limits(int keysMax, int cleanedBytesMax) {}
+
     CleanerTask(
             PartitionLog log,
             CompactionState.Claim claim,
             CleanableRange part,
-            int keysMax,
+            Limits limits,
             CleanerThrottler pace,
             DirectorySpace space,
             Clock clock) {
@@ -60,7 +66,7 @@ final class CleanerTask {
         this.claim = claim;
         this.part = part;
         this.rules = log.compaction().config().compaction();
-        this.keysMax = keysMax;
+        this.limits = limits;
         this.pace = pace;
         this.space = space;
         this.nowMs = clock.wallMs();
@@ -153,8 +159,8 @@ final class CleanerTask {
         for (var segment : segments) {
             bytes += segment.nextOffset() > part.from() ? segment.sizeBytes() : 0;
         }
-        if (bytes >= (long) keysMax * 16) {
-            return keysMax;
+        if (bytes >= (long) limits.keysMax() * 16) {
+            return limits.keysMax();
         }
         for (var segment : segments) {
             if (segment.nextOffset() > part.from()) {
@@ -164,7 +170,7 @@ final class CleanerTask {
                 }
             }
         }
-        return (int) Math.min(keysMax, records);
+        return (int) Math.min(limits.keysMax(), records);
     }
 
     /** Base offsets of the batches needed to rebuild the producer state at the end of the range. */
@@ -284,7 +290,14 @@ final class CleanerTask {
 
     private boolean addTo(CleanedSegment file, BatchView batch, Sieve sieve) {
         long before = file.sizeBytes();
-        file.add(batch, DecompressionLimit.run(batch, () -> sieve.sift(batch)));
+        var sifted = DecompressionLimit.run(batch, () -> sieve.sift(batch));
+        var entry = sifted.entry();
+        // A rewritten batch can grow: it may change its encoding, and is compressed at the broker's level.
+        if (before + (entry == null ? 0 : entry.remaining()) > limits.cleanedBytesMax()) {
+            abortReason = CleanerStats.Outcome.SEGMENT_TOO_LARGE;
+            return false;
+        }
+        file.add(batch, sifted);
         long added = file.sizeBytes() - before;
         space.onAppended(added);
         return acquire((int) added);

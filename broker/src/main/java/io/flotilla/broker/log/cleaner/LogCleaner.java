@@ -26,8 +26,11 @@ public final class LogCleaner {
     private static final Logger LOG = LoggerFactory.getLogger(LogCleaner.class);
     private static final double MIB = 1 << 20;
 
+    /** File positions are ints. The margin is for a trailing filler batch. */
+    private static final int CLEANED_BYTES_MAX = Integer.MAX_VALUE - (1 << 10);
+
     private final List<LogDirectory> directories;
-    private final int keysMax;
+    private final CleanerTask.Limits limits;
     private final CleanerThrottler pace;
     private final Clock clock;
 
@@ -36,8 +39,12 @@ public final class LogCleaner {
 
     /** @param keyBytes offset map memory per cleaner thread */
     public LogCleaner(List<LogDirectory> directories, long keyBytes, CleanerThrottler pace, Clock clock) {
+        this(directories, new CleanerTask.Limits(KeyOffsets.keysIn(keyBytes), CLEANED_BYTES_MAX), pace, clock);
+    }
+
+    LogCleaner(List<LogDirectory> directories, CleanerTask.Limits limits, CleanerThrottler pace, Clock clock) {
         this.directories = List.copyOf(directories);
-        this.keysMax = KeyOffsets.keysIn(keyBytes);
+        this.limits = limits;
         this.pace = pace;
         this.clock = clock;
     }
@@ -120,7 +127,7 @@ public final class LogCleaner {
         var space = chosen.directory().space();
         CleanerStats report;
         try {
-            report = new CleanerTask(chosen.log(), chosen.claim(), chosen.part(), keysMax, pace, space, clock).run();
+            report = new CleanerTask(chosen.log(), chosen.claim(), chosen.part(), limits, pace, space, clock).run();
         } catch (DiskException | CorruptLogException e) {
             if (!(e instanceof DiskException disk && disk.isFull())) {
                 failed(chosen.id(), chosen.log(), e);
@@ -182,6 +189,11 @@ public final class LogCleaner {
                 LOG.warn(
                         "Cannot compact partition {}: the keys of a single batch exceed the cleaner"
                                 + " thread's share of log.cleaner.dedupe.buffer.size; raise it",
+                        id);
+            case SEGMENT_TOO_LARGE ->
+                LOG.warn(
+                        "Cannot compact partition {}: a segment would grow past 2 GiB when its batches are"
+                                + " rewritten. No data is lost; lower segment.bytes to avoid this in new segments",
                         id);
             case DAMAGED ->
                 LOG.warn(

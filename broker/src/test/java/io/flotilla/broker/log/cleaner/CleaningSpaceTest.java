@@ -2,6 +2,7 @@ package io.flotilla.broker.log.cleaner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.clock.CapturedLog;
 import io.flotilla.broker.log.Batches;
 import io.flotilla.broker.log.LogConfig;
 import io.flotilla.broker.log.LogOnDisk;
@@ -130,6 +131,23 @@ class CleaningSpaceTest {
 
         assertCleansWhole();
         assertThat(directory.space().hasRoomFor(990_000)).isFalse();
+    }
+
+    @Test
+    void cleaningAbortsBeforeTheCleanedSegmentExceedsItsMaximumSize() {
+        logOn(0);
+        var before = content();
+        var unlimited = cleaner;
+        var limits = new CleanerTask.Limits(100, 50);
+        cleaner = new LogCleaner(List.of(directory), limits, CleanerThrottler.UNLIMITED, new SystemClock());
+
+        assertThat(CapturedLog.during(LogCleaner.class, () -> assertNothingHappened(before)))
+                .singleElement()
+                .asString()
+                .contains("[WARN]", "past 2 GiB", "segment.bytes");
+
+        cleaner = unlimited;
+        assertCleansWhole();
     }
 
     /** A disk that is full after so many bytes, for every number of bytes that matters. */
