@@ -16,7 +16,7 @@
 #   FLOTILLA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS  this node alone
 #   FLOTILLA_CLUSTER_ID                           single-node
 # A broker without a vote, and a voter that joins later, have the last two and no voters; a voter that joins also has
-# RAFT://0.0.0.0:9094 among its listeners (docs/operations.md).
+# RAFT://0.0.0.0:9094 among its listeners (docs/operate/operations.md).
 # No keys: FLOTILLA_HEAP (default 1g), FLOTILLA_OPTS (JVM options), FLOTILLA_LIB, FLOTILLA_LOG_LEVEL, FLOTILLA_LOG_FILE*.
 set -euo pipefail
 

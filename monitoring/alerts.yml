@@ -9,112 +9,112 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is unreachable"
-          runbook: docs/monitoring.md#node-down
+          runbook: docs/operate/monitoring.md#node-down
       - alert: FlotillaNoActiveController
         expr: sum by (job) (flotilla_active_controller_count) != 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "No metadata changes or leader elections are possible"
-          runbook: docs/monitoring.md#no-active-controller
+          runbook: docs/operate/monitoring.md#no-active-controller
       - alert: FlotillaOfflinePartitions
         expr: sum by (job) (flotilla_offline_partitions_count) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions have no leader"
-          runbook: docs/recovery.md#unclean-leader-election
+          runbook: docs/operate/recovery.md#unclean-leader-election
       - alert: FlotillaUnderMinIsr
         expr: sum by (job) (flotilla_global_under_min_isr_partition_count) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions reject acks=all"
-          runbook: docs/monitoring.md#finding-the-partition
+          runbook: docs/operate/monitoring.md#finding-the-partition
       - alert: FlotillaUnderReplicated
         expr: sum by (job) (flotilla_global_under_replicated_partitions) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} partitions are under-replicated; another failure may stop writes"
-          runbook: docs/monitoring.md#finding-the-partition
+          runbook: docs/operate/monitoring.md#finding-the-partition
       - alert: FlotillaBrokerFenced
         expr: sum by (job) (flotilla_fenced_broker_count) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} brokers are fenced"
-          runbook: docs/monitoring.md#node-down
+          runbook: docs/operate/monitoring.md#node-down
       - alert: FlotillaUncleanLeaderElection
         expr: increase(flotilla_unclean_leader_elections_total[1h]) > 0
         labels: {severity: critical}
         annotations:
           summary: "Acknowledged records may be lost"
-          runbook: docs/recovery.md#unclean-leader-election
+          runbook: docs/operate/recovery.md#unclean-leader-election
       - alert: FlotillaLogDirectoryOffline
         expr: flotilla_log_directory_offline > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.directory }} on {{ $labels.instance }} has failed"
-          runbook: docs/recovery.md#failed-log-directory
+          runbook: docs/operate/recovery.md#failed-log-directory
       - alert: FlotillaLogDirectoryStalled
         expr: flotilla_log_directory_stalled > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.directory }} on {{ $labels.instance }} does not complete writes"
-          runbook: docs/recovery.md#stalled-disk-or-unreachable-broker
+          runbook: docs/operate/recovery.md#stalled-disk-or-unreachable-broker
       - alert: FlotillaCorruptLog
         expr: flotilla_log_directory_damaged_logs > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.directory }} on {{ $labels.instance }} has a corrupt log"
-          runbook: docs/recovery.md#corrupt-logs
+          runbook: docs/operate/recovery.md#corrupt-logs
       - alert: FlotillaDiskFilling
         expr: flotilla_log_directory_free_bytes < 5e9
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.directory }} on {{ $labels.instance }} has less than 5 GB free"
-          runbook: docs/recovery.md#full-disk
+          runbook: docs/operate/recovery.md#full-disk
       - alert: FlotillaMetadataLag
         expr: flotilla_metadata_apply_lag > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "A broker lags behind the metadata"
-          runbook: docs/recovery.md#stalled-disk-or-unreachable-broker
+          runbook: docs/operate/recovery.md#stalled-disk-or-unreachable-broker
       - alert: FlotillaClockNotTrusted
         expr: flotilla_clock_expiry_paused > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "The clock of {{ $labels.instance }} has jumped or other brokers do not confirm it; nothing expires there"
-          runbook: docs/monitoring.md#wrong-clock
+          runbook: docs/operate/monitoring.md#wrong-clock
       - alert: FlotillaConsumerLag
         expr: flotilla_consumer_group_lag_seconds > 900
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} is over 15 minutes behind on {{ $labels.topic }}"
-          runbook: docs/monitoring.md#consumer-lag
+          runbook: docs/operate/monitoring.md#consumer-lag
       - alert: FlotillaCertificateExpiring
         expr: flotilla_tls_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within 30 days"
-          runbook: docs/security.md#rotation
+          runbook: docs/operate/security.md#rotation
       - alert: FlotillaTlsReloadFailing
         expr: flotilla_tls_reload_failing > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses its earlier certificates, and would fail to restart"
-          runbook: docs/security.md#rotation
+          runbook: docs/operate/security.md#rotation
       - alert: FlotillaJwksRefreshFailing
         expr: flotilla_jwks_refresh_failing > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot fetch the JWKS, and checks tokens against its earlier keys"
-          runbook: docs/security.md#jwt
+          runbook: docs/operate/security.md#jwt

@@ -1,4 +1,4 @@
-# Scrapes the three local nodes of start-cluster.sh. For a secure cluster, see docs/security.md#curl-and-prometheus.
+# Scrapes the three local nodes of start-cluster.sh. For a secure cluster, see docs/operate/security.md#curl-and-prometheus.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -32,7 +32,7 @@
         <configuration>
           <protocVersion>${protobuf.version}</protocVersion>
           <sourceDirectories><sourceDirectory>src/main/proto</sourceDirectory></sourceDirectories>
-          <!-- ReferencePagesTest generates docs/api.md from this file. -->
+          <!-- ReferencePagesTest generates docs/reference/api.md from this file. -->
           <outputDescriptorFile>${project.build.directory}/descriptors.binpb</outputDescriptorFile>
           <outputDescriptorIncludeSourceInfo>true</outputDescriptorIncludeSourceInfo>
           <binaryMavenPlugins>

@@ -51,7 +51,7 @@ check_tar() {
   tar -xzf "$dist"/*.tar.gz -C "$home" --no-same-owner
   unprivileged bin/flotilla config check config/server.properties
   unprivileged bin/start-cluster.sh --base-port 24092 --timeout 180
-  cat "$home"/flotilla-*/docs/*.md >"$file"
+  cat "$home"/flotilla-*/docs/*/*.md >"$file"
   unprivileged bin/flotilla topics "${at[@]}" --create --topic carried --partitions 1 --replication-factor 3
   unprivileged bin/flotilla console-producer "${at[@]}" --topic carried <"$file"
   unprivileged bin/flotilla console-consumer "${at[@]}" --topic carried --from-beginning --max-messages "$(wc -l <"$file")" \
@@ -69,10 +69,10 @@ check_maven_example() {
   for entry in "$cache"/* "$cache"/io/*; do
     [[ $entry == "$cache"/io || $entry == "$cache"/io/flotilla ]] || ln -s "$entry" "$repository${entry#"$cache"}"
   done
-  code_block "$FLOTILLA_ROOT/docs/java-client.md" xml | sed "s#/path/to/dist#$dist#" >"$project/pom.xml"
-  code_block "$FLOTILLA_ROOT/docs/java-client.md" java | sed 's/:9092/:24092/' >"$project/src/main/java/Example.java"
+  code_block "$FLOTILLA_ROOT/docs/develop/java-client.md" xml | sed "s#/path/to/dist#$dist#" >"$project/pom.xml"
+  code_block "$FLOTILLA_ROOT/docs/develop/java-client.md" java | sed 's/:9092/:24092/' >"$project/src/main/java/Example.java"
   (cd "$project" && mvn -B -ntp -q -Dmaven.repo.local="$repository" compile exec:java) | tee "$work/example.log"
-  grep -q 'order-17 paid' "$work/example.log" || die "the example of docs/java-client.md did not print its record"
+  grep -q 'order-17 paid' "$work/example.log" || die "the example of docs/develop/java-client.md did not print its record"
   for artifact in {client,proto,test-kit}'/*/*-'{sources,javadoc}.jar; do
     compgen -G "$dist/maven/io/flotilla/flotilla-$artifact" >/dev/null || die "dist/maven has no flotilla-$artifact"
   done

@@ -47,13 +47,13 @@ patience() {
 }
 
 # trial_disables_c2 NODES: whether a local cluster of this size should run without C2. With fewer than two cores per node,
-# compiling slows the first minutes (docs/installation.md#jvm-settings). A level set in FLOTILLA_OPTS takes precedence.
+# compiling slows the first minutes (docs/start/installation.md#jvm-settings). A level set in FLOTILLA_OPTS takes precedence.
 trial_disables_c2() {
   [ "$1" -gt 1 ] && [ "$(nproc)" -lt $((2 * $1)) ] && [[ ${FLOTILLA_OPTS:-} != *TieredStopAtLevel* ]]
 }
 
 # read_properties FILE: prints a properties file as KEY=VALUE lines. Accepts the encodings, line endings, separators and
-# continuation lines that the server does (docs/input-files.md); of the escapes, only those of punctuation.
+# continuation lines that the server does (docs/reference/input-files.md); of the escapes, only those of punctuation.
 read_properties() {
   case $(od -An -tx1 -N2 "$1") in
     *'ff fe' | *' '??' 00') iconv -f UTF-16LE -t UTF-8 "$1" ;;

@@ -76,7 +76,7 @@ changed_properties() {
     key=${line%%=*}
     now=$(node_property "$id" "$key")
     case $key in
-      # A voter that was added later has a listener for Raft, and names no founders (docs/operations.md).
+      # A voter that was added later has a listener for Raft, and names no founders (docs/operate/operations.md).
       controller.quorum.voters) [ -n "$now" ] || continue ;;
       *listeners) now=$(tr ',' '\n' <<<"$now" | { grep -v '^ *RAFT://' || true; } | paste -sd, -) ;;
     esac

@@ -165,7 +165,7 @@ match_plan() {
       left_out[$id]=yes
       say "$(at "${plan_host[$id]}")node $id is skipped: its directory ${dir_at[${plan_host[$id]}]}/node-$id is missing, and a" \
         "controller without its data could vote twice in a term. Check that the disk is mounted. If it is lost, see" \
-        "\"Replace a voter that lost its disk\" in docs/recovery.md" >&2
+        "\"Replace a voter that lost its disk\" in docs/operate/recovery.md" >&2
     fi
   done
   cluster_id=${other:+${node_cluster[$other]}}

@@ -23,7 +23,7 @@ open_secrets() {
     # --hosts may name only some of the hosts.
     if ! [ -d "$secrets" ] && [ -d "$(secrets_of "$secure_first_host")" ]; then secrets=$(secrets_of "$secure_first_host"); fi
   elif $secure && [ ${#node_at[@]} -gt 0 ]; then
-    die "--secure: the cluster in $cluster_dir was created without it; see \"Securing a running cluster\" in docs/security.md"
+    die "--secure: the cluster in $cluster_dir was created without it; see \"Securing a running cluster\" in docs/operate/security.md"
   fi
   if $secure; then scheme=https command_config=(--command-config "$secrets/client.properties"); fi
 }
@@ -33,7 +33,7 @@ require_secrets() {
   if [ -z "$secure_first_host" ] || [ -f "$missing" ]; then return 0; fi
   [ -d "$secrets" ] || missing="its secrets folder $secrets"
   die "the cluster in $cluster_dir is secure, but $missing is missing; restore it from a backup, or copy it from the" \
-    "machine that created the cluster (docs/security.md)"
+    "machine that created the cluster (docs/operate/security.md)"
 }
 
 certificate() {

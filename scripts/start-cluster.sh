@@ -17,7 +17,7 @@
 #   --dry-run            print the commands and files without running or writing them
 #   --dir DIR            directory for configuration, data and logs (default run/cluster); with --hosts, a directory on
 #                        each host (default flotilla in the user's home), where the package is also installed
-#   --secure             create the cluster with TLS, authentication and ACLs (docs/security.md); needs openssl. The CA and
+#   --secure             create the cluster with TLS, authentication and ACLs (docs/operate/security.md); needs openssl. The CA and
 #                        the administrator's credentials go to DIR/secrets; with --hosts, to run/secrets on this machine
 #   --systemd            run the nodes as systemd units, which restart after a crash and a reboot; user units unless root
 #   --clean              first delete the data and secrets of a stopped cluster in DIR; local clusters only

@@ -11,7 +11,7 @@
 #   --hosts HOST,...   see start-cluster.sh for this, --dir and the ssh options
 #
 # Each node keeps its FLOTILLA_HEAP and FLOTILLA_OPTS unless they are set here. Controller-only nodes are checked with curl,
-# on their HTTP port. The feature level is not raised, because that rules out going back (docs/operations.md#upgrading).
+# on their HTTP port. The feature level is not raised, because that rules out going back (docs/operate/operations.md#upgrading).
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -32,7 +32,7 @@ while [ $# -gt 0 ]; do
   esac
 done
 [[ $timeout =~ ^[1-9][0-9]{0,5}$ ]] || die "--timeout $timeout: must be 1 to 999999 seconds"
-$remote || die "--hosts is required; for a local cluster, see \"Rolling restart\" in docs/operations.md"
+$remote || die "--hosts is required; for a local cluster, see \"Rolling restart\" in docs/operate/operations.md"
 require_java
 require_build
 open_hosts

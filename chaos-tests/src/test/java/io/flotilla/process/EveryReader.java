@@ -162,7 +162,7 @@ final class EveryReader implements AutoCloseable {
         return records;
     }
 
-    /** Follows docs/low-level-api.md. */
+    /** Follows docs/develop/low-level-api.md. */
     private List<String> fetch(String topic, long fromMs, long lastOffset) throws IOException {
         List<String> records = new ArrayList<>();
         try (StubClient stub = atLeader(topic)) {

@@ -191,7 +191,7 @@ class MetricsTest {
 
     private static String manual() {
         try {
-            return Files.readString(Path.of("..", "docs", "monitoring.md"));
+            return Files.readString(Path.of("..", "docs", "operate", "monitoring.md"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

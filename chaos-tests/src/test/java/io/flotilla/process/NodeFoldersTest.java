@@ -102,7 +102,7 @@ class NodeFoldersTest {
                 .endsWith("to start: 1 2\n");
     }
 
-    /** As docs/operations.md has it: no founders, and a listener for Raft. */
+    /** As docs/operate/operations.md has it: no founders, and a listener for Raft. */
     @Test
     void aVoterThatCameLaterFitsThePlanAndAnotherPortDoesNot() throws Exception {
         Path node = node(3, "");

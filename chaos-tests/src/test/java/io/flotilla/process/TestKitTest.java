@@ -121,7 +121,7 @@ class TestKitTest {
 
     @Test
     void projectOnTheDocumentationPagePasses() throws Exception {
-        String page = Files.readString(ROOT.resolve("docs/test-kit.md"));
+        String page = Files.readString(ROOT.resolve("docs/develop/test-kit.md"));
         Path project = folder.resolve("orders");
         Path sources = Files.createDirectories(project.resolve("src/test/java"));
         Files.writeString(project.resolve("pom.xml"), firstMatch("(?s)```xml\n(.*?)```", page));

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A sole voter's metadata directory is replaced by an older copy (docs/recovery.md). */
+/** A sole voter's metadata directory is replaced by an older copy (docs/operate/recovery.md). */
 @Tag("slow")
 class MetadataRestoreTest {
     private static final String REMEDY = "flotilla metadata-quorum recover";

@@ -17,7 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** Renders docs/api.md from the descriptor set, with comments, that the build of the proto module writes. */
+/** Renders docs/reference/api.md from the descriptor set, with comments, that the build of the proto module writes. */
 final class ApiReference {
     private static final Path DESCRIPTORS = Path.of("../proto/target/descriptors.binpb");
     private static final String PACKAGE = "flotilla.v1";
@@ -26,7 +26,7 @@ final class ApiReference {
             # API reference
 
             The gRPC package `flotilla.v1`, served on every broker's client listener.
-            Start with the [gRPC guide](grpc.md).
+            Start with the [gRPC guide](../develop/grpc.md).
 
             """);
 

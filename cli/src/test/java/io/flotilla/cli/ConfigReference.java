@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Generates docs/configuration.md. The switches are exhaustive, so a new key does not compile undocumented. */
+/**
+ * Generates docs/reference/configuration.md. The switches are exhaustive, so a new key does not compile undocumented.
+ */
 final class ConfigReference {
     private static final String PAGE = """
             # Configuration reference
@@ -31,7 +33,7 @@ final class ConfigReference {
             %s
             ## Dynamic broker keys
 
-            [Change these](operations.md#changing-configs) with `flotilla configs`, without a restart.
+            [Change these](../operate/operations.md#changing-configs) with `flotilla configs`, without a restart.
 
             | Key | Default | Set for | Description |
             |---|---|---|---|
@@ -43,8 +45,9 @@ final class ConfigReference {
             %s
             ## Client keys
 
-            The keys have Kafka's meanings, with [few differences](differences-from-kafka.md#java-client). Each column
-            gives a client's default; a blank cell means that it rejects the key. `bootstrap.servers` is required.
+            The keys have Kafka's meanings, with [few differences](../start/differences-from-kafka.md#java-client).
+            Each column gives a client's default; a blank cell means that it rejects the key.
+            `bootstrap.servers` is required.
 
             | Key | Producer | Consumer | Admin |
             |---|---|---|---|

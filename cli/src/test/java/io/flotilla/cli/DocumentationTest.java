@@ -46,10 +46,10 @@ class DocumentationTest {
                 "README.md",
                 "README.zh-CN.md",
                 "examples/README.md",
-                "docs/installation.md",
-                "docs/consumer-groups.md",
-                "docs/migrating-from-kafka.md",
-                "docs/monitoring.md"
+                "docs/start/installation.md",
+                "docs/develop/consumer-groups.md",
+                "docs/start/migrating-from-kafka.md",
+                "docs/operate/monitoring.md"
             })
     void commandsAreAccepted(String page) throws IOException {
         assertThat(commands(Files.readString(ROOT.resolve(page))))

@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.stream.Collectors;
 
-/** Renders the error table of docs/api.md. */
+/** Renders the error table of docs/reference/api.md. */
 final class ErrorReference {
     private static final String HEADER = """
 
@@ -59,7 +59,8 @@ final class ErrorReference {
             case NOT_ENOUGH_REPLICAS -> "Fewer than `min.insync.replicas` replicas are in sync";
             case KAFKA_STORAGE_ERROR -> "A disk is full or failed, or a log is corrupt. Refresh metadata";
             case OUT_OF_ORDER_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID ->
-                "See [tokens](grpc.md#retries-without-duplicates) or [idempotence](low-level-api.md#idempotence)";
+                "See [tokens](../develop/grpc.md#retries-without-duplicates)"
+                        + " or [idempotence](../develop/low-level-api.md#idempotence)";
             case INVALID_PRODUCER_EPOCH -> "The producer id was used with a higher epoch. Get a new id";
             case OPERATION_NOT_ATTEMPTED -> "An earlier publish failed. Resend from that request on a new stream";
             case OVERLOADED -> "A queue or table is [full](limits.md). Slow down";
@@ -120,10 +121,10 @@ final class ErrorReference {
     private static String securityRemedy(ErrorCode code) {
         return switch (code) {
             case TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED ->
-                "Add the [ACL](security.md) that the message names";
+                "Add the [ACL](../operate/security.md) that the message names";
             case SASL_AUTHENTICATION_FAILED -> "The password or token is missing, wrong or expired";
             case NETWORK_EXCEPTION -> "The login has ended, or the node cannot load the JWKS. Authenticate again";
-            case THROTTLING_QUOTA_EXCEEDED -> "A [quota](security.md) is used up, or too many logins failed";
+            case THROTTLING_QUOTA_EXCEEDED -> "A [quota](../operate/security.md) is used up, or too many logins failed";
             case SSL_AUTHENTICATION_FAILED -> "A certificate was rejected, or the connection lacks TLS";
             case SECURITY_DISABLED -> "The broker has no `authorizer.class.name`";
             case RESOURCE_NOT_FOUND -> "The user has no such credential";

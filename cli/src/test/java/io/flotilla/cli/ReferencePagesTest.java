@@ -55,7 +55,7 @@ class ReferencePagesTest {
     }
 
     private static void assertCurrent(String name, String body) throws IOException {
-        Path file = Path.of("..", "docs", name);
+        Path file = Path.of("..", "docs", "reference", name);
         String page = body + "\n## Regenerating this page\n\nThis page is generated from the code. To update it:\n\n"
                 + "```sh\n" + REGENERATE + "\n```\n";
         if (Boolean.getBoolean("flotilla.docs.update")) {

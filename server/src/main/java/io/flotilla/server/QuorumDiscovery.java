@@ -86,7 +86,7 @@ final class QuorumDiscovery {
                         "the other controllers have a metadata log, but no leader was found within " + JOIN_SECONDS_MAX
                                 + " s. If this node has voted before and lost its disk, starting it empty could lose"
                                 + " committed metadata: start the others first, or see \"When a majority is lost for"
-                                + " good\" in docs/recovery.md");
+                                + " good\" in docs/operate/recovery.md");
             }
             pause();
         }

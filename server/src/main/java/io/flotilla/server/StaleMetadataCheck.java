@@ -54,8 +54,8 @@ final class StaleMetadataCheck {
         faultHandler.stop(("the logs of %s (revision %d) are newer than the metadata in %s (revision %d), which was"
                         + " restored from a copy or emptied. Using it would lose acknowledged records. Put the current"
                         + " metadata directory back, or if it is lost, run: flotilla metadata-quorum recover"
-                        + " --metadata-dir %s --accept-data-loss (docs/recovery.md, \"Restore the metadata from a"
-                        + " copy\")")
+                        + " --metadata-dir %s --accept-data-loss (docs/operate/recovery.md, \"Restore the metadata"
+                        + " from a copy\")")
                 .formatted(logsOwner, logsRevision, directory, revision, directory));
         return false;
     }

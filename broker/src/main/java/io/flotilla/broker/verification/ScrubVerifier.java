@@ -126,7 +126,7 @@ public final class ScrubVerifier implements ReplicaComparator {
             LOG.error(
                     "Partition {}: the replicas on brokers {} hold different records from offset {} to"
                             + " {}, all in valid batches, and no majority of the {} replicas agrees. Nothing was"
-                            + " changed: see 'Replicas differ without a majority' in docs/recovery.md",
+                            + " changed: see 'Replicas differ without a majority' in docs/operate/recovery.md",
                     piece.partition(),
                     verdict.mismatched(),
                     piece.startOffset(),

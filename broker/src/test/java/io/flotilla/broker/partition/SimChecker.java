@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The invariants of docs/testing.md, on what the simulation does. The ghosts live here, not in the code. */
+/** The invariants of docs/design/testing.md, on what the simulation does. The ghosts live here, not in the code. */
 final class SimChecker {
     private static final int WHOLE_LOG_EVENTS = 300;
 

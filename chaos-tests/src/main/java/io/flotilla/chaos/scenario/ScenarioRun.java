@@ -154,7 +154,8 @@ public final class ScenarioRun {
         }
         if (scenario == Scenario.KAFKA_KILL_LEADER) {
             // A killed container's address drops packets. With the default 10 to 30 s per attempt, the client can spend
-            // over a minute connecting to it, without asking another broker for metadata; see docs/kafka-clients.md.
+            // over a minute connecting to it, without asking another broker for metadata; see
+            // docs/develop/kafka-clients.md.
             arguments.add("--kafka-config=socket.connection.setup.timeout.ms=1000");
             arguments.add("--kafka-config=socket.connection.setup.timeout.max.ms=2000");
             arguments.add("--kafka-config=reconnect.backoff.ms=500");

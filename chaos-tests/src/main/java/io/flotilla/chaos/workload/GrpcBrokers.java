@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** A plain gRPC channel to each broker, with the keepalive that docs/grpc.md recommends. Thread-safe. */
+/** A plain gRPC channel to each broker, with the keepalive that docs/develop/grpc.md recommends. Thread-safe. */
 final class GrpcBrokers implements AutoCloseable {
     private static final Set<Status.Code> RETRIABLE =
             Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.RESOURCE_EXHAUSTED);

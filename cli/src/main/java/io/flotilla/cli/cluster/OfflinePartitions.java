@@ -31,7 +31,7 @@ final class OfflinePartitions {
                     + String.join(", ", offline.subList(0, Math.min(count, NAMED_MAX)))
                     + (count > NAMED_MAX ? " and " + (count - NAMED_MAX) + " more" : "")
                     + "; for the cause, run: flotilla explain partition " + offline.get(0)
-                    + ", and see \"Unclean leader election\" in docs/recovery.md");
+                    + ", and see \"Unclean leader election\" in docs/operate/recovery.md");
         }
     }
 

@@ -76,7 +76,7 @@ class KafkaRequestTest {
 
     @Test
     void theManualListsTheSupportedVersions() throws IOException {
-        List<String> rows = Files.readAllLines(Path.of("../docs/kafka-clients.md")).stream()
+        List<String> rows = Files.readAllLines(Path.of("../docs/develop/kafka-clients.md")).stream()
                 .filter(line -> line.matches("\\| \\w+ \\| \\d+ \\| .*"))
                 .toList();
 

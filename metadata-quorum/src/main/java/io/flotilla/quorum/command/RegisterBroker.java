@@ -119,8 +119,8 @@ final class RegisterBroker {
                 "the logs of broker " + request.getBrokerId() + " are newer than the controller's metadata (revision "
                         + image.revision() + "), which lacks " + lacking + ". If the metadata directory was restored"
                         + " or emptied, stop the controller and run flotilla metadata-quorum recover on it"
-                        + " (docs/recovery.md, \"Restore the metadata from a copy\"). Otherwise check that log.dirs"
-                        + " belongs to this cluster");
+                        + " (docs/operate/recovery.md, \"Restore the metadata from a copy\"). Otherwise check that"
+                        + " log.dirs belongs to this cluster");
     }
 
     /**

@@ -26,7 +26,7 @@ final class SnapshotFiles {
 
     static final String WAY_OUT =
             "Remove this node from the quorum, empty its metadata directory, and add it again as a new voter"
-                    + " (docs/recovery.md, \"Replace a voter that lost its disk\"). If it is the only voter,"
+                    + " (docs/operate/recovery.md, \"Replace a voter that lost its disk\"). If it is the only voter,"
                     + " restore the directory from a copy and run flotilla metadata-quorum recover on it instead.";
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);

@@ -31,7 +31,7 @@ final class ForeignKeys {
             replica.socket.receive.buffer.bytes offsets.load.buffer.size log.cleaner.io.buffer.size
             log.cleaner.io.buffer.load.factor fetch.purgatory.purge.interval.requests
             producer.purgatory.purge.interval.requests""",
-            "the limit is fixed; see docs/limits.md",
+            "the limit is fixed; see docs/reference/limits.md",
             "socket.request.max.bytes fetch.max.bytes",
             "Flotilla's replication and quorum have their own timing and sizes",
             """
@@ -75,7 +75,7 @@ final class ForeignKeys {
     static Optional<String> advice(String key) {
         if (SECURITY.matcher(key).matches()) {
             return Optional.of("Flotilla does not have it, and never ignores a security setting;"
-                    + " docs/security.md lists the supported ones");
+                    + " docs/operate/security.md lists the supported ones");
         }
         return Optional.ofNullable(REPLACED.get(key))
                 .or(() -> Optional.of("Flotilla needs no ZooKeeper" + MIGRATE)

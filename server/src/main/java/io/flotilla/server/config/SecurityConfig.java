@@ -164,7 +164,7 @@ public record SecurityConfig(
         return open.isEmpty()
                 ? List.of()
                 : List.of("plaintext is accepted on " + String.join(", ", open)
-                        + ": anyone who can connect can read and change data; see docs/security.md");
+                        + ": anyone who can connect can read and change data; see docs/operate/security.md");
     }
 
     private static Map<String, Protocol> protocols(String text) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * seed's run, and throws a {@link Violation} where it does not hold. One thread.
  */
 public interface Predicate {
-    /** As in docs/testing.md: {@code OneLeaderPerEpoch}. */
+    /** As in docs/design/testing.md: {@code OneLeaderPerEpoch}. */
     default String name() {
         return getClass().getSimpleName();
     }

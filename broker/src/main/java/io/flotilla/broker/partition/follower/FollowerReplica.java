@@ -182,7 +182,7 @@ public final class FollowerReplica implements ReplicaRole {
                     firstRemoved,
                     "after a metadata recovery, leader " + assignment.leaderId() + " lacks this replica's records up"
                             + " to offset " + (log.logEnd() - 1)
-                            + ", which may have been acknowledged (docs/recovery.md,"
+                            + ", which may have been acknowledged (docs/operate/recovery.md,"
                             + " \"What a recovery loses\")");
         }
     }

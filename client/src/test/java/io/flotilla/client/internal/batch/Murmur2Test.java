@@ -20,7 +20,7 @@ class Murmur2Test {
     @Test
     void documentedTestVectorsHold() throws IOException {
         var rows = Pattern.compile("\\| `\"(.*)\"` \\| `0x(.*)` \\| (.*) \\|")
-                .matcher(Files.readString(Path.of("../docs/low-level-api.md")))
+                .matcher(Files.readString(Path.of("../docs/develop/low-level-api.md")))
                 .results();
         assertThat(rows).hasSize(5).allSatisfy(row -> {
             byte[] key = row.group(1).getBytes(StandardCharsets.UTF_8);
