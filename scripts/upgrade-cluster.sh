@@ -11,7 +11,7 @@
 #   --hosts HOST,...   see start-cluster.sh for this, --dir and the ssh options
 #
 # Each node keeps its FLOTILLA_HEAP and FLOTILLA_OPTS unless they are set here. Controller-only nodes are checked with curl,
-# on their HTTP port. The feature level is not raised, because that rules out going back (docs/operate/operations.md#upgrading).
+# on their HTTP port. The feature level is not raised, because that rules out going back (docs/operate/upgrading.md).
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
