@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.ParameterException;
 
-/** Checks the links and example commands of the documentation. Commands are parsed, never run. */
+/** Checks the links, the index and the example commands of the documentation. Commands are parsed, never run. */
 class DocumentationTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Set<String> UNTRACKED = Set.of(".git", ".idea", ".vscode", "node_modules", "target");
@@ -33,8 +33,13 @@ class DocumentationTest {
     }
 
     @Test
+    void indexListsEveryPage() throws IOException {
+        assertThat(unlistedPages(ROOT.resolve("docs"))).isEmpty();
+    }
+
+    @Test
     void pagesNamedInSourcesExist() throws IOException {
-        assertThat(files(ROOT, ".*\\.(java|proto|sh|xml|yaml|mutant|md)|flotilla|run|Dockerfile"))
+        assertThat(files(ROOT, ".*\\.(java|proto|sh|xml|ya?ml|mutant|md)|flotilla|run|Dockerfile"))
                 .isNotEmpty()
                 .flatExtracting(DocumentationTest::missingPages)
                 .isEmpty();
@@ -49,7 +54,8 @@ class DocumentationTest {
                 "docs/start/installation.md",
                 "docs/develop/consumer-groups.md",
                 "docs/start/migrating-from-kafka.md",
-                "docs/operate/monitoring.md"
+                "docs/operate/monitoring.md",
+                "docs/operate/sizing.md"
             })
     void commandsAreAccepted(String page) throws IOException {
         assertThat(commands(Files.readString(ROOT.resolve(page))))
@@ -70,6 +76,15 @@ class DocumentationTest {
         assertThat(brokenLinks(page)).containsExactly(page + ": b.md", page + ": #comment");
     }
 
+    @Test
+    void unlistedPagesAreReported(@TempDir Path docs) throws IOException {
+        Path folder = Files.createDirectory(docs.resolve("start"));
+        Files.writeString(docs.resolve("README.md"), "[listed](start/a.md), not start/b.md");
+        Files.writeString(folder.resolve("a.md"), "[b](b.md)");
+        Path unlisted = Files.writeString(folder.resolve("b.md"), "");
+        assertThat(unlistedPages(docs)).containsExactly(unlisted);
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -85,8 +100,21 @@ class DocumentationTest {
     }
 
     private static List<String> brokenLinks(Path page) throws IOException {
+        return unresolved(page, page, relativeLinks(page));
+    }
+
+    /** The pages below {@code docs} that its README.md does not link to. */
+    private static List<Path> unlistedPages(Path docs) throws IOException {
+        Path index = docs.resolve("README.md");
+        List<Path> pages = files(docs, ".*\\.md");
+        pages.remove(index);
+        pages.removeAll(relativeLinks(index).stream().map(docs::resolve).toList());
+        return pages;
+    }
+
+    private static List<String> relativeLinks(Path page) throws IOException {
         String prose = Files.readString(page).replaceAll(CODE_BLOCK, "").replaceAll("`[^`]*`", "");
-        return unresolved(page, page, matches("]\\((?![a-z]+:)([^)\\s]+)[^)]*\\)", prose));
+        return matches("]\\((?![a-z]+:)([^)\\s]+)[^)]*\\)", prose);
     }
 
     private static List<String> missingPages(Path source) throws IOException {
@@ -94,7 +122,7 @@ class DocumentationTest {
         return unresolved(source, ROOT.resolve("README.md"), paths);
     }
 
-    /** The links of {@code source} that lead nowhere when followed from the page {@code base}. */
+    /** The links of {@code source} whose file or anchor does not exist, relative to the page {@code base}. */
     private static List<String> unresolved(Path source, Path base, List<String> links) throws IOException {
         List<String> broken = new ArrayList<>();
         for (String link : links) {

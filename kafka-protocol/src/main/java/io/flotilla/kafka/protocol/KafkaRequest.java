@@ -38,8 +38,8 @@ public record KafkaRequest(
         short version = frame.getShort(frame.position() + Short.BYTES);
         String name = (ApiKeys.hasId(id) ? ApiKeys.forId(id).name : "API " + id) + " version " + version;
         SupportedApi api = SupportedApi.withId(id)
-                .orElseThrow(() ->
-                        new InvalidFrameException(name + " is not supported; see docs/develop/kafka-clients.md"));
+                .orElseThrow(
+                        () -> new InvalidFrameException(name + " is not supported; see docs/develop/kafka-clients.md"));
         if (version < api.minVersion() || version > api.maxVersion()) {
             if (api == SupportedApi.API_VERSIONS) { // gets an error in version 0, from which the client negotiates
                 return new KafkaRequest(api, (short) 0, frame.getInt(frame.position() + Integer.BYTES), "", null, 0);
