@@ -10,22 +10,19 @@ import io.flotilla.proto.internal.v1.CommandResult;
 import java.util.Optional;
 
 /**
- * Decides any operation of an operator. A repetition with the same request id gets the first answer, so that whoever
- * lost an answer does not take "already done" for a refusal.
+ * Decides any administrative operation. A retry with the same request id gets the original result, so that a client
+ * that lost the response does not get an "already exists" error.
  */
 final class Administration {
-    /**
-     * An answer with more results is not kept. So what does not simply set a state, and would be answered otherwise
-     * when it is repeated, may not ask for more at once.
-     */
+    /** Larger results are not cached for retries, so a non-idempotent operation is limited to this many items. */
     private static final int RESULTS_KEPT_MAX = 1000;
 
     private Administration() {}
 
-    /** What an operation answers, and how many results that has. */
+    /** An operation's result and the number of items in it. */
     record Answer(AdministrativeResult.Builder result, int results) {}
 
-    /** @param seed decides where first replicas go */
+    /** @param seed randomizes replica placement */
     static Decision decide(MetadataImage image, AdministrativeOperation operation, long seed) {
         AnsweredRequests requests = new AnsweredRequests(operation.getRequestId());
         Optional<byte[]> answered = requests.answer(image);
@@ -79,7 +76,7 @@ final class Administration {
         return draft.accept(result(kept));
     }
 
-    /** Why the operation is refused as a whole. */
+    /** Returns a rejection of the whole operation, or empty if it may proceed. */
     private static Optional<Decision> refusal(MetadataImage image, AdministrativeOperation operation) {
         int level = switch (operation.getOperationCase()) {
             case ALTER_SECURITY -> FeatureRange.SECURITY;

@@ -8,9 +8,7 @@ import io.flotilla.proto.internal.v1.AllocateProducerIdsResponse;
 import io.flotilla.proto.internal.v1.CommandResult;
 import java.util.Optional;
 
-/**
- * Gives a broker a block of producer ids that nobody else ever gets. A repeated request costs a block, nothing more.
- */
+/** Allocates a unique block of producer ids to a broker. A retried request only wastes a block. */
 final class AllocateProducerIds {
     /** Ids per block, as in Kafka. Must be even: see {@link MetadataImage#mayUseProducerIdZero}. */
     static final int BLOCK_SIZE = 1000;

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Changes configs of topics and brokers, each resource on its own, all of its changes or none. */
+/** Alters topic and broker configs. Each resource is altered atomically, independently of the others. */
 final class AlterConfigs {
     private AlterConfigs() {}
 

@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Takes the in-sync replica sets that leaders propose, each proposal on its own, with the checks of R5 in their order.
- * An accepted proposal always raises the partition epoch, also when it proposes what already is (R4).
+ * Decides the ISR changes that leaders propose, each independently, with the checks of R5 in order. An accepted
+ * proposal always bumps the partition epoch, even if the ISR is unchanged (R4).
  */
 final class AlterPartition {
     private AlterPartition() {}
@@ -140,8 +140,8 @@ final class AlterPartition {
     }
 
     /**
-     * A broker that shuts down may stay where it still counts (an ISR that would fall below the minimum) but joins
-     * nowhere; otherwise no leader of such an ISR could add another member.
+     * Returns why the broker cannot be in the ISR. A broker in controlled shutdown may stay but not join: it is kept
+     * where min ISR needs it, and the leader must still be able to expand such an ISR.
      */
     private static Optional<String> ineligible(BrokersImage brokers, PartitionState state, IsrMember member) {
         int id = member.getBrokerId();

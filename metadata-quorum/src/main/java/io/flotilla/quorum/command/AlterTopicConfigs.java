@@ -38,7 +38,7 @@ final class AlterTopicConfigs {
         return change.hasValue() ? same.setValue(change.getValue()).build() : same.build();
     }
 
-    /** Applies all changes to the draft, or none and says why. */
+    /** Applies all changes to the draft, or none and returns the error. */
     static Optional<FlotillaError> alter(Draft draft, TopicImage topic, List<ConfigChange> changes) {
         for (ConfigChange change : changes) {
             Optional<String> defect = defect(draft.image().featureLevel(), topic, change);
@@ -60,7 +60,7 @@ final class AlterTopicConfigs {
         return Optional.empty();
     }
 
-    /** The minimum that the ELR was built under no longer holds; and a partition may have a leader at last. */
+    /** Clears the ELR if min ISR changed, and retries the election of leaderless partitions. */
     static void adjust(Draft draft, TopicImage before) {
         TopicImage topic = draft.image().topics().withId(before.id()).orElseThrow();
         // Older voters clear the ELR even if the replica count caps both minimums to the same value.

@@ -10,11 +10,13 @@ import io.flotilla.model.wire.MetadataRecords;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Lets a retried administrative request get its first answer: the answer is kept in the revision that it speaks of. */
+/** Deduplicates administrative requests: the response is cached in the same revision as the request's changes. */
 final class AnsweredRequests {
     private final Optional<UUID> requestId;
 
-    /** Throws IllegalArgumentException unless the id is empty, for no protection, or has 16 bytes. */
+    /**
+     * The id must have 16 bytes, or be empty to disable deduplication; otherwise this throws IllegalArgumentException.
+     */
     AnsweredRequests(ByteString requestId) {
         this.requestId = requestId.isEmpty() ? Optional.empty() : Optional.of(MetadataRecords.requestId(requestId));
     }
@@ -23,14 +25,14 @@ final class AnsweredRequests {
         return requestId.flatMap(id -> image.requests().answer(id));
     }
 
-    /** Keeps the answer, if the request did anything; one that did nothing may as well be decided again. */
+    /** Caches the response if the request changed anything; a no-op can safely be decided again. */
     void remember(Draft draft, MessageLite answer) {
         if (!draft.changesNothing()) {
             requestId.ifPresent(id -> draft.add(new RequestAnswered(id, answer.toByteArray())));
         }
     }
 
-    /** Reads an answer that {@link #remember} wrote. */
+    /** Parses a response that {@link #remember} cached. */
     static <T> T read(Parser<T> parser, byte[] answer) {
         try {
             return parser.parseFrom(answer);

@@ -5,13 +5,13 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.List;
 
 /**
- * One revision as it came into being.
+ * A revision that was just applied.
  *
  * @param delta what changed
  * @param image the metadata after it
- * @param decidedAtMs when the active controller took the command, milliseconds since the Unix epoch
- * @param cause what the command was about, for people
- * @param riskyElections leaders chosen although committed records may be missing
+ * @param decidedAtMs when the active controller received the command, milliseconds since the Unix epoch
+ * @param cause a human-readable description of the command
+ * @param riskyElections elections that may have lost committed records
  */
 public record AppliedDelta(
         MetadataDelta delta, MetadataImage image, long decidedAtMs, String cause, List<RiskyElection> riskyElections) {

@@ -4,11 +4,11 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.List;
 import java.util.Optional;
 
-/** What is wrong with replicas that somebody names. */
+/** Validates explicit replica assignments. */
 final class Assignments {
     private Assignments() {}
 
-    /** Why a new partition cannot have these replicas, in words for people; empty when it can. */
+    /** Returns why a new partition cannot have these replicas, or empty if it can. */
     static Optional<String> defectOfNew(MetadataImage image, List<Integer> replicas) {
         Optional<String> defect = defect(image, replicas, List.of());
         if (defect.isPresent()) {
@@ -20,9 +20,9 @@ final class Assignments {
     }
 
     /**
-     * Why a partition cannot come to have these replicas.
+     * Returns why a partition cannot be assigned these replicas, or empty if it can.
      *
-     * @param present brokers that have one already, and so may be cordoned
+     * @param present brokers that already host a replica, and so may be cordoned
      */
     static Optional<String> defect(MetadataImage image, List<Integer> replicas, List<Integer> present) {
         if (replicas.isEmpty()) {

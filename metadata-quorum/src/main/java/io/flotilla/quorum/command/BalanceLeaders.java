@@ -11,13 +11,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Lets preferred leaders lead again, for brokers that lead too few of the partitions that they should, a few at a time.
- * Source: Kafka's leader.imbalance.per.broker.percentage.
+ * Moves leadership back to preferred leaders, a few partitions at a time, for brokers whose imbalance exceeds the
+ * threshold. Source: Kafka's leader.imbalance.per.broker.percentage.
  */
 public final class BalanceLeaders {
     private BalanceLeaders() {}
 
-    /** The command that evens out the leaders of this image; empty where nothing would move. */
+    /** Returns the rebalance command for this image, or empty if no leader would move. */
     public static Optional<Command.Builder> proposal(MetadataImage image, BalanceLeadersCommand limits) {
         boolean moves = decide(image, limits) instanceof Decision.Accepted accepted
                 && !accepted.records().isEmpty();
@@ -54,7 +54,7 @@ public final class BalanceLeaders {
                 && image.brokers().eligible(preferred);
     }
 
-    /** Of the partitions that a broker should lead, how many others lead. */
+    /** Counts the partitions whose preferred leader is one broker, and how many of them another broker leads. */
     private static final class Share {
         private int preferred;
         private int elsewhere;

@@ -10,11 +10,11 @@ import io.flotilla.proto.internal.v1.BeginShutdownCommand;
 import java.util.Optional;
 
 /**
- * Lets a broker stop without a gap: its leaderships move to other in-sync members, and it leaves the ISRs that stay
- * large enough without it, so that nobody waits for it when it goes. It stays in an ISR that would fall below the
- * minimum: writes go on there until it really stops. A leadership that nobody can take over ends. The only member
- * leaves for the ELR then, from where its next run is elected: else the end of its run would change all its partitions
- * again.
+ * Starts a controlled shutdown. The broker's leaderships move to other ISR members, and it leaves every ISR that keeps
+ * min ISR without it, so that no write waits for it. It stays in the other ISRs, which accept writes until it stops.
+ *
+ * <p>A partition with no successor becomes leaderless. A sole ISR member moves to the ELR, from which it is elected
+ * after its restart; otherwise fencing it would change all those partitions a second time.
  */
 final class BeginShutdown {
     private BeginShutdown() {}
@@ -46,7 +46,7 @@ final class BeginShutdown {
         return state.isr().size() - 1 >= settings.minInsyncReplicas(state.replicationFactor());
     }
 
-    /** An empty ISR would have an incomplete replica elected where that is allowed; this broker may be back first. */
+    /** With unclean election enabled, an empty ISR would elect an incomplete replica before this broker returns. */
     private static boolean isAlone(TopicSettings settings, PartitionState state) {
         return state.isr().size() == 1 && !settings.uncleanLeaderElection();
     }

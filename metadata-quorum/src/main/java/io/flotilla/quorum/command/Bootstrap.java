@@ -8,7 +8,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.BootstrapCommand;
 import java.util.List;
 
-/** Gives a new cluster its identity. */
+/** Sets the cluster id, history id and feature level of a new cluster. */
 final class Bootstrap {
     private Bootstrap() {}
 

@@ -23,7 +23,7 @@ import java.util.TreeSet;
 final class BrokerConfigs {
     private BrokerConfigs() {}
 
-    /** Applies all changes to the draft, or none and says why. */
+    /** Applies all changes to the draft, or none and returns the error. */
     static Optional<FlotillaError> alter(Draft draft, String name, List<ConfigChange> changes) {
         Optional<Integer> broker = broker(name);
         if (broker.isEmpty()) {
@@ -115,7 +115,7 @@ final class BrokerConfigs {
         }
     }
 
-    /** What new topics get: what was set while the cluster runs goes before the active controller's own file. */
+    /** Returns the defaults for new topics: dynamic cluster configs override the active controller's file. */
     static TopicDefaults topicDefaults(BrokerConfigsImage configs, TopicDefaults ofFile) {
         TopicDefaults.Builder defaults = ofFile.toBuilder();
         configs.of(BrokerConfigsImage.ALL)

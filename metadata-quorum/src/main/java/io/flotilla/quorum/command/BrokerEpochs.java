@@ -5,11 +5,11 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.BrokersImage;
 import java.util.Optional;
 
-/** A broker that speaks for an earlier registration is refused: its successor may already have decided otherwise. */
+/** Rejects requests with a stale broker epoch, which could undo the changes of a newer registration. */
 final class BrokerEpochs {
     private BrokerEpochs() {}
 
-    /** Why the broker may not speak with this epoch; empty when it may. */
+    /** Returns STALE_BROKER_EPOCH unless the broker is registered with this epoch. */
     static Optional<FlotillaError> defect(BrokersImage brokers, int brokerId, long epoch) {
         return brokers.broker(brokerId)
                 .map(broker -> broker.epoch() == epoch

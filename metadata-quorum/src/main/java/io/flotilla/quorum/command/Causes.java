@@ -5,7 +5,7 @@ import io.flotilla.proto.internal.v1.BrokerToFence;
 import io.flotilla.proto.internal.v1.Command;
 import java.util.stream.Collectors;
 
-/** Says for people what a command was about, as the cause of what it changed. */
+/** Describes a command in words, for the decision history of the partitions that it changed. */
 final class Causes {
     private Causes() {}
 

@@ -14,8 +14,8 @@ import java.io.InputStream;
 import java.util.function.Supplier;
 
 /**
- * The controller's replicated state: decides each committed command on the image, applies the records, and tells its
- * listener. Owned by the log's apply thread; other threads see the image only through the listener.
+ * The controller's replicated state machine: decides each committed command against the image, applies the records and
+ * notifies the listener. Owned by the apply thread; other threads see the image only through the listener.
  */
 public final class ControllerState implements ReplicatedCore {
     private final DeltaListener listener;
@@ -45,7 +45,7 @@ public final class ControllerState implements ReplicatedCore {
         if (decision instanceof Decision.Accepted accepted
                 && !accepted.records().isEmpty()) {
             MetadataDelta delta = new MetadataDelta(image.revision(), image.revision() + 1, accepted.records());
-            MetadataImage next = accepted.next(); // which saves applying ten thousand records twice
+            MetadataImage next = accepted.next(); // avoids applying the records a second time
             image = next == null ? delta.applyTo(image) : next.withRevision(delta.revision());
             comparison.reached(image);
             listener.applied(
@@ -72,10 +72,7 @@ public final class ControllerState implements ReplicatedCore {
         listener.loaded(image);
     }
 
-    /**
-     * Begins a new history with what is known here, for a survivor of a lost majority; no log may apply anything
-     * meanwhile.
-     */
+    /** Starts a new history from the current image, after the loss of a majority. Must not run during an apply. */
     public void beginHistory(String historyId) {
         image = NewHistory.of(image, historyId);
         comparison.replacedBy(image);

@@ -18,11 +18,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Gives topics more partitions, each topic on its own. */
+/** Adds partitions to topics, each topic independently. */
 final class CreatePartitions {
     private CreatePartitions() {}
 
-    /** @param seed decides where first replicas go */
+    /** @param seed randomizes replica placement */
     static Administration.Answer decide(Draft draft, CreatePartitionsRequest request, long seed) {
         CreatePartitionsResponse.Builder response = CreatePartitionsResponse.newBuilder();
         Set<String> names = new TreeSet<>();
@@ -72,7 +72,6 @@ final class CreatePartitions {
         }
     }
 
-    /** As many replicas as the topic's partitions have. */
     private static int replicationFactor(TopicImage topic) {
         return topic.partitions().get(0).replicationFactor();
     }
@@ -83,7 +82,7 @@ final class CreatePartitions {
             return refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic named '" + wish.getTopic() + "'");
         }
         TopicImage topic = found.get();
-        if (InternalTopics.contains(topic.name())) { // its partitions are where groups are, by a hash of their names
+        if (InternalTopics.contains(topic.name())) { // Groups are mapped to its partitions by a hash of the group id.
             return refused(
                     ErrorCode.POLICY_VIOLATION,
                     "topic '" + topic.name() + "' is internal; its partition count is fixed");

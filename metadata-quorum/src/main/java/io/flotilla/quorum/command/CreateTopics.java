@@ -30,11 +30,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Creates topics, each on its own: what cannot be created is refused while the others come into being. */
+/** Creates topics, each independently: an invalid one does not fail the others. */
 final class CreateTopics {
     private CreateTopics() {}
 
-    /** @param seed decides where first replicas go */
+    /** @param seed randomizes replica placement */
     static Decision decide(MetadataImage image, CreateTopicsCommand command, long seed) {
         AnsweredRequests requests = new AnsweredRequests(command.getRequestId());
         Optional<byte[]> answered = command.getValidateOnly() ? Optional.empty() : requests.answer(image);
@@ -96,9 +96,9 @@ final class CreateTopics {
         draft.add(records);
     }
 
-    /** A partition as it begins: led by its first replica in service. */
+    /** Returns the initial state of a partition, led by its first replica in service. */
     static PartitionState newPartition(BrokersImage brokers, List<Integer> replicas, long revision) {
-        List<Replica> logs = new ArrayList<>(replicas.size()); // without streams: a topic may have thousands
+        List<Replica> logs = new ArrayList<>(replicas.size()); // no streams: this is a hot path
         List<Integer> isr = new ArrayList<>(replicas.size());
         for (int id : replicas) {
             logs.add(new Replica(id, revision));
@@ -109,7 +109,7 @@ final class CreateTopics {
         return new PartitionState(logs, isr, List.of(), isr.get(0), 0, 0, PartitionState.NO_LEADER, PartitionPlan.NONE);
     }
 
-    /** What is remembered names topics only; the answer describes them as they are now. */
+    /** Fills in the topics' current descriptions; a cached response holds only their names and ids. */
     private static CreateTopicsResponse complete(CreateTopicsResponse response, MetadataImage image) {
         CreateTopicsResponse.Builder complete = response.toBuilder();
         for (CreateTopicResult.Builder result : complete.getResultsBuilderList()) {

@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the controller makes of one command. */
+/** The outcome of deciding one command. */
 public sealed interface Decision {
     /**
-     * The command holds.
+     * The command is accepted.
      *
-     * @param records what changes, in order; none where everything already is as asked
-     * @param answer what the caller learns, for the node where he waits; its revision is filled in
-     * @param riskyElections leaders chosen although committed records may be missing
-     * @param next the image with the records applied, but for its revision; null where nobody needed it to decide
+     * @param records the changes, in order; empty for a no-op
+     * @param answer builds the response, only on the node that received the request; the revision is set later
+     * @param riskyElections elections that may have lost committed records
+     * @param next the image with the records applied but the old revision; null if it was not computed
      */
     record Accepted(
             List<MetadataRecord> records,
@@ -31,7 +31,7 @@ public sealed interface Decision {
         }
     }
 
-    /** The whole command is refused; nothing changes. */
+    /** The whole command is rejected; nothing changes. */
     record Rejected(FlotillaError error) implements Decision {}
 
     static Decision reject(ErrorCode code, String message) {
@@ -42,12 +42,12 @@ public sealed interface Decision {
         return new Rejected(error);
     }
 
-    /** Nothing needs to change. */
+    /** Accepts the command as a no-op. */
     static Decision nothing() {
         return answer(CommandResult.getDefaultInstance());
     }
 
-    /** Nothing changes; the caller gets an answer. */
+    /** Accepts the command as a no-op with this response. */
     static Decision answer(CommandResult answer) {
         return new Accepted(List.of(), () -> answer, List.of(), null);
     }

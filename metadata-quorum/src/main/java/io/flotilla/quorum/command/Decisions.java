@@ -5,13 +5,13 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.Command.CommandCase;
 
-/** Decides any command: the controller's table of contents. */
+/** Dispatches each command to the class that decides it. */
 public final class Decisions {
     private Decisions() {}
 
     /**
-     * What the controller makes of a command on this image. The same image, command and term give the same decision on
-     * every node and on every replay.
+     * Decides a command against an image. The same image, command and term give the same decision on every node and on
+     * every replay.
      *
      * @param term the term of the log entry that carries the command
      */

@@ -32,7 +32,7 @@ public final class DegradedBrokers {
     /** Only brokers that may lead. */
     private final Map<Integer, BrokerHealth> reports;
 
-    /** @param reports by broker id; a broker without a report is neither suspected nor counted on */
+    /** @param reports by broker id; a broker without a report is neither degraded nor a possible successor */
     public DegradedBrokers(MetadataImage image, Map<Integer, BrokerHealth> reports) {
         this.image = image;
         this.reports = new TreeMap<>(reports);

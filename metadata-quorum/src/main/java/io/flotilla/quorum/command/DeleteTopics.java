@@ -17,7 +17,7 @@ import io.flotilla.proto.v1.DeleteTopicResult;
 import io.flotilla.proto.v1.DeleteTopicsResponse;
 import java.util.Optional;
 
-/** Removes topics, each on its own, by name, by id, or by both when both match. */
+/** Deletes topics, each independently, by name, by id, or by both if both match. */
 final class DeleteTopics {
     private DeleteTopics() {}
 

@@ -2,7 +2,7 @@ package io.flotilla.quorum.command;
 
 import io.flotilla.model.image.MetadataImage;
 
-/** Follows the committed metadata. Called on the log's apply thread, in order; returns at once and never throws. */
+/** Observes committed metadata. Called on the apply thread, in order; must not block or throw. */
 public interface DeltaListener {
     /** The next revision was applied. */
     void applied(AppliedDelta applied);
@@ -10,6 +10,6 @@ public interface DeltaListener {
     /** The whole state was replaced by that of a snapshot, which may be any number of revisions ahead. */
     void loaded(MetadataImage image);
 
-    /** This voter's image differs from the leader's; the sentences say what operators should do. */
+    /** This voter's image differs from the leader's; the message tells operators what to do. */
     default void differs(String difference) {}
 }

@@ -17,8 +17,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A decision in the making: the records so far, and the image as it would be with them, so that each part of a command
- * sees what the parts before it do. Lives within one decision.
+ * Accumulates a decision's records and the resulting image, so that each step of a command sees the effect of the
+ * previous steps. Lives within one decision.
  */
 final class Draft {
     private final long baseRevision;
@@ -31,7 +31,7 @@ final class Draft {
         this.image = image;
     }
 
-    /** Says what should become of a partition; empty leaves it alone. */
+    /** Returns the change for a partition, or empty to leave it unchanged. */
     interface PartitionRule {
         Optional<PartitionChange> change(TopicSettings settings, PartitionState state);
     }
@@ -64,13 +64,12 @@ final class Draft {
         image = Replay.one(image, record);
     }
 
-    /** Adds records that no decision comes between. */
     void add(List<MetadataRecord> several) {
         records.addAll(several);
         image = Replay.all(image, several);
     }
 
-    /** A change of a partition, judged by the brokers as they are in this draft. */
+    /** Starts a partition change that takes broker eligibility from this draft. */
     PartitionChange changeOf(TopicSettings settings, PartitionState state) {
         BrokersImage brokers = image.brokers();
         return new PartitionChange(state, settings, brokers::eligible);
@@ -83,7 +82,7 @@ final class Draft {
         }
     }
 
-    /** The rule sees of this draft only what was before its first change of the topic. */
+    /** The topic's changes are applied together at the end, so the rule does not see them. */
     void changePartitions(TopicImage topic, PartitionRule rule) {
         TopicSettings settings = topic.settings();
         List<MetadataRecord> changes = new ArrayList<>();
@@ -124,7 +123,7 @@ final class Draft {
         return accept(() -> answer);
     }
 
-    /** @param answer made only on the node where the caller waits */
+    /** @param answer called only on the node that received the request */
     Decision accept(Supplier<CommandResult> answer) {
         return new Decision.Accepted(records, answer, riskyElections, image);
     }

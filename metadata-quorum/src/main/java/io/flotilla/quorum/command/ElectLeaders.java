@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Elects leaders because somebody asks. A preferred one takes over once the present leader has drained (R14), so the
- * decision is only a plan there. An unclean one leads at once, where nobody does.
+ * Runs elections that an operator requests. A preferred election only plans the move, which completes once the current
+ * leader has drained (R14). An unclean election takes effect at once, and only on a leaderless partition.
  */
 final class ElectLeaders {
     private ElectLeaders() {}
@@ -64,7 +64,7 @@ final class ElectLeaders {
                 .topics()
                 .named(named.getTopic())
                 .map(topic -> topic.partitions().size())
-                .orElse(1); // the first one, which is then missing
+                .orElse(1); // an unknown topic gets one error, for partition 0
         return IntStream.range(0, count).boxed().toList();
     }
 
@@ -94,7 +94,7 @@ final class ElectLeaders {
                         .build();
     }
 
-    /** Nobody leads: anybody whom the type of election allows is better. */
+    /** Elects any replica that the election type allows for a leaderless partition. */
     private static ElectionResult fill(Draft draft, TopicImage topic, int number, ElectionType type) {
         PartitionState state = topic.partitions().get(number);
         PartitionChange change = draft.changeOf(topic.settings(), state);
@@ -136,7 +136,7 @@ final class ElectLeaders {
         return result.setLeader(preferred).setMoving(true).build();
     }
 
-    /** The broker that should lead, as things are to be in the end. */
+    /** Returns the preferred leader: the first replica, or during a reassignment the first of the target. */
     static int preferred(PartitionState state) {
         return state.plan().reassigns()
                 ? state.plan().target().get(0)

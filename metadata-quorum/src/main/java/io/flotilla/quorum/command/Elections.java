@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 
-/** Who leads next. Source: KIP-966, with the last known leader only where durability never promised a disk. */
+/**
+ * Chooses a partition's next leader. Source: KIP-966, except that the last known leader is used only for topics that
+ * acknowledge before the fsync.
+ */
 public final class Elections {
     private Elections() {}
 
@@ -17,9 +20,9 @@ public final class Elections {
         IN_SYNC,
         /** From the eligible leader replicas, which hold every committed record: nothing is lost. */
         ELIGIBLE,
-        /** The last leader of a `replicated` topic, when memory was all that the others had: a loss is possible. */
+        /** The last leader of a {@code replicated} topic whose ELR is empty: data loss is possible. */
         LAST_KNOWN,
-        /** Anyone, because the topic's config or a command says so: a loss is likely. */
+        /** Any replica, by topic config or operator request: data loss is likely. */
         UNCLEAN;
 
         /** Whether committed records may be missing. */
@@ -29,12 +32,12 @@ public final class Elections {
     }
 
     /**
-     * What an election looks at.
+     * The input of an election.
      *
      * @param replicas in order of preference
      * @param lastKnownLeader the last leader, or {@link PartitionState#NO_LEADER} when its log is gone
      * @param lost replicas whose logs were lost and that have not been in sync since
-     * @param evenLost who of these may lead if nobody else can
+     * @param evenLost which of the lost replicas may lead as a last resort
      * @param eligible whether a broker may lead now
      */
     record Ballot(
@@ -50,7 +53,7 @@ public final class Elections {
     /** A leader, and the ISR and ELR with which it starts. */
     record Elected(int leader, List<Integer> isr, List<Integer> elr, Kind kind) {}
 
-    /** The next leader, or nobody. While a complete replica exists, a risky one is chosen only by explicit config. */
+    /** Returns the next leader, if any. While a complete replica exists, only an unclean election picks another. */
     static Optional<Elected> elect(Ballot ballot) {
         for (int id : ballot.replicas) {
             if (ballot.isr.contains(id) && ballot.eligible.test(id)) {
@@ -71,7 +74,7 @@ public final class Elections {
 
     private static Optional<Elected> risky(Ballot ballot) {
         if (!ballot.isr.isEmpty()) {
-            return Optional.empty(); // its members only shut down, so far
+            return Optional.empty(); // its members are shutting down but not fenced yet
         }
         if (ballot.elr.isEmpty()
                 && ballot.settings.durability() == Durability.REPLICATED
@@ -91,7 +94,7 @@ public final class Elections {
         return Optional.empty();
     }
 
-    /** From here on the leader's log is the truth: what others hold beyond it is no longer committed. */
+    /** ISR and ELR are reset: records that only other replicas hold no longer count as committed. */
     private static Elected alone(int leader, Kind kind) {
         return new Elected(leader, List.of(leader), List.of(), kind);
     }

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Takes silent brokers out of service: out of every ISR and every leadership, all in one revision. */
+/** Fences brokers and removes them from every ISR and leadership, in one revision. */
 final class FenceBrokers {
     private FenceBrokers() {}
 

@@ -8,8 +8,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds this voter's image of the last revision that is compared, and compares. A difference stops nobody: what it is
- * compared with is the word of one voter, which may be the wrong one. Owned by the log's apply thread.
+ * Keeps this voter's image at the last checked revision and compares its digest with the leader's. A mismatch does not
+ * stop the node, because the leader may be the one that diverged. Owned by the apply thread.
  */
 final class ImageComparison {
     private static final String ADVICE =
@@ -25,22 +25,21 @@ final class ImageComparison {
 
     private @Nullable MetadataImage held;
 
-    /** The image moved on. Keeps the image and not its digest, which few revisions need. */
+    /** Keeps the image if its revision is due for comparison; the digest is computed only when needed. */
     void reached(MetadataImage image) {
         if (ImageDigest.isDue(image.revision())) {
             held = image;
         }
     }
 
-    /** Another image took the place of everything before. */
+    /** Called when a snapshot or a recovery replaces the state. */
     void replacedBy(MetadataImage image) {
         held = null;
         reached(image);
     }
 
     /**
-     * Where this voter's image of that revision differs, what to do about it, for operators; empty where it does not,
-     * or where this voter has no such image.
+     * Returns a message for operators if the digests differ; empty if they match or this voter lacks that revision.
      *
      * @param term of the log entry that carries the comparison, {@code index} its index
      */

@@ -15,18 +15,14 @@ import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
 
 /**
- * A digest of a whole image, over the same records in the same order as its snapshot, but for the remembered answers
- * themselves: two voters whose images are equal make the same one. Costs as much as encoding a snapshot, without the
- * disk. Two checksums of unlike polynomials: this is to find errors, and nobody gains by forging one.
+ * A digest of an image's snapshot records, excluding the contents of cached responses. Equal images have equal digests.
+ * It costs as much CPU as encoding a snapshot. It combines two CRCs, since it detects errors and not forgery.
  */
 public final class ImageDigest {
     /** Revisions between two comparisons. */
     public static final long INTERVAL = 1000;
 
-    /**
-     * Raised whenever an image's records or their encoding change: during an upgrade, versions that encode the same
-     * image differently must not take each other for wrong.
-     */
+    /** Bump it when the records or their encoding change, so that a rolling upgrade reports no false mismatch. */
     static final int VERSION = 3;
 
     private ImageDigest() {}
@@ -36,7 +32,7 @@ public final class ImageDigest {
         return revision > 0 && revision % INTERVAL == 0;
     }
 
-    /** The command by which a leader lets every voter compare its image with this one. */
+    /** Returns the command that makes every voter compare its image with this one. */
     public static Command.Builder comparison(MetadataImage image) {
         return Command.newBuilder()
                 .setCompareImages(CompareImagesCommand.newBuilder()
@@ -63,7 +59,7 @@ public final class ImageDigest {
         return ByteString.copyFrom(digest);
     }
 
-    /** A remembered answer has sentences in it, which every version words in its own way; that there is one counts. */
+    /** Drops the body of a cached response, because its error messages vary between versions. */
     private static MetadataRecord comparable(MetadataRecord record) {
         return record instanceof RequestAnswered answered
                 ? new RequestAnswered(answered.requestId(), new byte[0])

@@ -7,7 +7,7 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import java.util.Optional;
 
-/** Finds partitions by the names that people use. */
+/** Looks up partitions by topic name and index. */
 final class NamedPartitions {
     private NamedPartitions() {}
 
@@ -15,7 +15,7 @@ final class NamedPartitions {
         return image.topics().named(topic).flatMap(found -> found.partition(partition));
     }
 
-    /** Why there is no such partition. */
+    /** Returns the error for an unknown topic or partition. */
     static FlotillaError missing(MetadataImage image, String topic, int partition) {
         Optional<TopicImage> found = image.topics().named(topic);
         return FlotillaError.notApplied(

@@ -10,15 +10,15 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 
 /**
- * Begins another line of revisions where a majority was lost. The lost voters may have decided more than is known here,
- * and brokers and clients may have seen it: whatever number they were given must not be given again with another
- * meaning. So everything that counts jumps further than the lost decisions can have come.
+ * Starts a new metadata history after the loss of a majority. The lost voters may have committed later changes that
+ * brokers and clients have seen. Revisions, epochs and producer ids therefore jump past any value that those changes
+ * could have used.
  */
 final class NewHistory {
-    /** More revisions than a lost majority can have made, and more producer ids than it can have handed out. */
+    /** Exceeds the number of revisions, and of producer ids, that the lost voters can have used. */
     static final long REVISIONS_SKIPPED = MetadataImage.REVISIONS_OF_A_RECOVERY;
 
-    /** More leaderships and changes than one partition can have had meanwhile. */
+    /** Exceeds the number of leader and partition epochs that the lost voters can have used for one partition. */
     static final int EPOCHS_SKIPPED = MetadataImage.EPOCHS_OF_A_RECOVERY;
 
     private NewHistory() {}
@@ -45,7 +45,7 @@ final class NewHistory {
                 : later(state, Math.toIntExact(MetadataImage.recoveriesBefore(image.revision()) * EPOCHS_SKIPPED));
     }
 
-    /** The same partition in epochs that nobody has led in. */
+    /** Returns the same state with both epochs advanced. */
     private static PartitionState later(PartitionState state, int epochs) {
         return new PartitionState(
                 state.replicas(),

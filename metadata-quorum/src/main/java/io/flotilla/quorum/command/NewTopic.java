@@ -18,12 +18,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** One topic that someone wants: what is wrong with the wish, and what it comes to with the defaults filled in. */
+/** Validates one topic of a create request and resolves its defaults. */
 final class NewTopic {
-    /** Most partitions that a topic can have. */
+    /** The maximum number of partitions in a topic. */
     static final int PARTITIONS_MAX = 10_000;
 
-    /** Most partitions that one request can create; keeps a revision and its answer to a few megabytes. */
+    /** The maximum per request; keeps a revision and its response to a few megabytes. */
     static final int PARTITIONS_AT_ONCE_MAX = 20_000;
 
     private final MetadataImage image;
@@ -92,7 +92,7 @@ final class NewTopic {
         return configs;
     }
 
-    /** Replicas by partition, in order of preference; only for a topic without defect. */
+    /** Replicas by partition, in order of preference. {@link #defect} must have returned empty. */
     List<List<Integer>> assignments(long seed) {
         return wish.getAssignmentsCount() > 0
                 ? wish.getAssignmentsList().stream()
@@ -102,7 +102,6 @@ final class NewTopic {
                 : AutomaticAssignment.assign(image, partitions(), replicationFactor(), seed);
     }
 
-    /** How many partitions the topic gets. */
     int partitionCount() {
         return wish.getAssignmentsCount() > 0 ? wish.getAssignmentsCount() : partitions();
     }

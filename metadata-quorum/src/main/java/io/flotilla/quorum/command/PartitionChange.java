@@ -14,8 +14,8 @@ import java.util.TreeSet;
 import java.util.function.IntPredicate;
 
 /**
- * One change of one partition: what is wanted goes in, and the next state comes out with its ISR, ELR, leader and
- * epochs as R6 has them. Every change of an existing partition is made here.
+ * Builds a partition's next state, deriving ISR, ELR, leader and epochs by R6, like Kafka's PartitionChangeBuilder.
+ * Every change to an existing partition goes through this class.
  */
 final class PartitionChange {
     private final PartitionState old;
@@ -43,16 +43,15 @@ final class PartitionChange {
         this.lastKnownLeader = old.hasLeader() ? old.leader() : old.lastKnownLeader();
     }
 
-    /** The next state, and how its leader was chosen where it has a new one. */
+    /** The next state, and the kind of election if there was one. */
     record Changed(PartitionState state, Optional<Elections.Kind> election) {}
 
-    /** Wants this ISR. */
     PartitionChange isr(List<Integer> members) {
         isr = List.copyOf(members);
         return this;
     }
 
-    /** The broker leaves the ISR; its log is complete up to here, so it may go to the ELR. */
+    /** Removes the broker from the ISR. Its log is complete, so it may enter the ELR. */
     PartitionChange leaves(int broker) {
         if (isr.contains(broker)) {
             isr = isr.stream().filter(id -> id != broker).toList();
@@ -60,13 +59,13 @@ final class PartitionChange {
         return this;
     }
 
-    /** The broker leaves the ISR and the ELR: what it confirmed may be missing from its log. */
+    /** Removes the broker from the ISR and the ELR, because its log may lack records that it acknowledged. */
     PartitionChange distrusted(int broker) {
         distrusted.add(broker);
         return leaves(broker);
     }
 
-    /** The broker's log is gone: it must not come back as last known leader either. */
+    /** As {@link #distrusted}, for a lost log: the broker is not the last known leader either. */
     PartitionChange gone(int broker) {
         if (lastKnownLeader == broker) {
             lastKnownLeader = PartitionState.NO_LEADER;
@@ -74,7 +73,7 @@ final class PartitionChange {
         return distrusted(broker);
     }
 
-    /** From this revision on only another log of the broker counts, which its present run has yet to fetch. */
+    /** Marks the broker's log as lost at this revision; the broker must fetch a new one from the leader. */
     PartitionChange losesLog(int broker, long revision) {
         replicas = replicas.stream()
                 .map(replica -> replica.brokerId() == broker ? replica.withLostLog(revision) : replica)
@@ -82,50 +81,50 @@ final class PartitionChange {
         return this;
     }
 
-    /** The present leadership ends; the same broker may begin another, in a new epoch. */
+    /** Forces an election and a new leader epoch; the same broker may win. */
     PartitionChange endsLeadership() {
         newLeadership = true;
         return this;
     }
 
-    /** The present leader gives way to another. */
+    /** Forces an election that excludes the current leader. */
     PartitionChange leaderGivesWay() {
         notLeader = old.leader();
         return endsLeadership();
     }
 
-    /** Forgets the eligible leader replicas, unless nobody else could be elected (R7). */
+    /** Clears the ELR, unless the ISR is empty and no other replica could be elected (R7). */
     PartitionChange clearsElr() {
         clearElr = true;
         return this;
     }
 
-    /** Raises the partition epoch even when nothing else changes, which kills late proposals (R4). */
+    /** Bumps the partition epoch even if nothing else changes, which fences delayed proposals (R4). */
     PartitionChange evenIfSame() {
         evenIfSame = true;
         return this;
     }
 
-    /** The leader is to give way to this broker, once it has drained. */
+    /** Plans a leadership transfer to this broker, which happens once the leader has drained. */
     PartitionChange plansLeader(int broker) {
         plan = plan.withNextLeader(broker);
         return this;
     }
 
-    /** Where an unclean election finds nobody else, it takes this broker, though its log was lost. */
+    /** Lets an unclean election choose this broker as a last resort, although its log was lost. */
     PartitionChange evenLost(int broker) {
         evenLost = id -> id == broker;
         return this;
     }
 
-    /** Where nobody leads, anybody in service may, whatever the topic's config says, and whatever became of his log. */
+    /** Allows an unclean election whatever the topic's config, even of a replica whose log was lost. */
     PartitionChange electsUnclean() {
         settings = settings.allowingUncleanElection();
         evenLost = broker -> true;
         return this;
     }
 
-    /** The partition is to have these replicas in the end; they come with this revision. */
+    /** Starts a reassignment to the target; new replicas are assigned at this revision. */
     PartitionChange reassigns(List<Integer> target, long revision) {
         Reassignment.Move move = Reassignment.begin(replicas, plan, target, revision);
         replicas = move.replicas();
@@ -176,8 +175,8 @@ final class PartitionChange {
                 : Optional.of(new Changed(withNextPartitionEpoch(next), election));
     }
 
-    // A broker's end or return changes thousands of partitions in one decision, often before anything is compiled: what
-    // follows does without streams.
+    // This and the following methods avoid streams: fencing or unfencing a broker changes thousands of partitions in
+    // one decision, often before the JIT has compiled this code.
 
     private List<Integer> lost() {
         List<Integer> lost = new ArrayList<>(0);
@@ -198,7 +197,7 @@ final class PartitionChange {
                 .toList();
     }
 
-    /** In order of preference; first of all whom a planned move has chosen. */
+    /** Replicas in order of preference, with the planned next leader first. */
     private List<Integer> candidates() {
         List<Integer> candidates = new ArrayList<>(replicas.size());
         for (Replica replica : replicas) {
@@ -210,7 +209,7 @@ final class PartitionChange {
         return candidates;
     }
 
-    /** As {@link PartitionState#replicationFactor} counts the replicas. */
+    /** Excludes replicas that are being added, as {@link PartitionState#replicationFactor} does. */
     private int minIsr() {
         int counted = 0;
         for (Replica replica : replicas) {
@@ -219,7 +218,7 @@ final class PartitionChange {
         return settings.minInsyncReplicas(counted);
     }
 
-    /** While the ISR is below the minimum the high watermark stands still, so whoever was in ISR or ELR has it all. */
+    /** Below min ISR the high watermark does not advance, so former ISR and ELR members hold every committed record. */
     private List<Integer> nextElr(List<Integer> nextIsr) {
         if (nextIsr.size() >= minIsr() || (clearElr && !nextIsr.isEmpty())) {
             return List.of();

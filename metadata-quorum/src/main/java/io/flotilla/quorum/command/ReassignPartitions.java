@@ -13,7 +13,7 @@ import io.flotilla.proto.v1.PartitionReassignmentResult;
 import java.util.List;
 import java.util.Optional;
 
-/** Begins, changes and cancels reassignments, each partition on its own. */
+/** Starts, changes and cancels reassignments, each partition independently. */
 final class ReassignPartitions {
     private ReassignPartitions() {}
 

@@ -10,18 +10,18 @@ import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /**
- * A partition's way to other replicas (KIP-455): the new ones join the old ones, and once every new one is in sync, the
- * ones outside the target leave. Until then the old ones keep their places, so that elections prefer them. A cancelled
- * reassignment is one back to the replicas from before.
+ * The steps of a reassignment (KIP-455): new replicas are added, and once all are in sync, those outside the target are
+ * removed. Until then the old replicas stay first in the list, so that elections prefer them. A cancellation is a
+ * reassignment back to the original replicas.
  */
 final class Reassignment {
     private Reassignment() {}
 
-    /** The replicas that hold a partition, and what is planned with them. */
+    /** A partition's replicas and its plan. */
     record Move(List<Replica> replicas, PartitionPlan plan) {}
 
     /**
-     * Sets the target. Brokers that the target adds come at once; none goes before the end, whatever the target was.
+     * Sets the target and adds its new replicas. No replica is removed before completion, even if the target changes.
      *
      * @param revision at which new replicas are assigned (R8)
      */
@@ -37,7 +37,7 @@ final class Reassignment {
         return new Move(List.copyOf(replicas), new PartitionPlan(target, adding, plan.nextLeader()));
     }
 
-    /** Takes the steps of a plan that the state allows, and drops what it does not allow any more. */
+    /** Completes the reassignment or plans its leader change if possible, and drops a next leader that cannot lead. */
     static PartitionState advance(PartitionState state, TopicSettings settings, IntPredicate eligible) {
         PartitionState next = state;
         if (state.plan().reassigns() && state.hasLeader() && mayEnd(state, settings)) {
@@ -54,8 +54,8 @@ final class Reassignment {
     }
 
     /**
-     * Whether the ones outside the target can be done without: all that the target has added are in sync, and those
-     * that stay are in-sync replicas enough. A small ISR is no reason to end: whoever left it may hold the second copy.
+     * Whether the reassignment can complete: all added replicas of the target are in sync, and the remaining ISR meets
+     * min ISR. With a smaller ISR, a replica to be removed may hold the only other copy.
      */
     private static boolean mayEnd(PartitionState state, TopicSettings settings) {
         List<Integer> target = state.plan().target();

@@ -24,8 +24,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Registers one run of a broker process, and in the same revision ends what earlier runs had: memberships of ISRs,
- * leaderships, and where their logs cannot be trusted, places in the ELR (R6).
+ * Registers a broker incarnation. In the same revision, it removes the previous incarnation from ISRs and leaderships,
+ * and from the ELR where its logs cannot be trusted (R6).
  */
 final class RegisterBroker {
     private RegisterBroker() {}
@@ -124,8 +124,8 @@ final class RegisterBroker {
     }
 
     /**
-     * Runs before this one: those that the controller knows, and those that only marked the disks, because they ended
-     * before they were heard.
+     * Returns the previous incarnations: those in the metadata, and those recorded only in the log directories because
+     * they stopped before registering.
      */
     private static List<IncarnationId> earlierRuns(
             Optional<BrokerRegistration> previous, RegisterBrokerRequest request, IncarnationId incarnation) {
@@ -145,12 +145,16 @@ final class RegisterBroker {
     }
 
     /**
-     * Two processes with one id. A mark that lists the registered run was written to the same disks after that run's
-     * own, and the lock on the disks lets only one process at a time write it: the earlier run is over, and a fast
-     * reboot need not wait for its session. A fenced run is replaced by anyone but those before it, whose requests may
-     * have waited in a controller that stood still: such a request knows nothing of the later mark, as if the disks
-     * were others, and would have all logs count as lost. What is left is a process on other disks while the registered
-     * one may be alive: a copied configuration, most likely.
+     * Rejects a second process with the same broker id.
+     *
+     * <p>If a log directory lists the registered incarnation, this process locked the directory after it, so that
+     * incarnation has stopped and a fast restart need not wait for its session to expire.
+     *
+     * <p>A fenced incarnation can be replaced by any other except an older one, whose request may have been delayed in
+     * a paused controller. That request does not list the newer incarnation, so all logs would count as lost.
+     *
+     * <p>Otherwise the process has other disks while the registered one may be alive, most likely a copied
+     * configuration.
      */
     private static Optional<FlotillaError> defectAgainst(
             BrokerRegistration earlier, IncarnationId incarnation, RegisterBrokerRequest request) {
@@ -226,9 +230,7 @@ final class RegisterBroker {
         return settings.durability() == Durability.REPLICATED && !clean;
     }
 
-    /**
-     * Whether a broker whose logs are trusted has anything to give up; mostly its stop, or its fencing, has seen to it.
-     */
+    /** Whether the broker is still the leader or in the ISR; usually its shutdown or fencing has removed it. */
     private static boolean takesPart(PartitionState state, int broker) {
         return state.isr().contains(broker) || state.leader() == broker;
     }
@@ -237,21 +239,21 @@ final class RegisterBroker {
         return takesPart(state, broker) || state.elr().contains(broker) || state.lastKnownLeader() == broker;
     }
 
-    /** Of the directories that the earlier run had. */
+    /** Which log directories of the previous incarnation the broker still has. */
     private enum Kept {
         ALL,
         /**
-         * Some, and no others; or all, of a run that was itself without some and has not served. A log that is in none
-         * of them was in a missing one. The broker reports those replicas, once it has the metadata, before it serves.
+         * A subset and no new ones; or all, if the previous incarnation lacked one and never served. A log that is not
+         * found was in a missing directory. The broker reports those replicas as lost before it serves.
          */
         SOME,
-        /** None, or not in a state that can be trusted: all logs are gone. */
+        /** None, or they cannot be trusted: all logs count as lost. */
         NONE
     }
 
     /**
-     * An old mark means that a disk was rolled back, and with it perhaps what tells where the logs are. A directory
-     * that the earlier run did not have may hold old logs of partitions whose newer ones are missing now.
+     * A directory that does not list the previous incarnation was rolled back, possibly with the record of where logs
+     * are. A new directory may hold stale logs of partitions whose current logs were in a missing one.
      */
     private static Kept kept(BrokerRegistration earlier, RegisterBrokerRequest request) {
         Set<DirectoryId> missing = new TreeSet<>(earlier.logDirs());

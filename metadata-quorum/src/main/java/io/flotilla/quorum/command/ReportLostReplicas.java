@@ -11,8 +11,8 @@ import io.flotilla.proto.internal.v1.ReportLostReplicasCommand;
 import java.util.Optional;
 
 /**
- * Takes replicas whose logs are damaged or gone out of ISR and ELR, so that an empty disk is never elected (R6, R19).
- * It is noted of the others, too: what their leader heard of such a log, or has proposed already, must not let them in.
+ * Removes replicas with corrupt or missing logs from the ISR and ELR, so that an empty disk is never elected (R6, R19).
+ * Other replicas are marked as lost too, so that an earlier fetch or an in-flight proposal cannot add them to the ISR.
  */
 final class ReportLostReplicas {
     private ReportLostReplicas() {}

@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What one request of an operator may name. Every voter decides it and makes its answer, again after a restart, and
- * what is kept of that is sent to every node: a small request must not ask for an enormous one.
+ * Limits the size of an administrative request. Every voter computes its response, again on replay, and the cached
+ * response is sent to every node, so a small request must not produce a huge one.
  */
 final class RequestBounds {
     /** Topics, partitions or resources. */
@@ -17,7 +17,7 @@ final class RequestBounds {
 
     private RequestBounds() {}
 
-    /** @throws IllegalArgumentException when a request names more than it may */
+    /** @throws IllegalArgumentException if the request has too many items */
     static void check(int named) {
         if (named > NAMED_MAX) {
             throw new IllegalArgumentException("the request has " + named + " items, over the limit of " + NAMED_MAX
@@ -25,7 +25,9 @@ final class RequestBounds {
         }
     }
 
-    /** @throws IllegalArgumentException when the answer would be larger than the topics with all their partitions */
+    /**
+     * @throws IllegalArgumentException if there are too many partitions, or a topic is repeated or its name too long
+     */
     static void check(List<TopicPartitions> topics) {
         check(topics.stream()
                 .mapToInt(topic -> Math.max(1, topic.getPartitionsCount()))
@@ -37,12 +39,12 @@ final class RequestBounds {
             }
         }
         checkDistinct(topics.stream()
-                .filter(topic -> topic.getPartitionsCount() == 0) // which means all of them
+                .filter(topic -> topic.getPartitionsCount() == 0) // means all partitions
                 .map(TopicPartitions::getTopic)
                 .toList());
     }
 
-    /** @throws IllegalArgumentException when something is named twice */
+    /** @throws IllegalArgumentException if a name is repeated */
     static void checkDistinct(Collection<String> names) {
         Set<String> seen = new TreeSet<>();
         for (String name : names) {

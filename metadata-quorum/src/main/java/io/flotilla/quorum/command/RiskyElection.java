@@ -3,7 +3,7 @@ package io.flotilla.quorum.command;
 import io.flotilla.model.id.PartitionId;
 
 /**
- * A leader was chosen that may lack committed records: counted, and logged for the operator.
+ * An election whose winner may lack committed records; it is counted and logged.
  *
  * @param topic the topic's name
  * @param leader the new leader

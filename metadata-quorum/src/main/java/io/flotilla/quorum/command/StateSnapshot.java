@@ -18,15 +18,14 @@ import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The controller's state at one position of the log, and its stored form: header, records, checksum.
+ * The controller's state at one log position, and its file format: header, records, checksum.
  *
- * @param term term of the last entry that the image contains; with {@code index} for people who look at the file
+ * @param term term of the last entry in the image; stored with {@code index} for debugging only
  */
 record StateSnapshot(MetadataImage image, long term, long index) {
-    /** Version of the stored form. */
     private static final int VERSION = 1;
 
-    /** Writes the state; the caller buffers, syncs and closes. Safe for any thread: nothing here changes. */
+    /** Writes the state; the caller buffers, fsyncs and closes. Thread-safe, since the state is immutable. */
     void writeTo(OutputStream out) throws IOException {
         List<io.flotilla.model.delta.MetadataRecord> records = new ArrayList<>();
         Snapshot.records(image, records::add);
@@ -52,7 +51,7 @@ record StateSnapshot(MetadataImage image, long term, long index) {
     /**
      * Reads what {@link #writeTo} wrote.
      *
-     * @throws IOException when the bytes are cut short, damaged, or of another version
+     * @throws IOException if the data is truncated, corrupt or of another version
      */
     static StateSnapshot read(InputStream in) throws IOException {
         CheckedInputStream checked = new CheckedInputStream(in, new CRC32C());

@@ -10,7 +10,7 @@ import io.flotilla.model.image.Replica;
 import io.flotilla.proto.internal.v1.UnfenceBrokerCommand;
 import java.util.Optional;
 
-/** Puts a broker into service, and lets it lead the partitions that were waiting for it. */
+/** Unfences a broker and runs elections for its leaderless partitions. */
 final class UnfenceBroker {
     private UnfenceBroker() {}
 
@@ -42,11 +42,12 @@ final class UnfenceBroker {
     }
 
     /**
-     * Who may lead though every log was lost, if the topic's config takes that. The broker that is back, when it lost
-     * its log in an earlier run and has reported nothing since: then this start found it sound. When this start found
-     * out that there is none, whoever is in service, who may have fetched something; the broker itself only without
-     * other replicas, since one that is yet to come back may have more. Nobody when its log was lost in this run:
-     * another start may find it sound.
+     * Returns the replica that an unclean election may choose when every replica's log was lost.
+     *
+     * <p>If the broker's log was lost before this registration and not reported since, this startup found it intact, so
+     * the broker is chosen. If this startup found no log, a replica in service is chosen, since it may have fetched
+     * some records; the broker itself only if it is the sole replica, since another may return with more. If the log
+     * was lost after this registration, none is chosen, since a restart may find it intact.
      */
     private static Optional<Integer> lastResort(MetadataImage image, PartitionState state, BrokerRegistration back) {
         int id = back.brokerId();

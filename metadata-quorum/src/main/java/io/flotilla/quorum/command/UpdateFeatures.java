@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Raises the feature level to what every registered broker understands. It is never lowered: the log holds commands,
- * and an older version would replay those of the higher level as unknown ones.
+ * Raises the feature level to one that every registered broker supports. It is never lowered: the log holds commands,
+ * and an older version could not replay those of the higher level.
  */
 final class UpdateFeatures {
     private UpdateFeatures() {}

@@ -1,6 +1,6 @@
 /**
- * What the controller can do, one file each: metadata image and command in, records and answer out. Knows neither Raft
- * nor gRPC, no clock and no thread: times, ids and seeds travel in the command.
+ * The controller's replicated state machine: a metadata image and a command in, records and a response out. This
+ * package and its subpackages use no Raft, gRPC, clock or thread; times, ids and seeds are part of the command.
  */
 @NullMarked
 package io.flotilla.quorum.command;

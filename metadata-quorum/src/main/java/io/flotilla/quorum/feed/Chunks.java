@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.function.BiFunction;
 
-/** Cuts records into messages of bounded size, one after the other as they are asked for; the last one is marked. */
+/** Lazily splits records into messages of bounded size, and flags the last one. */
 final class Chunks implements Iterator<FollowResponse> {
     private final List<MetadataRecord> records;
     private final FeedConfig config;

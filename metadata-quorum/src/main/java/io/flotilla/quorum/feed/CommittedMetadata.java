@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The metadata that this node has applied, for any thread; written by the log's apply thread, which tells the followers
- * in the order in which they came. Nothing to close.
+ * Publishes the metadata that this node has applied to any thread. The apply thread writes it and notifies the
+ * listeners in registration order. Nothing to close.
  */
 public final class CommittedMetadata implements DeltaListener {
     private final List<DeltaListener> followers = new CopyOnWriteArrayList<>();
     private volatile MetadataImage image = MetadataImage.EMPTY;
 
-    /** Adds a follower; before the log starts, or it misses what came before. */
+    /** Adds a listener. Call it before the log starts, or the listener misses earlier revisions. */
     public void follow(DeltaListener follower) {
         followers.add(follower);
     }

@@ -2,7 +2,7 @@ package io.flotilla.quorum.feed;
 
 import java.util.Optional;
 
-/** Who the active controller is, as far as this node knows. Answers at once, on any thread. */
+/** Locates the active controller, as far as this node knows. Thread-safe and non-blocking. */
 @FunctionalInterface
 public interface ControllerLocator {
     Optional<Location> active();

@@ -19,21 +19,20 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What was decided on each partition, and why: the last changes of each, and of all together, as this voter applied
- * them. Every voter keeps the same, so that a new active controller remembers too; a snapshot and a restart forget it.
- * Written by the log's apply thread, read by any. Nothing to close.
+ * The recent changes of each partition with their causes, bounded per partition and in total. Every voter keeps one, so
+ * that it survives a controller failover; a restart or a loaded snapshot clears it. Written by the apply thread, read
+ * by any thread. Nothing to close.
  */
 public final class DecisionLog implements DeltaListener {
-    /** Changes kept of one partition. */
     static final int OF_PARTITION_MAX = 16;
-    /** Changes kept of all partitions, some 20 MB; the oldest goes first. */
+    /** About 20 MB; the oldest entry is evicted first. */
     private static final int OF_ALL_MAX = 50_000;
 
     private final int ofAllMax;
 
     // Guarded by this:
     private final Map<PartitionId, Deque<Kept>> entries = new TreeMap<>();
-    /** The partition of every entry by its number, which rises. */
+    /** The partition of each entry, by increasing sequence number. */
     private final NavigableMap<Long, PartitionId> oldestFirst = new TreeMap<>();
 
     private long number;
@@ -42,17 +41,17 @@ public final class DecisionLog implements DeltaListener {
     /**
      * One decision.
      *
-     * @param atMs when, milliseconds since the Unix epoch; 0 where it is not known
-     * @param cause for people; empty where it is not known, and the state may be older than the revision
+     * @param atMs milliseconds since the Unix epoch; 0 if unknown
+     * @param cause human-readable; empty if unknown, in which case the state may be older than the revision
      * @param state the partition from this revision on
-     * @param creates whether the partition came into being
+     * @param creates whether this decision created the partition
      */
     public record Entry(long revision, long atMs, String cause, PartitionState state, boolean creates) {}
 
     private record Kept(long number, Entry entry) {}
 
     /**
-     * What is known of a partition.
+     * The retained history of a partition.
      *
      * @param image the metadata that the last entry belongs to
      * @param entries oldest first, at least one
@@ -62,7 +61,7 @@ public final class DecisionLog implements DeltaListener {
             entries = List.copyOf(entries);
         }
 
-        /** Whether nothing was forgotten. */
+        /** Whether the history goes back to the partition's creation. */
         public boolean complete() {
             return entries.get(0).creates();
         }
@@ -96,7 +95,7 @@ public final class DecisionLog implements DeltaListener {
         }
         Kept last = known.peekLast();
         if (last != null && last.entry().revision() == applied.delta().revision()) {
-            oldestFirst.remove(known.removeLast().number()); // one decision took several steps
+            oldestFirst.remove(known.removeLast().number()); // keep only the last change of a revision
         }
         keep(
                 id,
@@ -145,7 +144,7 @@ public final class DecisionLog implements DeltaListener {
         image = loaded;
     }
 
-    /** What is known of a partition; empty when there is none. */
+    /** Returns the partition's history, or empty if the partition does not exist. */
     public synchronized Optional<Found> find(String topic, int partition) {
         return image.topics()
                 .named(topic)

@@ -9,10 +9,10 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The newest deltas, encoded once for all watchers, within bounds of count and bytes. Owned by the feed's executor. */
+/** The newest deltas, encoded once for all subscribers and bounded by count and bytes. Owned by the feed's executor. */
 final class DeltaRing {
     private final FeedConfig config;
-    /** By the revision that each follows; contiguous. */
+    /** Keyed by previous revision; contiguous. */
     private final NavigableMap<Long, Encoded> byPrevious = new TreeMap<>();
 
     private long bytes;
@@ -38,7 +38,7 @@ final class DeltaRing {
         }
     }
 
-    /** The delta that follows a revision; empty when it is no longer, or not yet, here. */
+    /** Returns the delta that follows a revision, or empty if it was evicted or does not exist yet. */
     Optional<Encoded> after(long revision) {
         return Optional.ofNullable(byPrevious.get(revision));
     }

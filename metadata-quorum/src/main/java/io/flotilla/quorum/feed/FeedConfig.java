@@ -1,12 +1,12 @@
 package io.flotilla.quorum.feed;
 
 /**
- * Bounds of the metadata feed.
+ * Limits of the metadata feed.
  *
- * @param deltasMax most deltas that the ring keeps
- * @param bytesMax most bytes that the ring keeps, encoded; the newest delta always stays
- * @param chunkRecordsMax most records in one message
- * @param chunkBytesMax a message is full when its records have so many bytes; one record may be larger
+ * @param deltasMax deltas that the ring keeps
+ * @param bytesMax encoded bytes that the ring keeps; the newest delta always stays
+ * @param chunkRecordsMax records in one message
+ * @param chunkBytesMax a message ends once its records reach this size; a single record may be larger
  */
 public record FeedConfig(int deltasMax, long bytesMax, int chunkRecordsMax, int chunkBytesMax) {
     /** 10,000 deltas, 16 MiB; messages of 1,000 records or 256 KiB. */

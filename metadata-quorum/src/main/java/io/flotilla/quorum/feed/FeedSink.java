@@ -3,13 +3,13 @@ package io.flotilla.quorum.feed;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.proto.internal.v1.FollowResponse;
 
-/** Where a watcher's messages go. Called on the feed's executor only. */
+/** The outbound stream of one subscriber. Called only on the feed's executor. */
 public interface FeedSink {
-    /** Whether another message can go out without piling up; when that changes, the owner pumps the watch. */
+    /** Whether flow control allows another message. The owner pumps the subscription when this becomes true. */
     boolean ready();
 
     void send(FollowResponse message);
 
-    /** Ends the watch with an error. */
+    /** Ends the stream with an error. */
     void fail(FlotillaError error);
 }

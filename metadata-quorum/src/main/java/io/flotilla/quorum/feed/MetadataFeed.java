@@ -17,12 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets others follow the metadata: resumes them from a ring of deltas, or starts them over with a snapshot when the
- * ring no longer holds their place, be it that they come late or that they are slow. A watcher that is ahead of this
- * node waits; nobody is ever taken back.
+ * Streams metadata to subscribers: deltas from a ring, or a snapshot if a new or slow subscriber's revision is not in
+ * the ring. A subscriber that is ahead of this node waits; its revision never goes back.
  *
- * <p>Any thread may call; the work happens on the executor that is passed in, which must run one task at a time, in
- * order. The process calls {@link #tick} about twice a second. Nothing to close but the watches' own calls.
+ * <p>Thread-safe: the work runs on the given executor, which must be serial. Call {@link #tick} about twice a second.
+ * Nothing to close except the subscribers' streams.
  */
 public final class MetadataFeed implements DeltaListener {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataFeed.class);
@@ -41,16 +40,15 @@ public final class MetadataFeed implements DeltaListener {
         this.ring = new DeltaRing(config);
     }
 
-    /** A call that follows the feed. */
+    /** The handle of one subscriber's stream. */
     public interface Subscription {
         /** The sink is ready again. */
         void pump();
 
-        /** The watcher is gone. */
+        /** The subscriber has disconnected. */
         void cancel();
     }
 
-    /** Begins to serve a watcher. */
     public Subscription follow(FollowRequest request, FeedSink sink) {
         Watch watch = new Watch(request, sink);
         onExecutor(() -> begin(watch, request.getClusterId()));
@@ -85,7 +83,7 @@ public final class MetadataFeed implements DeltaListener {
         });
     }
 
-    /** Tells the watchers that had nothing to hear since the last tick that the feed is alive. */
+    /** Sends a progress message, as a keepalive, to subscribers that got nothing since the last tick. */
     public void tick() {
         onExecutor(() -> {
             for (Watch watch : new ArrayList<>(watches)) {
@@ -97,12 +95,12 @@ public final class MetadataFeed implements DeltaListener {
         });
     }
 
-    /** The active controller is another one: tells the watchers at once. */
+    /** Notifies subscribers of a new active controller without waiting for the next tick. */
     public void controllerChanged() {
         onExecutor(() -> new ArrayList<>(watches).forEach(this::progress));
     }
 
-    /** A failure costs its own event, not those that follow. */
+    /** Catches exceptions, so that a failed event does not stop later ones. */
     private void onExecutor(Runnable event) {
         executor.execute(() -> {
             try {
@@ -145,13 +143,13 @@ public final class MetadataFeed implements DeltaListener {
             watch.sink.send(message);
             watch.spokenTo = true;
         } catch (RuntimeException e) {
-            // The call ended under our hands; the others' do not.
+            // The stream closed concurrently; keep serving the others.
             LOG.debug("metadata feed to broker {} failed", watch.brokerId, e);
             watches.remove(watch);
         }
     }
 
-    /** Puts what the watcher needs next into its pending messages; false when it has all there is, or is ahead. */
+    /** Queues the subscriber's next delta or snapshot. Returns false if it is up to date or ahead. */
     private boolean next(Watch watch) {
         if (!image.bootstrapped() || watch.revision > image.revision()) {
             return false;
@@ -179,7 +177,7 @@ public final class MetadataFeed implements DeltaListener {
         return true;
     }
 
-    /** Only for a watcher that has everything: to others it would promise what they do not have. */
+    /** Sent only to a subscriber that is up to date, because the message asserts that it has this revision. */
     private void progress(Watch watch) {
         boolean complete = !watch.pending.hasNext()
                 && watch.revision == image.revision()

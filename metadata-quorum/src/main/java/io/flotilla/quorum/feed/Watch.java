@@ -5,15 +5,15 @@ import io.flotilla.proto.internal.v1.FollowResponse;
 import java.util.Collections;
 import java.util.Iterator;
 
-/** One watcher: how far it is, and what it is in the middle of. Owned by the feed's executor. */
+/** One subscriber's position and unsent messages. Owned by the feed's executor. */
 final class Watch {
     final FeedSink sink;
     final int brokerId;
-    /** History of the watcher's state; empty without any. */
+    /** Empty if the subscriber has no metadata yet. */
     String historyId;
-    /** Revision of the watcher's state once {@link #pending} is sent. */
+    /** The subscriber's revision once {@link #pending} is sent. */
     long revision;
-    /** The rest of a delta or a snapshot that began. */
+    /** The unsent chunks of the current delta or snapshot. */
     Iterator<FollowResponse> pending = Collections.emptyIterator();
     /** Whether anything was sent since the last tick. */
     boolean spokenTo;

@@ -1,6 +1,6 @@
 /**
- * The committed metadata as others follow it: a snapshot, then deltas from a bounded ring. Knows neither gRPC nor Raft
- * nor why anything was decided.
+ * Streams committed metadata to brokers: a snapshot, then deltas from a bounded ring. Knows nothing of gRPC, Raft or
+ * how commands are decided.
  */
 @NullMarked
 package io.flotilla.quorum.feed;

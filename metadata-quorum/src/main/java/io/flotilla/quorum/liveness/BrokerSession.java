@@ -1,16 +1,16 @@
 package io.flotilla.quorum.liveness;
 
-/** What the active controller knows of one run of a broker. */
+/** The active controller's liveness state for one broker incarnation. */
 final class BrokerSession {
-    /** Where a suspicion stands. */
+    /** Progress of failure detection by probe. */
     enum Suspicion {
-        /** Nothing speaks against the broker but, perhaps, its silence. */
+        /** Not suspected; the session can still expire. */
         NONE,
         /** Waits until {@link #probeAtNanos} for its next probe. */
         WAITING,
-        /** A probe is under way. */
+        /** A probe is in flight. */
         PROBING,
-        /** Two probes proved that the run is over. */
+        /** Two probes showed that the process is dead. */
         PROVEN
     }
 
@@ -18,18 +18,18 @@ final class BrokerSession {
     final long brokerEpoch;
     boolean fenced;
     boolean streamOpen;
-    /** The broker was told that it may stop. */
+    /** The controller has approved the broker's controlled shutdown. */
     boolean mayStop;
-    /** Revision that the broker has applied, as it last said; -1 before. */
+    /** The applied revision from the broker's heartbeats; -1 before the first. */
     long appliedRevision = -1;
-    /** When the broker was last heard of. */
+    /** When the last heartbeat arrived. */
     long heardAtNanos;
 
     Suspicion suspicion = Suspicion.NONE;
-    /** The first of two probes was proof. */
+    /** The first of the two probes showed that the process is dead. */
     boolean provenOnce;
 
-    /** Its fencing by probe counts against the minority; once, however often it is proposed. */
+    /** Whether this broker already counts toward the limit on fencing by probe, which retries must not use up. */
     boolean countedAsProbed;
 
     long probeAtNanos;

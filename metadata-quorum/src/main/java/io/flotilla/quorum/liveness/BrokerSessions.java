@@ -14,22 +14,21 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The sessions of all registered brokers, from the moment in which a controller becomes active. Events and the time go
- * in, probes to make and brokers to fence come out of {@link #due}. A wrong suspicion costs a leader move, never data;
- * still, by probe at most a minority of the brokers is fenced per session, so that a controller whose own network lies
- * to it cannot fence everyone at once.
+ * The sessions of all registered brokers during one controller term. It takes events and the time, and {@link #due}
+ * returns the probes and fencings to carry out. A false suspicion causes a leader change, never data loss. Probes fence
+ * at most a minority of brokers per session timeout, so that a controller with a faulty network cannot fence them all.
  *
- * <p>Not safe for threads: the active controller's loop owns it. Nothing to close.
+ * <p>Owned by the active controller's loop. Nothing to close.
  */
 public final class BrokerSessions {
     private final LivenessConfig config;
     private final Map<Integer, BrokerSession> sessions = new TreeMap<>();
-    /** When brokers were fenced by probe, oldest first, within the last session time. */
+    /** When brokers were fenced by probe within the last session timeout, oldest first. */
     private final Deque<Long> fencedByProbeNanos = new ArrayDeque<>();
 
     /**
-     * Sessions of a controller that becomes active now: each broker in service gets the grace to open its stream, and
-     * if it only keeps silent, a full session.
+     * Starts a full session for every broker. An unfenced broker is probed unless it sends a heartbeat within the grace
+     * period.
      */
     public BrokerSessions(LivenessConfig config, Collection<BrokerRegistration> brokers, long nowNanos) {
         this.config = config;
@@ -47,7 +46,7 @@ public final class BrokerSessions {
         return session;
     }
 
-    /** The committed metadata has these brokers now. */
+    /** Updates the sessions from the committed registrations. */
     public void brokers(Collection<BrokerRegistration> brokers, long nowNanos) {
         for (BrokerRegistration broker : brokers) {
             BrokerSession known = sessions.get(broker.brokerId());
@@ -65,12 +64,12 @@ public final class BrokerSessions {
         }
     }
 
-    /** So much of the silence up to now, nanoseconds, was not the brokers' own. */
+    /** Extends all sessions by a pause of this process, during which heartbeats were not read. */
     public void forgive(long nanos, long nowNanos) {
         sessions.values().forEach(session -> session.heardAtNanos += Math.min(nanos, nowNanos - session.heardAtNanos));
     }
 
-    /** The broker sent a heartbeat on its open stream. False for an earlier or unknown run. */
+    /** Records a heartbeat. Returns false for a stale or unknown broker epoch. */
     public boolean heartbeat(int brokerId, long brokerEpoch, long appliedRevision, long nowNanos) {
         Optional<BrokerSession> session = find(brokerId, brokerEpoch);
         session.ifPresent(known -> {
@@ -81,7 +80,7 @@ public final class BrokerSessions {
         return session.isPresent();
     }
 
-    /** The controller told the broker that it may stop: when its stream closes now, that is no mystery. */
+    /** Records that the broker's shutdown was approved, so that it is fenced without a probe when its stream closes. */
     public void mayStop(int brokerId, long brokerEpoch) {
         find(brokerId, brokerEpoch).ifPresent(session -> session.mayStop = true);
     }
@@ -89,7 +88,7 @@ public final class BrokerSessions {
     /**
      * The broker's heartbeat stream is closed.
      *
-     * @param byPeer whether the other side closed it (FIN or RST); otherwise it proves and suspects nothing
+     * @param byPeer whether the broker's side closed it (FIN or RST); only then is the broker probed
      */
     public void streamClosed(int brokerId, long brokerEpoch, boolean byPeer, long nowNanos) {
         find(brokerId, brokerEpoch).ifPresent(session -> {
@@ -103,14 +102,14 @@ public final class BrokerSessions {
         });
     }
 
-    /** A probe that was asked for is answered. */
+    /** Records the result of a probe. */
     public void probed(int brokerId, long brokerEpoch, ProbeAnswer answer, long nowNanos) {
         find(brokerId, brokerEpoch)
                 .filter(session -> session.suspicion == Suspicion.PROBING)
                 .ifPresent(session -> {
                     session.finding = answer.finding();
                     if (!answer.proof()) {
-                        // A process that is just ending may still take a connection, and then reset it.
+                        // An exiting process may still accept a connection and then reset it.
                         session.suspect(nowNanos + config.nextProbeNanos());
                     } else if (!session.provenOnce) {
                         session.provenOnce = true;
@@ -122,7 +121,7 @@ public final class BrokerSessions {
                 });
     }
 
-    /** What is to be done now. Each action is given once; an unfulfilled fencing comes again after a while. */
+    /** Returns the actions that are due, each once. A fencing that has not taken effect is returned again later. */
     public List<LivenessAction> due(long nowNanos) {
         List<LivenessAction> actions = new ArrayList<>();
         while (!fencedByProbeNanos.isEmpty() && nowNanos - fencedByProbeNanos.getFirst() >= config.sessionNanos()) {
@@ -166,14 +165,14 @@ public final class BrokerSessions {
         actions.add(new Fence(session.brokerId, session.brokerEpoch, reason));
     }
 
-    /** Whether every other broker in service has applied this revision, as far as it said. */
+    /** Whether every other unfenced broker has reported this revision as applied. */
     public boolean othersApplied(int brokerId, long revision) {
         return sessions.values().stream()
                 .filter(session -> session.brokerId != brokerId && !session.fenced)
                 .allMatch(session -> session.appliedRevision >= revision);
     }
 
-    /** The revision that every broker in service has applied, as far as it said; Long.MAX_VALUE without any broker. */
+    /** The lowest applied revision that unfenced brokers have reported; Long.MAX_VALUE if none has. */
     public long appliedByAll() {
         long applied = Long.MAX_VALUE;
         for (BrokerSession session : sessions.values()) {

@@ -1,8 +1,8 @@
 package io.flotilla.quorum.liveness;
 
-/** What broker sessions want done. */
+/** An action that {@link BrokerSessions} requests from its owner. */
 public sealed interface LivenessAction {
-    /** Ask the broker's registered endpoint who is there, and report the answer. */
+    /** Probe the broker's registered endpoint and report the result. */
     record Probe(int brokerId, long brokerEpoch) implements LivenessAction {}
 
     /**

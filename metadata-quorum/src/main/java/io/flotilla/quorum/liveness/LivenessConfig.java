@@ -1,13 +1,13 @@
 package io.flotilla.quorum.liveness;
 
 /**
- * How patient the controller is; all in nanoseconds.
+ * Timeouts of broker failure detection, in nanoseconds.
  *
- * @param sessionNanos a broker silent for so long is fenced
- * @param graceNanos a new controller probes the brokers whose streams are not open after so long
- * @param secondProbeNanos distance between the two probes that prove a death
- * @param nextProbeNanos a broker whose probe proved nothing is probed again after so long, until its stream opens
- * @param repeatNanos a fencing that was proposed and not seen by then is proposed again
+ * @param sessionNanos a broker without a heartbeat for this long is fenced
+ * @param graceNanos a new controller probes brokers that have not opened a stream after this long
+ * @param secondProbeNanos interval between the two probes that confirm a dead process
+ * @param nextProbeNanos interval after an inconclusive probe, repeated until the broker's stream opens
+ * @param repeatNanos a proposed fencing is retried if it has not been applied after this long
  */
 public record LivenessConfig(
         long sessionNanos, long graceNanos, long secondProbeNanos, long nextProbeNanos, long repeatNanos) {

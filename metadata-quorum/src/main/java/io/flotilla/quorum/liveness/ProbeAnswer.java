@@ -2,13 +2,13 @@ package io.flotilla.quorum.liveness;
 
 /** What a probe of a broker's endpoint found. */
 public enum ProbeAnswer {
-    /** Nobody listens: the connection was refused. The run is gone. */
+    /** The connection was refused: the registered process is dead. */
     REFUSED(true, "its endpoint refuses connections"),
-    /** Another run of a broker answered. The run is gone. */
+    /** Another incarnation responded: the registered process is dead. */
     ANOTHER_INCARNATION(true, "another process answers at its endpoint"),
-    /** The registered run answered: it lives. */
+    /** The registered incarnation responded. */
     ALIVE(false, "it answers"),
-    /** A time-out, an unreachable host, a name or local error: proves nothing. */
+    /** Inconclusive: a timeout, an unreachable host, a DNS failure or a local error. */
     NO_ANSWER(false, "its endpoint does not answer");
 
     private final boolean proof;
@@ -19,12 +19,12 @@ public enum ProbeAnswer {
         this.finding = finding;
     }
 
-    /** Whether the registered run is certainly over, if a second probe says the same. */
+    /** Whether the registered process is dead, provided that a second probe agrees. */
     public boolean proof() {
         return proof;
     }
 
-    /** In words for the operator's log. */
+    /** A description for log messages. */
     public String finding() {
         return finding;
     }

@@ -1,6 +1,6 @@
 /**
- * Which brokers are alive, judged by their heartbeat streams, by probes and by the clock that is passed in. Leader-only
- * soft state: it proposes, and never decides. Knows neither gRPC nor Raft; whoever owns it carries its actions out.
+ * Failure detection from heartbeats, probes and the time that is passed in. This is the leader's soft state: it returns
+ * actions for its owner to carry out, and changes no metadata. Knows nothing of gRPC or Raft.
  */
 @NullMarked
 package io.flotilla.quorum.liveness;

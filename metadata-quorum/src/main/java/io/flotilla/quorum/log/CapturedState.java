@@ -3,7 +3,7 @@ package io.flotilla.quorum.log;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** An immutable state at one position of the log, written by a background thread while the state itself moves on. */
+/** An immutable view of the state at one log position, which a background thread writes as a snapshot. */
 @FunctionalInterface
 public interface CapturedState {
 

@@ -5,21 +5,21 @@ import java.io.InputStream;
 import java.util.function.Supplier;
 
 /**
- * A deterministic state that a replicated log drives: the same commands in the same order give the same state and the
- * same replies on every node and on every replay.
+ * A deterministic state machine: the same commands in the same order give the same state and replies on every node and
+ * on every replay.
  *
- * <p>Owned by the log's single apply thread: no two methods ever run at once. Nothing to close.
+ * <p>Owned by the log's single apply thread. Nothing to close.
  */
 public interface ReplicatedCore {
 
     /**
-     * Applies one committed command and answers it. A refusal is a value inside the reply. An exception means a broken
-     * invariant: the node stops, because every replica would fail on the same entry.
+     * Applies one committed command. A rejection is part of the reply. An exception means a broken invariant and stops
+     * the node, because every replica would fail on the same entry.
      *
      * @param command the bytes as submitted, never empty
-     * @param term the term of the entry; a command that was decided under another term must be refused
-     * @param index the position of the entry in the log, strictly increasing, not dense
-     * @return the reply, made when it is asked for: only where the submitter waits, and before anything else is called
+     * @param term the term of the entry; a command issued in another term must be rejected
+     * @param index the position of the entry in the log; strictly increasing, with gaps
+     * @return builds the reply; called only on the submitting node, before any other method
      */
     Supplier<byte[]> apply(byte[] command, long term, long index);
 
@@ -29,7 +29,7 @@ public interface ReplicatedCore {
     /**
      * Replaces the whole state by a captured one.
      *
-     * @throws IOException when the bytes cannot be read or do not form a state; the node then refuses to start
+     * @throws IOException if the data is unreadable or invalid; the node then fails to start
      */
     void load(InputStream in) throws IOException;
 }

@@ -1,7 +1,7 @@
 /**
- * What a replicated log asks of the state that it hosts: the seam between the controller's pure state and Raft.
+ * The interface between the controller's pure state machine and Raft.
  *
- * <p>Knows neither Raft nor topics: bytes in, bytes out. Whoever implements it stays free of threads and clocks.
+ * <p>Knows nothing of Raft or topics: commands and replies are bytes. Implementations use no threads or clocks.
  */
 @NullMarked
 package io.flotilla.quorum.log;

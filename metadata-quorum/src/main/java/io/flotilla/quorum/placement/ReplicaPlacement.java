@@ -15,10 +15,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Places the replicas of a new topic. Leaders go around the brokers, rack after rack; each follower goes to the broker
- * with the fewest replicas among the racks that the partition does not use yet. So leaders differ by at most one
- * between brokers, no rack holds two replicas of a partition while another holds none, and replicas are even within
- * that bound.
+ * Places the replicas of a new topic. Leaders are assigned round-robin, alternating racks. Each follower goes to the
+ * broker with the fewest replicas among the racks that the partition does not use yet. So leader counts differ by at
+ * most one, and no rack holds two replicas of a partition while another holds none.
  */
 public final class ReplicaPlacement {
     private ReplicaPlacement() {}
@@ -27,8 +26,7 @@ public final class ReplicaPlacement {
      * Replicas by partition, the preferred leader first.
      *
      * @param brokers the candidates, at least {@code replicationFactor}
-     * @param seed decides the order of brokers; java.util.Random's algorithm is part of its contract, so that every
-     *     node places alike
+     * @param seed shuffles the brokers; java.util.Random specifies its algorithm, so every node gets the same result
      */
     public static List<List<Integer>> place(
             List<BrokerRegistration> brokers, int partitions, int replicationFactor, long seed) {
@@ -69,7 +67,7 @@ public final class ReplicaPlacement {
         return chosen;
     }
 
-    /** A broker, its place in the ring, and how many replicas it got so far. */
+    /** A broker and the number of replicas assigned to it so far. */
     private static final class Candidate {
         private final int brokerId;
         private final String rack;
@@ -83,7 +81,7 @@ public final class ReplicaPlacement {
 
     private static List<Integer> placeOne(List<Candidate> ring, int partition, int replicationFactor) {
         int first = partition % ring.size();
-        // Turns with each round, so that a leader's followers are not always the same neighbours.
+        // Shifts each round, so that a leader does not always get the same followers.
         int turn = partition / ring.size();
         List<Candidate> chosen = new ArrayList<>(replicationFactor);
         Set<String> racks = new TreeSet<>();
@@ -102,7 +100,7 @@ public final class ReplicaPlacement {
         return ids;
     }
 
-    /** The first of those in a rack without a replica that have the fewest; of the others where there is none. */
+    /** Returns the first candidate with the fewest replicas, preferring racks that the partition does not use. */
     private static Candidate best(List<Candidate> others, List<Candidate> chosen, Set<String> racks) {
         Candidate best = null;
         for (Candidate candidate : others) {
@@ -124,7 +122,7 @@ public final class ReplicaPlacement {
         racks.add(candidate.rack);
     }
 
-    /** All brokers, with neighbours in different racks for as long as there are any, from a random start. */
+    /** Shuffles the brokers into a ring that alternates racks as far as possible. */
     private static List<Candidate> rackAfterRack(List<BrokerRegistration> brokers, Random random) {
         Map<String, List<Candidate>> byRack = new TreeMap<>();
         brokers.stream()
@@ -149,7 +147,7 @@ public final class ReplicaPlacement {
     }
 
     private static String rackOf(BrokerRegistration broker) {
-        // Without a rack every broker is a failure domain of its own; '\0' keeps it apart from any configured name.
+        // A broker without a rack is its own failure domain; '\0' cannot collide with a configured name.
         return broker.rack().orElseGet(() -> "\0" + broker.brokerId());
     }
 }

@@ -1,4 +1,4 @@
-/** Where replicas go: rack-aware, even, and the same for the same seed. Knows brokers and nothing of topics or logs. */
+/** Rack-aware, balanced replica placement, deterministic for a seed. Knows brokers, but not topics or logs. */
 @NullMarked
 package io.flotilla.quorum.placement;
 

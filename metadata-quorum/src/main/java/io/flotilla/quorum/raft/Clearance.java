@@ -2,17 +2,17 @@ package io.flotilla.quorum.raft;
 
 import java.io.IOException;
 
-/** Lets a node check its storage before it is clear that it may join the quorum. */
+/** Delays joining the quorum, after the storage checks, until the node is allowed to join. */
 @FunctionalInterface
 public interface Clearance {
-    /** For a node that may join at once. */
+    /** Joins without waiting. */
     Clearance GRANTED = () -> {};
 
     /**
-     * Called once, on the thread that starts the node, before Ratis opens the storage: before it returns, the node
-     * neither listens nor votes nor stands for election.
+     * Called once on the starting thread, before Ratis opens the storage. Until it returns, the node does not listen,
+     * vote or start elections.
      *
-     * @throws IOException when the node is not to join; its start fails with it
+     * @throws IOException if the node must not join; startup then fails
      */
     void await() throws IOException;
 }

@@ -4,17 +4,17 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** The way of commands into a replicated log, as one of its members offers it. Safe for any thread. */
+/** Submits commands to the replicated log through the local member. Thread-safe. */
 public interface CommandLog {
     /**
      * Submits a command. The future never fails.
      *
-     * @param command at least one byte and at most {@link MetadataRaft#COMMAND_BYTES_MAX}; not to be changed afterwards
-     * @param timeout after it, the outcome is a refusal where the command had not reached the log, else unknown
+     * @param command 1 to {@link MetadataRaft#COMMAND_BYTES_MAX} bytes; must not be modified afterwards
+     * @param timeout on expiry the outcome is Refused if the command was not appended, and otherwise Unknown
      */
     CompletableFuture<SubmitOutcome> submit(byte[] command, Duration timeout);
 
-    /** Whether this node leads and has applied all that was committed before its term. */
+    /** Whether this node is the leader and has applied all entries of earlier terms. */
     boolean isLeader();
 
     /**
@@ -24,8 +24,8 @@ public interface CommandLog {
     boolean resign();
 
     /**
-     * What this node's disk lacks, in a sentence for operators; empty while there is room. While it is short, nothing
-     * should be submitted that can wait: the first write that finds no room ends this node.
+     * Returns a message for operators if the disk is low on space. Deferrable commands should then be rejected, because
+     * a write to a full disk stops this node.
      */
     Optional<String> spaceShortage();
 }

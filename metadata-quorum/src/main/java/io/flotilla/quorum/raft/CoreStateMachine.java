@@ -34,11 +34,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the contract between Ratis and the core. What Ratis punishes (a throw, a failed future, a slow snapshot) never
- * leaves this class; what the core may not survive stops the process instead.
+ * Adapts the core to Ratis's state machine interface. It shields Ratis from exceptions, failed futures and slow
+ * snapshots; a failure of the core stops the process.
  *
- * <p>Apply, snapshot and reload run on Ratis's one updater thread; startTransaction runs in parallel on client threads;
- * preAppendTransaction runs in log order under Raft's own lock.
+ * <p>Apply, snapshot and reload run on Ratis's updater thread; startTransaction runs in parallel on client threads;
+ * preAppendTransaction runs in log order under the Raft lock.
  */
 final class CoreStateMachine extends BaseStateMachine {
 
@@ -54,14 +54,12 @@ final class CoreStateMachine extends BaseStateMachine {
     /** Runs once Ratis has formatted or opened its storage, before it listens or votes. A failure aborts the start. */
     private final CheckedRunnable<IOException> storageOpened;
 
-    /**
-     * Stays incomplete while a halted node waits for its end, so that no replica takes a half-applied entry for done.
-     */
+    /** Returned after a fatal error and left incomplete, so that Ratis does not count a half-applied entry as done. */
     private final CompletableFuture<Message> halted = new CompletableFuture<>();
 
     private volatile boolean broken;
 
-    /** Whether other voters have answered that this node is none of them. */
+    /** Whether other voters have responded that this node is not in the configuration. */
     private volatile boolean toldToLeave;
 
     private volatile RaftServer.@Nullable Division division;
@@ -97,7 +95,7 @@ final class CoreStateMachine extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
 
-    /** Called where a leader's snapshot is about to be put in place; nothing of ours stays open between calls. */
+    /** Called before Ratis installs a snapshot from the leader. No files are open, so there is nothing to close. */
     @Override
     public void pause() {
         fsync(storageSync::syncReceivedSnapshot);
@@ -130,8 +128,8 @@ final class CoreStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Never throws: a repetition with the same call id would then hang for ever. Only this process's own commands are
-     * taken, because Ratis's client port authorises nobody.
+     * Never throws, because a retry with the same call id would then hang forever. Accepts only commands from this
+     * process, because Ratis's client port has no authorization.
      */
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) {
@@ -147,7 +145,7 @@ final class CoreStateMachine extends BaseStateMachine {
         return transaction;
     }
 
-    /** The point of no return of a command; the exception does not cost the leadership. */
+    /** After this a command can no longer be cancelled. The exception does not make the leader step down. */
     @Override
     public TransactionContext preAppendTransaction(TransactionContext transaction) throws StateMachineException {
         if (!(transaction.getStateMachineContext() instanceof Submission submission)
@@ -170,7 +168,7 @@ final class CoreStateMachine extends BaseStateMachine {
             if (snapshots.isDue()) {
                 snapshots.prepare(core.capture(), getLastAppliedTermIndex());
             }
-            return CompletableFuture.completedFuture(Message.EMPTY); // who waits has had the reply
+            return CompletableFuture.completedFuture(Message.EMPTY); // the submitter already has the reply
         } catch (Throwable invariantBreach) {
             halt("Applying entry " + entry.getIndex() + " of term " + entry.getTerm() + " failed.", invariantBreach);
             return halted;
@@ -188,7 +186,7 @@ final class CoreStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Publishes what was prepared; with nothing at hand it starts preparing and lets the apply thread go on. */
+    /** Publishes the prepared snapshot. If there is none, starts preparing one without blocking the apply thread. */
     @Override
     public long takeSnapshot() {
         if (broken || getLifeCycleState() != LifeCycle.State.RUNNING) {
@@ -287,7 +285,7 @@ final class CoreStateMachine extends BaseStateMachine {
         return toldToLeave;
     }
 
-    /** A log that failed to write stays failed until the process starts again; leading or voting would be a lie. */
+    /** A Ratis log stays failed until the process restarts, and a node that cannot persist must not lead or vote. */
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto failedEntry) {
         halt(
@@ -297,14 +295,14 @@ final class CoreStateMachine extends BaseStateMachine {
                 cause);
     }
 
-    /** Leaves a snapshot for the next start; once nothing is applied any more. */
+    /** Takes a snapshot at shutdown to speed up the next start. Call it after the last apply. */
     void leaveSnapshot() throws IOException {
         if (!broken) {
             snapshots.leave(core.capture(), getLastAppliedTermIndex());
         }
     }
 
-    /** Lets Ratis's updater thread end where a halted node is closed in an orderly way. */
+    /** Unblocks Ratis's updater thread after a fatal error, so that the server can close. */
     void release() {
         halted.complete(Message.EMPTY);
     }

@@ -9,8 +9,8 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a second process out of the metadata directory. Ratis has a lock of its own, but takes it only after our
- * preflight, which repairs the log: on the live log of another process that would be the damage itself.
+ * Keeps a second process out of the metadata directory. Ratis takes its own lock only after the preflight, whose
+ * repairs would corrupt the log of a running process.
  */
 final class DirectoryLock implements AutoCloseable {
 
@@ -21,9 +21,9 @@ final class DirectoryLock implements AutoCloseable {
     }
 
     /**
-     * Takes the lock, which the operating system releases when the process ends in whatever way.
+     * Takes the lock; the operating system releases it when the process exits.
      *
-     * @throws StorageRefusedException when somebody else holds it
+     * @throws StorageRefusedException if it is already held
      */
     static DirectoryLock take(Path directory) throws IOException {
         DurableFiles.createDirectories(directory);

@@ -10,7 +10,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 
-/** Small files that are either old or new after a power loss, never something between. */
+/** File operations that survive a power loss, including the atomic replacement of small files. */
 final class DurableFiles {
 
     private DurableFiles() {}

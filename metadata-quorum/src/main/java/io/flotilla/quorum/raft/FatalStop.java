@@ -1,6 +1,6 @@
 package io.flotilla.quorum.raft;
 
-/** Stops the process because going on would harm the cluster; called from any thread, possibly more than once. */
+/** Stops the process when continuing would harm the cluster. Called from any thread, possibly more than once. */
 @FunctionalInterface
 public interface FatalStop {
 
@@ -11,7 +11,7 @@ public interface FatalStop {
     void stop(String reason, Throwable cause);
 
     /**
-     * This node was removed from the quorum by an operator: there is nothing left to do, and no hurry.
+     * Called when an operator has removed this node from the quorum; a graceful shutdown is enough.
      *
      * @param reason one sentence for the operator
      */

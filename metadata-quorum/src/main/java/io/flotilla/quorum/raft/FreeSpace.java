@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether the disk of the metadata directory has room. After the first write that finds none, Ratis's log stays failed
- * until the process starts again, and without room it does not start: whoever can do without must stop writing before.
- * One thread at a time looks, any thread asks.
+ * Tracks free space in the metadata directory. A write to a full disk fails Ratis's log until the process restarts, and
+ * the restart needs space too, so deferrable writes must stop earlier. One thread at a time refreshes it; any thread
+ * reads it.
  */
 final class FreeSpace {
 
@@ -20,7 +20,7 @@ final class FreeSpace {
     private static final long MIB = 1 << 20;
     private static final long ENOUGH = -1;
 
-    /** The least log that is worth a snapshot, and the least part of the snapshot's own size. */
+    /** An early snapshot needs at least this much log, and at least this fraction of the snapshot's size. */
     private static final long WORTHWHILE_BYTES = MIB;
 
     private static final int WORTHWHILE_DIVISOR = 8;
@@ -28,22 +28,22 @@ final class FreeSpace {
     private final Path directory;
     private final long bytesMin;
 
-    /** Free bytes when last looked at and found too few, or ENOUGH. */
+    /** Free bytes at the last check if they were below the minimum, otherwise ENOUGH. */
     private volatile long shortBytes = ENOUGH;
 
-    /** Whether the disk could not be asked when last looked at; one thread looks at a time. */
+    /** Whether the last check failed. */
     private boolean unknown;
 
     /** Looked up once, because the lookup needs a file descriptor to read the mount table. */
     private @Nullable FileStore store;
 
-    /** @param bytesMin fewer free bytes are too few; 0 never complains */
+    /** @param bytesMin the low-space threshold; 0 disables it */
     FreeSpace(Path directory, long bytesMin) {
         this.directory = directory;
         this.bytesMin = bytesMin;
     }
 
-    /** Looks at the disk and logs what changed; a disk that cannot be asked changes nothing. */
+    /** Checks the free space and logs transitions. If the check fails, the last value stays. */
     void look() {
         try {
             if (store == null) {
@@ -62,7 +62,7 @@ final class FreeSpace {
         }
     }
 
-    /** Space has to exceed the minimum by an eighth before it counts as enough again, so that it does not flicker. */
+    /** Hysteresis: the shortage ends only when free space exceeds the minimum by an eighth. */
     void judge(long usableBytes) {
         boolean was = isShort();
         if (usableBytes < bytesMin || (was && usableBytes < bytesMin + bytesMin / 8)) {
@@ -88,8 +88,8 @@ final class FreeSpace {
     }
 
     /**
-     * Whether a snapshot now would save space. It is written in full before an older one goes, so it has to fit, twice
-     * in case it has grown; and what others take from the same disk is not given back by writing ever more.
+     * Whether a snapshot now would free space. It is written before an older one is deleted, so it must fit, with a
+     * factor of two for growth. The log must be large enough too: snapshots do not help if other files fill the disk.
      *
      * @param logBytes of log since the last snapshot
      * @param snapshotBytes size of the last snapshot, 0 where there is none
@@ -100,7 +100,7 @@ final class FreeSpace {
                 && shortBytes >= 2 * snapshotBytes;
     }
 
-    /** What is wrong, in a sentence for operators; empty while there is room. */
+    /** Returns a message for operators if space is low. */
     Optional<String> shortage() {
         long found = shortBytes;
         return found == ENOUGH ? Optional.empty() : Optional.of(complaint(found));

@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 /** Turns Raft's notifications, which may race and repeat, into an alternating sequence of ready and lost. */
 final class LeadershipEvents {
 
-    /** Instead of a term: this node does not lead. */
+    /** In place of a term: this node is not the leader. */
     static final long NONE = -1;
 
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipEvents.class);
@@ -18,10 +18,10 @@ final class LeadershipEvents {
     private final LeadershipListener listener;
     private final Executor inOrder;
 
-    /** The term that the listener believes to lead in, or NONE. */
+    /** The term that the listener was last notified of, or NONE after a loss. */
     private long termReady = NONE;
 
-    /** The highest term that was ever announced; nobody leads twice in the same. */
+    /** The highest term announced so far; a term is never announced twice. */
     private long termAnnounced = NONE;
 
     LeadershipEvents(LeadershipListener listener, Executor pool) {
@@ -53,10 +53,10 @@ final class LeadershipEvents {
     }
 
     /**
-     * Corrects a belief that differs from the fact, which a race between two notifications can leave behind. The fact
-     * is read under the lock: read before it, it could be older than a notification that came meanwhile.
+     * Corrects the listener's state if racing notifications left it wrong. The term is read under the lock, so that it
+     * cannot be older than a concurrent notification.
      *
-     * @param termLed the term in which this node leads and is ready now, or NONE
+     * @param termLed the term in which this node is the ready leader, or NONE
      */
     synchronized void reconcile(LongSupplier termLed) {
         long term = termLed.getAsLong();

@@ -1,11 +1,11 @@
 package io.flotilla.quorum.raft;
 
-/** Switches leader-only soft state on and off; called in order, one call at a time, in the lent pool. */
+/** Starts and stops leader-only soft state. Called serially and in order, on the runtime's pool. */
 public interface LeadershipListener {
 
-    /** This node leads, and has applied everything that was committed before its term. */
+    /** This node is the leader and has applied all entries of earlier terms. */
     void leaderReady(long term);
 
-    /** This node no longer leads; what it decides from now on would be refused. Only after a {@code leaderReady}. */
+    /** This node is no longer the leader. Called only after {@code leaderReady}. */
     void notLeader();
 }

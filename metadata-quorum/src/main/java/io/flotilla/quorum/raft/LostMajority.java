@@ -17,9 +17,9 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a voter that is left of a lost majority the only voter of a new quorum, on the directory of a node that does
- * not run. The new quorum has an id of its own, so that the voters that were given up are not heard when they come
- * back: they would take this one for a follower that is late, and undo what it has decided since.
+ * Recovers from the loss of a majority by making a stopped, surviving voter the only voter of a new quorum. The new
+ * quorum has its own id, so that the lost voters are ignored if they return; otherwise they would treat this node as a
+ * lagging follower and overwrite its log.
  *
  * <p>Holds the directory's lock from {@link #open} to {@link #close}.
  */
@@ -40,12 +40,12 @@ public final class LostMajority implements AutoCloseable {
     }
 
     /**
-     * What is there.
+     * The state found in the surviving voter's directory.
      *
-     * @param voters of the quorum that the node belongs to, as of the last configuration in its log
+     * @param voters from the last configuration in its log
      * @param term of the last entry
      * @param index of the last entry
-     * @param writtenAtMs when anything was last written, milliseconds since the Unix epoch
+     * @param writtenAtMs time of the last write, milliseconds since the Unix epoch
      */
     public record Survivor(NodeIdentity identity, List<Voter> voters, long term, long index, long writtenAtMs) {
         public Survivor {
@@ -59,16 +59,16 @@ public final class LostMajority implements AutoCloseable {
     }
 
     /**
-     * Takes the directory.
+     * Locks the directory.
      *
-     * @throws StorageRefusedException when a node uses it, or it is none of a voter
+     * @throws StorageRefusedException if it is in use or does not belong to a voter
      */
     public static LostMajority open(Path directory) throws IOException {
         Path identity = directory.resolve(RaftConfig.IDENTITY_FILE);
         Optional<MetaProperties> meta;
         try {
             meta = MetaProperties.read(identity);
-        } catch (StorageRefusedException damaged) { // whose own advice is to give this copy up
+        } catch (StorageRefusedException damaged) { // its message advises wiping the directory
             throw new StorageRefusedException(identity + " cannot be read. " + StoredLog.KEEP);
         }
         if (meta.isEmpty() || !meta.get().formatted()) {
@@ -82,14 +82,14 @@ public final class LostMajority implements AutoCloseable {
     /**
      * Finishes a recovery that was interrupted.
      *
-     * @return the folder with the storage of before; empty where none was under way
+     * @return the backup of the old storage; empty if no recovery was in progress
      */
     public Optional<Path> finishInterrupted() throws IOException {
         Optional<RecoveryMark> mark = RecoveryMark.read(directory);
         return mark.isPresent() ? Optional.of(finish(mark.get())) : Optional.empty();
     }
 
-    /** Reads the whole log into the core, entries that were perhaps never committed too. */
+    /** Replays the whole log into the core, including entries that may not have been committed. */
     public Survivor replay(ReplicatedCore core) throws IOException {
         RecoveryMark.refuseUnfinished(directory);
         Path group = directory.resolve(RAFT).resolve(meta.identity().quorumId().toString());
@@ -127,10 +127,10 @@ public final class LostMajority implements AutoCloseable {
     }
 
     /**
-     * Makes the survivor the only voter of a quorum that begins with a state; after {@link #replay}.
+     * Creates a quorum with the survivor as its only voter. Call it after {@link #replay}.
      *
-     * @param state what the core of the replay has become
-     * @return the folder with the storage of before
+     * @param state the initial state, captured from the replayed core
+     * @return the backup of the old storage
      */
     public Path found(UUID quorumId, CapturedState state) throws IOException {
         StoredLog read = Objects.requireNonNull(log, "the log must be replayed first");
@@ -151,7 +151,7 @@ public final class LostMajority implements AutoCloseable {
         return finish(mark);
     }
 
-    /** The configuration with this node alone, at the endpoint that it had. */
+    /** Returns a configuration with only this node, at its previous endpoint. */
     private LogEntryProto alone(StoredLog read) throws StorageRefusedException {
         String self = Integer.toString(meta.identity().nodeId());
         RaftPeerProto peer = read.voters().stream()
@@ -167,7 +167,7 @@ public final class LostMajority implements AutoCloseable {
                 .build();
     }
 
-    /** Each step can be repeated: what it moves is moved, or was. */
+    /** Every step is idempotent, so an interrupted recovery can run this again. */
     private Path finish(RecoveryMark mark) throws IOException {
         Path raft = directory.resolve(RAFT);
         Path staged = directory.resolve(STAGED);

@@ -12,14 +12,14 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 
-/** The members of a division with their progress, gathered from the several places where Ratis keeps it. */
+/** Collects the members of a division and their replication progress from Ratis. */
 final class Members {
 
     private static final long UNKNOWN = -1;
 
     private Members() {}
 
-    /** In the order of their ids. */
+    /** Sorted by node id. */
     static List<MemberProgress> of(RaftServer.Division division) {
         Map<String, Long> commits = new HashMap<>();
         for (CommitInfoProto info : division.getCommitInfos()) {
@@ -52,7 +52,7 @@ final class Members {
         }
     }
 
-    /** Ratis lists contacts and match indices in the same order, one per log appender; empty where not leading. */
+    /** Ratis lists contacts and match indices in the same order, one per log appender. Empty on a follower. */
     private static Map<String, Follower> followers(DivisionInfo info) {
         long[] matches = info.getFollowerMatchIndices();
         List<ServerRpcProto> contacts = info.getRoleInfoProto().getLeaderInfo().getFollowerInfoList();

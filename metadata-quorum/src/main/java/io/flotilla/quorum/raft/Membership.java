@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the voters one at a time: two majorities that differ by one voter always overlap. Each change names the
- * voters that it was decided on, so that of two concurrent ones at most one is taken.
+ * Adds or removes one voter at a time, so that the old and new majorities overlap. Each change is a compare-and-set on
+ * the voter list, so at most one of two concurrent changes succeeds.
  */
 final class Membership {
 
@@ -38,7 +38,7 @@ final class Membership {
         this.client = client;
     }
 
-    /** Blocks until the voter has caught up and is counted, or the change was refused. */
+    /** Blocks until the node has caught up and become a voter, or the change fails. */
     QuorumChange add(Voter voter, String internalEndpoint, long callId) {
         List<RaftPeer> current = current();
         Optional<QuorumChange> hindrance = hindranceToAdding(voter, current);
@@ -80,7 +80,7 @@ final class Membership {
         return Optional.empty();
     }
 
-    /** Blocks until the voter is no longer counted, or the change was refused. */
+    /** Blocks until the voter is removed, or the change fails. */
     QuorumChange remove(int nodeId, long callId) {
         List<RaftPeer> current = current();
         Optional<QuorumChange> hindrance = hindranceToRemoving(nodeId);
@@ -93,7 +93,7 @@ final class Membership {
                 .toList();
     }
 
-    /** Why a voter must stay; empty where it may go. */
+    /** Returns why the voter cannot be removed, or empty if it can. */
     Optional<QuorumChange> hindranceToRemoving(int nodeId) {
         List<RaftPeer> current = current();
         List<RaftPeer> changed = without(nodeId, current);
@@ -106,7 +106,7 @@ final class Membership {
                     Verdict.REFUSED, "node " + nodeId + " is the only voter; the quorum needs at least one"));
         }
         List<Integer> all = answering();
-        if (all.size() < current.size() / 2 + 1) { // the change itself needs the voters of before, too
+        if (all.size() < current.size() / 2 + 1) { // the change also needs a majority of the old voters
             return Optional.of(new QuorumChange(
                     Verdict.REFUSED,
                     "of the voters " + ids(current) + " only " + all
@@ -125,8 +125,8 @@ final class Membership {
     }
 
     /**
-     * Voters that have answered lately, this one included. A new leader counts the time before it as such a silence, so
-     * that it takes nobody for granted.
+     * Voters that responded within an election timeout, including this one. A new leader counts a voter only after its
+     * first response.
      */
     List<Integer> answering() {
         long silenceMs = RaftSettings.electionTimeoutMsMax(server.getProperties());
@@ -140,7 +140,7 @@ final class Membership {
                 .toList();
     }
 
-    /** Whether this node is (still) a voter; a change that is not committed yet counts already. */
+    /** Whether this node is a voter in the latest configuration, committed or not. */
     boolean includesSelf() {
         return includes(Peers.nodeId(division.getId()).orElseThrow());
     }
@@ -153,7 +153,7 @@ final class Membership {
         return current().stream().anyMatch(peer -> peer.getId().equals(Peers.id(nodeId)));
     }
 
-    /** The INTERNAL listener of a voter that has joined; empty for a founder. */
+    /** The INTERNAL listener of a voter that was added; empty for an initial voter. */
     Optional<String> internalEndpoint(int nodeId) {
         return current().stream()
                 .filter(peer -> peer.getId().equals(Peers.id(nodeId)))
@@ -212,7 +212,7 @@ final class Membership {
         if (trouble instanceof ReconfigurationInProgressException || trouble instanceof SetConfigurationException) {
             return pending();
         }
-        // A leader that stops leading answers so for a change that is in its log already, and may yet be made.
+        // A leader that steps down also fails a change that is already in its log and may still commit.
         return new QuorumChange(Verdict.UNCERTAIN, "the outcome of the voter change is unknown: " + why);
     }
 

@@ -10,12 +10,12 @@ import java.util.Properties;
 import java.util.UUID;
 
 /**
- * The file {@code meta.properties}: whose directory this is, and whether Raft has been formatted in it.
+ * The file {@code meta.properties}: which node owns the directory, and whether its Raft storage was formatted.
  *
- * <p>It lies outside Raft's own directory, so that it survives what wipes that one; a voter that has forgotten its
- * votes would otherwise come back as if nothing had happened.
+ * <p>It is outside the Raft directory so that the loss of that directory is detected; otherwise a voter could rejoin
+ * without its votes.
  *
- * @param formatted true from the moment before this node first may vote
+ * @param formatted set before this node can first vote
  */
 record MetaProperties(NodeIdentity identity, UUID directoryId, boolean formatted) {
 
@@ -25,7 +25,7 @@ record MetaProperties(NodeIdentity identity, UUID directoryId, boolean formatted
         return new MetaProperties(identity, UUID.randomUUID(), false);
     }
 
-    /** The same directory in another quorum, in which it may vote. */
+    /** Moves the directory to the quorum that a recovery created. */
     MetaProperties recoveredIn(UUID quorum) {
         return new MetaProperties(identity.in(quorum), directoryId, true);
     }

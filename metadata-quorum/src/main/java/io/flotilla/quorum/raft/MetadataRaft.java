@@ -13,14 +13,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * This node's member of the metadata quorum: commands go in, are replicated, and come out of the core in the same order
- * on every node.
+ * This node's member of the metadata quorum: replicates commands and applies them to the core in the same order on
+ * every node.
  *
- * <p>Safe for use by any thread. Started and closed by the process; lends nothing of Ratis to anyone.
+ * <p>Thread-safe. Started and closed by the process; exposes no Ratis type.
  */
 public final class MetadataRaft implements CommandLog, AutoCloseable {
 
-    /** Larger commands are refused: an entry above 4 MiB would make every leader step down for ever. */
+    /** Larger commands are rejected: an entry above 4 MiB would make every leader step down. */
     public static final int COMMAND_BYTES_MAX = 1 << 20;
 
     private static final byte[] NO_OP = {};
@@ -44,17 +44,17 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
     }
 
     /**
-     * Checks the storage, loads the newest snapshot into the core, and joins the quorum. Returns once the Raft port
-     * listens; a leader may take an election longer.
+     * Checks the storage, loads the newest snapshot into the core, and joins the quorum. Returns once the Raft port is
+     * listening, possibly before a leader is elected.
      *
      * @throws StorageRefusedException when starting with this storage would endanger the cluster
-     * @throws IOException when the disk or the port cannot be used; nothing keeps running then
+     * @throws IOException if the disk or the port is unusable; nothing is left running
      */
     public static MetadataRaft start(RaftConfig config, ReplicatedCore core, RaftRuntime runtime) throws IOException {
         return start(config, core, runtime, Clearance.GRANTED);
     }
 
-    /** The same, but only loads the storage until it is clear that the node may join. */
+    /** As above, but waits for the clearance between checking the storage and joining. */
     public static MetadataRaft start(RaftConfig config, ReplicatedCore core, RaftRuntime runtime, Clearance clearance)
             throws IOException {
         Submissions submissions = new Submissions(runtime.pool());
@@ -65,7 +65,7 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
         return raft;
     }
 
-    /** As the port says; the future completes in the lent pool. */
+    /** The future completes on the runtime's pool. */
     @Override
     public CompletableFuture<SubmitOutcome> submit(byte[] command, Duration timeout) {
         if (command.length == 0) {
@@ -75,8 +75,8 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
     }
 
     /**
-     * Commits an entry that changes nothing. Applied means: this node led at that moment, and has applied everything
-     * that was committed before the call. That is a proof of leadership which a linearizable read of Raft is not.
+     * Commits a no-op. Applied means that this node was the leader and has applied everything committed before the
+     * call. A linearizable read would not prove leadership.
      */
     public CompletableFuture<SubmitOutcome> barrier(Duration timeout) {
         return append(NO_OP, timeout);
@@ -96,12 +96,11 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
         return submission.outcome();
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // whatever becomes of it, nobody waits for it
+    @SuppressWarnings("FutureReturnValueIgnored") // fire and forget
     private void commitNoOp(Duration timeout) {
         barrier(timeout);
     }
 
-    /** This node. */
     public int nodeId() {
         return node.id();
     }
@@ -111,7 +110,7 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
         return node.status();
     }
 
-    /** The node that leads, where this node knows it. */
+    /** The leader's node id, if known. */
     public OptionalInt leader() {
         return node.leader();
     }
@@ -122,8 +121,8 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
     }
 
     /**
-     * Whether this node serves: a leader is known, the group runs, and what is applied is close to what is committed.
-     * With a stalled disk, any lag counts.
+     * Whether a leader is known, the group is running, and the applied index is close to the commit index. With a
+     * stalled disk, any lag counts.
      */
     public boolean isReady() {
         return node.isReady() && !(disk.stalledMs() > 0 && node.isBehind());
@@ -144,22 +143,22 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
         return space.shortage();
     }
 
-    /** Whether this node counts for the majority; not so while it waits to be added, and once it was removed. */
+    /** False before this node is added to the quorum and after it is removed. */
     public boolean isVoter() {
         return node.isVoter();
     }
 
-    /** Whether anything is in the log, or in a snapshot, be it applied or not. */
+    /** Whether there is a snapshot or any log entry, applied or not. */
     public boolean hasLog() {
         return node.hasLog();
     }
 
-    /** Identity of the Raft group, another one after a recovery from a lost majority. */
+    /** The Raft group id, which changes in a recovery from a lost majority. */
     public UUID quorumId() {
         return node.quorumId();
     }
 
-    /** Whether the storage in a directory has a past: a node without one has to learn of the quorum first. */
+    /** Whether the directory holds formatted Raft storage. If not, the node must first discover the quorum. */
     public static boolean hasPast(Path directory) throws IOException {
         return MetaProperties.read(directory.resolve(RaftConfig.IDENTITY_FILE))
                 .filter(MetaProperties::formatted)
@@ -167,23 +166,22 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
     }
 
     /**
-     * Moves the leadership to another voter. Only the leader can; takes tens of milliseconds. It takes no commands
-     * until the other one leads or the time is over.
+     * Transfers leadership to another voter, usually in tens of milliseconds. Leader only; it rejects commands until
+     * the transfer completes or times out.
      */
     public CompletableFuture<QuorumChange> transferLeadership(int toNode, Duration timeout) {
         return CompletableFuture.supplyAsync(() -> node.transferLeadership(toNode, timeout), runtime.pool());
     }
 
     /**
-     * Stands for election at once, without asking the others first whether they miss the leader, too: for when its
-     * process is known to be gone. Blocks for as long as Ratis holds its lock. False when another node leads by now, or
-     * none is known, or this one cannot stand.
+     * Starts an election at once, without a pre-vote, when the leader's process is known to be dead. Blocks while Ratis
+     * holds its lock. Returns false if {@code leader} is no longer the known leader or the election cannot start.
      */
     public boolean standWithout(int leader) {
         return node.standWithout(leader);
     }
 
-    /** How many voters have smaller ids than this one, a leader that is gone aside. */
+    /** The number of voters with a smaller id than this one, not counting the failed leader. */
     public int rankWithout(int leader) {
         int self = node.id();
         return (int) status().voters().stream()
@@ -193,31 +191,30 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
     }
 
     /**
-     * Adds a voter that was started with an empty voter list. Only the leader can; the voter catches up first, without
-     * counting.
+     * Adds a node that was started with an empty voter list. Leader only; the node first catches up as an observer.
      *
-     * @param internalEndpoint "host:port" of its INTERNAL listener, which the quorum remembers with it
+     * @param internalEndpoint "host:port" of its INTERNAL listener, stored in the Raft configuration
      */
     public CompletableFuture<QuorumChange> addVoter(Voter voter, String internalEndpoint) {
         return CompletableFuture.supplyAsync(() -> node.addVoter(voter, internalEndpoint), runtime.pool());
     }
 
-    /** The INTERNAL listener of a voter that was added; empty for one of those that founded the quorum. */
+    /** The INTERNAL listener of a voter that was added; empty for an initial voter. */
     public Optional<String> internalEndpoint(int nodeId) {
         return node.internalEndpoint(nodeId);
     }
 
     /**
-     * Removes a voter for good. Never to be used merely because its process has stopped: a majority is counted over all
-     * voters, and only an operator knows that one is not coming back.
+     * Removes a voter permanently. Never call it just because a process has stopped: only an operator knows that a
+     * voter will not return.
      *
-     * @param timeout how long a leader that is to be removed may take to hand over; then the next leader is to be asked
+     * @param timeout limits the leadership transfer if the leader itself is removed; retry on the new leader
      */
     public CompletableFuture<QuorumChange> removeVoter(int nodeId, Duration timeout) {
         return CompletableFuture.supplyAsync(() -> node.removeVoter(nodeId, timeout), runtime.pool());
     }
 
-    /** Leaves the quorum's traffic in an orderly way; commands without an outcome get one. Idempotent. */
+    /** Stops the Raft server gracefully and completes all pending submissions. Idempotent. */
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {

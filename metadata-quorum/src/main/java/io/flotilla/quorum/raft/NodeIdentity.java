@@ -4,11 +4,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /**
- * Who a node is: the cluster that it belongs to and its id there; both never change for a directory once formatted.
+ * A node's cluster id and node id, both fixed once its directory is formatted.
  *
- * @param quorumId the Raft group of the cluster's metadata, the same on every node, so that nodes of two clusters never
- *     mix. A recovery from a lost majority gives the survivor another one: voters that were given up and come back must
- *     not be heard
+ * @param quorumId the Raft group id, shared by all nodes of a cluster, so that two clusters never mix. A recovery from
+ *     a lost majority assigns a new one, so that lost voters are ignored if they return
  */
 public record NodeIdentity(String clusterId, int nodeId, UUID quorumId) {
 
@@ -21,12 +20,12 @@ public record NodeIdentity(String clusterId, int nodeId, UUID quorumId) {
         }
     }
 
-    /** A node of the quorum that the cluster was founded with. */
+    /** A node of the cluster's initial quorum. */
     public NodeIdentity(String clusterId, int nodeId) {
         this(clusterId, nodeId, foundingQuorum(clusterId));
     }
 
-    /** The quorum that founders of a cluster agree on without a word. */
+    /** Derives the initial quorum id from the cluster id, so that the initial voters agree without coordination. */
     public static UUID foundingQuorum(String clusterId) {
         return UUID.nameUUIDFromBytes(("flotilla/metadata/" + clusterId).getBytes(StandardCharsets.UTF_8));
     }

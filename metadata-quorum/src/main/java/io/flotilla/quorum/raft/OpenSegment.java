@@ -12,12 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs the one kind of damage that a power loss leaves by itself: the last record of the open, preallocated segment
- * written in part, and nothing but zeros after it. Such a record was never synced, so never acknowledged.
+ * Repairs a torn write after a power loss: a partial last record in the open, preallocated segment, followed only by
+ * zeros. That record was never fsynced, so it was never acknowledged.
  *
- * <p>Everything else is decay or a bug, and Ratis rightly refuses to start on it; then the message here is better. The
- * format is Ratis's {@code SegmentedRaftLogFormat}: a header, then records of a varint length, that many bytes, and the
- * CRC32C of both; zeros end the log.
+ * <p>Any other corruption prevents startup, as it does in Ratis, but with a clearer message. The format is Ratis's
+ * {@code SegmentedRaftLogFormat}: a header, then records of a varint length, that many bytes, and the CRC32C of both;
+ * zeros end the log.
  */
 final class OpenSegment {
 
@@ -36,14 +36,14 @@ final class OpenSegment {
     }
 
     /**
-     * Cuts a torn last record off the open segment in {@code directory}, and answers how many records are left in it.
+     * Truncates a torn last record of the open segment in {@code directory}, and returns the number of records left.
      *
-     * @throws StorageRefusedException when the segment is damaged in any other way
+     * @throws StorageRefusedException if the segment is corrupt in any other way
      */
     static int repairTail(Path directory) throws IOException {
         int records = 0;
         try (DirectoryStream<Path> segments = Files.newDirectoryStream(directory, "log_inprogress_*")) {
-            for (Path segment : segments) { // Ratis has one at most
+            for (Path segment : segments) { // there is at most one
                 records += new OpenSegment(segment, Files.readAllBytes(segment)).repair();
             }
         }
@@ -51,7 +51,7 @@ final class OpenSegment {
     }
 
     private int repair() throws IOException {
-        int end = lastNonZero() + 1; // with a header in part, or nothing behind it, Ratis removes the segment itself
+        int end = lastNonZero() + 1; // Ratis deletes a segment with a partial header or no records
         int position = HEADER_BYTES;
         int records = 0;
         while (position < end) {
@@ -84,9 +84,7 @@ final class OpenSegment {
         }
     }
 
-    /**
-     * Whole length of the record at {@code position}: varint, body and checksum; 0 where no valid length stands there.
-     */
+    /** The size of the record at {@code position}, including varint and checksum; 0 if its length is invalid. */
     private int recordLength(int position) {
         int body = 0;
         for (int i = 0; i < VARINT_BYTES_MAX && position + i < bytes.length; i++) {
@@ -110,8 +108,8 @@ final class OpenSegment {
     }
 
     /**
-     * A write that a power loss cut short leaves zeros where bytes never arrived: the checksum at the end, or a whole
-     * sector. A record with neither was written whole and decayed later; it may have been acknowledged.
+     * A torn write leaves zeros in the trailing checksum or in a whole sector. A record with neither was fully written
+     * and corrupted later, so it may have been acknowledged.
      */
     private boolean looksUnwritten(int from, int to) {
         if (to > bytes.length || isZero(to - CRC_BYTES, to)) {

@@ -24,12 +24,12 @@ public final class PeerConnections {
     private final int max;
     private final Consumer<String> warn;
 
-    /** What closes each silent connection, oldest first. */
+    /** The close action of each silent connection, oldest first. */
     private final Map<SocketAddress, Runnable> silent = new LinkedHashMap<>();
 
     private int open;
 
-    /** Until no connection is silent, so that a flood is logged once. */
+    /** Reset when no connection is silent, so that a flood is logged once. */
     private boolean warned;
 
     public PeerConnections(String listener, int max, Consumer<String> warn) {

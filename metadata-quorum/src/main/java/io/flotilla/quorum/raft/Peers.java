@@ -5,7 +5,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
-/** Our voters as Ratis's peers, and back. */
+/** Converts between {@link Voter} and Ratis peers. */
 final class Peers {
 
     private Peers() {}
@@ -21,10 +21,7 @@ final class Peers {
                 .build();
     }
 
-    /**
-     * As {@link #of}, with where clients of this controller connect: the configuration is all that the others know of
-     * one that has joined.
-     */
+    /** Also stores the INTERNAL listener, which the other nodes can learn only from the Raft configuration. */
     static RaftPeer of(Voter voter, String internalEndpoint) {
         return RaftPeer.newBuilder(of(voter)).setClientAddress(internalEndpoint).build();
     }

@@ -1,40 +1,39 @@
 package io.flotilla.quorum.raft;
 
 /**
- * What became of a change to the quorum: of its voters, or of its leader.
+ * The result of a voter change or a leadership transfer.
  *
- * @param detail a sentence for the operator
+ * @param detail a message for the operator
  */
 public record QuorumChange(Verdict verdict, String detail) {
 
-    /** Whether the quorum is now as wished, and what else is to be done. */
     public enum Verdict {
-        /** It was changed. */
+        /** The change was made. */
         DONE,
-        /** It was so already. */
+        /** The quorum was already in the requested state. */
         NOT_NEEDED,
-        /** Another node leads: nothing was changed here. */
+        /** This node is not the leader; nothing changed. */
         NOT_LEADER,
-        /** Another change has to end first. */
+        /** Another change is in progress. */
         PENDING,
         /** There is no such voter. */
         UNKNOWN_VOTER,
-        /** There is another voter with that id or that endpoint. */
+        /** Another voter has that id or endpoint. */
         DUPLICATE_VOTER,
-        /** It would harm the quorum as it is now. */
+        /** The change would endanger the quorum. */
         REFUSED,
-        /** It did not come about in its time; the quorum is as it was. */
+        /** The change timed out; nothing changed. */
         FAILED,
-        /** It may have been made or not; whoever leads now is to be asked for it again. */
+        /** The outcome is unknown; retry on the current leader. */
         UNCERTAIN
     }
 
-    /** Whether another attempt of the same change would find nothing else. */
+    /** False if the request should be retried on the current leader. */
     public boolean isFinal() {
         return verdict != Verdict.NOT_LEADER && verdict != Verdict.UNCERTAIN;
     }
 
-    /** Whether the quorum is as wished. */
+    /** Whether the quorum is now in the requested state. */
     public boolean holds() {
         return verdict == Verdict.DONE || verdict == Verdict.NOT_NEEDED;
     }

@@ -19,18 +19,16 @@ import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis's gRPC transport, with a leader that tells its followers what is committed as it should: at once, and never
- * what they have not compared. Ratis itself makes it by the name of its class.
+ * Ratis's gRPC transport, with two fixes to how the leader propagates its commit index. Ratis instantiates it by class
+ * name.
  *
- * <p><b>At once.</b> A leader of Ratis 3.3.0 wakes up when an entry is committed, finds no newer entry to send, and
- * says nothing until the next heartbeat, half an election timeout later. Whatever reads its metadata from a follower is
- * late by so much: brokers that become leaders, and clients that look for them.
+ * <p><b>Prompt commits.</b> An idle Ratis 3.3.0 leader sends a new commit index only with the next heartbeat, up to
+ * half an election timeout later. That delays brokers and clients that read metadata from a follower.
  *
- * <p><b>Only what was compared.</b> A follower commits up to the leader's commit index, but not past the end of what
- * the request compared. Where a request begins at the log's very first entry it counts that end one too high: a
- * heartbeat of that kind commits entry 0 unseen. When the first elections of a cluster collide, entry 0 can come from a
- * leader that failed; committed, it can never be replaced, and that voter takes no entry any more while the quorum
- * seems whole.
+ * <p><b>Only matched entries commit.</b> A follower commits up to the leader's commit index, but not past the last
+ * entry that the request matched. For a request without a previous entry, Ratis computes that bound one too high, so a
+ * heartbeat commits entry 0 unchecked. After colliding first elections, entry 0 may come from a failed leader. Once
+ * committed it cannot be replaced, and that voter silently rejects all further entries.
  */
 public final class QuorumRpc implements RpcType {
     private static final long NOTHING = -1;
@@ -65,7 +63,7 @@ public final class QuorumRpc implements RpcType {
         };
     }
 
-    /** Sends one follower the leader's log; used by its own thread. */
+    /** Replicates the log to one follower, on its own thread. */
     private static final class Appender extends GrpcLogAppender {
         private long commitTold = NOTHING;
 
@@ -101,7 +99,7 @@ public final class QuorumRpc implements RpcType {
         }
     }
 
-    /** The request, with a commit index that lies within what it compares. */
+    /** Caps the request's commit index at the last entry that the request lets the follower match. */
     static AppendEntriesRequestProto bounded(AppendEntriesRequestProto request) {
         long compared = request.getEntriesCount() + NOTHING;
         return request.hasPreviousLog() || request.getLeaderCommit() <= compared

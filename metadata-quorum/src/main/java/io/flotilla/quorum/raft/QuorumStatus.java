@@ -10,7 +10,7 @@ import java.util.OptionalInt;
  * @param term the current term
  * @param commitIndex everything up to here is committed, as far as this node knows
  * @param appliedIndex everything up to here is in this node's state; at most {@code commitIndex}
- * @param members the voters, and who is to become one; on the leader with the followers' progress
+ * @param members voters and observers; only the leader knows their replication progress
  */
 public record QuorumStatus(
         OptionalInt leader, long term, long commitIndex, long appliedIndex, List<MemberProgress> members) {
@@ -19,18 +19,18 @@ public record QuorumStatus(
         members = List.copyOf(members);
     }
 
-    /** The voters, without those that a change under way is about to add or has just removed. */
+    /** The voters, excluding any that a change in progress is about to add or has just removed. */
     public List<MemberProgress> voters() {
         return members.stream().filter(MemberProgress::votes).toList();
     }
 
-    /** Nodes that follow the log and do not vote: a new one catches up so. Only the leader knows them. */
+    /** Non-voting nodes that replicate the log, such as a new voter that is catching up. Known only to the leader. */
     public List<MemberProgress> observers() {
         return members.stream().filter(member -> !member.votes()).toList();
     }
 
     /**
-     * How far one node is.
+     * One member's replication progress.
      *
      * @param votes whether it counts for a majority
      * @param matchIndex the voter's log equals the leader's up to here; -1 where unknown (only the leader knows)

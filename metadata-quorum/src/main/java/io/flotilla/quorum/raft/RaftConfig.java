@@ -8,12 +8,12 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Everything that one node's membership in the quorum needs to know.
+ * The configuration of this node's quorum member.
  *
- * @param self who this node is
+ * @param self this node's identity
  * @param listen where the Raft port listens
- * @param voters the founding members, identical on each of them; empty for a node that joins a running quorum. Once the
- *     group has stored its own configuration, that one wins
+ * @param voters the initial voters, identical on each of them; empty for a node that joins a running quorum. A stored
+ *     Raft configuration takes precedence
  * @param directory holds {@code meta.properties} and, below {@code raft/}, the log and the snapshots
  * @param tuning timings and snapshot policy
  */
@@ -45,7 +45,7 @@ public record RaftConfig(
         }
     }
 
-    /** The same node in the quorum that its directory belongs to. */
+    /** Returns a copy with the quorum id found in the directory. */
     RaftConfig in(UUID quorum) {
         return new RaftConfig(self.in(quorum), listen, voters, directory, tuning);
     }

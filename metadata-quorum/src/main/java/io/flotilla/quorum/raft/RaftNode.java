@@ -36,14 +36,14 @@ import org.apache.ratis.util.ProtoUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The running Ratis server of this node, in our words: the only class that asks and stops it. */
+/** Wraps this node's running Ratis server: submissions, status, leadership changes and shutdown. */
 final class RaftNode {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
     private static final long SNAPSHOT_TIMEOUT_MS = 60_000;
     private static final Duration RESIGN_TIMEOUT = Duration.ofSeconds(1);
 
-    /** A node that has applied up to this many entries less than are committed counts as caught up. */
+    /** The node counts as caught up while at most this many committed entries are unapplied. */
     private static final long APPLY_LAG_MAX = 1_000;
 
     private final RaftServer server;
@@ -76,7 +76,7 @@ final class RaftNode {
         this.membership = new Membership(server, division, adminClient);
     }
 
-    /** What a start has brought up, and this node closes. */
+    /** The components that startup created; this node closes them. */
     record Parts(
             RaftServer server,
             RaftServer.Division division,
@@ -86,7 +86,7 @@ final class RaftNode {
             DirectoryLock lock,
             ElectionTimeouts timeouts) {}
 
-    /** Hands the command to Raft from the pool: Ratis blocks its caller until the entry is appended. */
+    /** Submits on the pool, because Ratis blocks its caller until the entry is appended. */
     void submit(Submission submission, byte[] command, Duration timeout) {
         submission.expiresBy(runtime.timer()
                 .schedule(
@@ -149,21 +149,21 @@ final class RaftNode {
         return snapshots.isPrepared();
     }
 
-    /** Asks for a snapshot if anything was applied since the last one. */
+    /** Requests a snapshot if any entry was applied since the last one. */
     void requestSnapshotIfNews() {
         if (snapshots.hasNews()) {
             requestSnapshot();
         }
     }
 
-    /** Asks for a snapshot if the log before it takes more of this disk than it would. */
+    /** Requests a snapshot if purging the log would free more space than the snapshot needs. */
     void requestSnapshotIfItSaves(FreeSpace space) {
         if (snapshots.wouldSave(space)) {
             requestSnapshot();
         }
     }
 
-    /** Blocks until the other node leads, or the time is over. */
+    /** Blocks until the target is the leader or the timeout expires. */
     QuorumChange transferLeadership(int toNode, Duration timeout) {
         if (leader().equals(OptionalInt.of(toNode))) {
             return new QuorumChange(Verdict.NOT_NEEDED, "node " + toNode + " is already the leader");
@@ -283,9 +283,7 @@ final class RaftNode {
                         + " ms; the current leader remains, try again");
     }
 
-    /**
-     * As {@link MetadataRaft#standWithout} says: what a leader asks of the one that it hands over to, without a leader.
-     */
+    /** See {@link MetadataRaft#standWithout}. Sends this node the request that a leader sends in a transfer. */
     boolean standWithout(int goneLeader) {
         if (!leader().equals(OptionalInt.of(goneLeader))) {
             return false;
@@ -296,7 +294,7 @@ final class RaftNode {
                     && server.startLeaderElection(handOver(goneLeader, last))
                             .getServerReply()
                             .getSuccess();
-        } catch (IOException | IllegalStateException e) { // the latter from a log that was closed meanwhile
+        } catch (IOException | IllegalStateException e) { // the latter if the log was closed concurrently
             LOG.info("this node cannot start an election now: {}", e.getMessage());
             return false;
         }
@@ -313,14 +311,14 @@ final class RaftNode {
                 .build();
     }
 
-    /** Blocks until the voter has caught up and counts, or was refused. */
+    /** Blocks until the node has caught up and become a voter, or the change fails. */
     QuorumChange addVoter(Voter voter, String internalEndpoint) {
         return leads() ? membership.add(voter, internalEndpoint, adminCalls.getAndIncrement()) : notLeader();
     }
 
     /**
-     * Blocks until the voter no longer counts, or the change was refused. A leader does not remove itself: it would
-     * close before it has answered. It hands over, and whoever leads then is to be asked.
+     * Blocks until the voter is removed or the change fails. A leader that removed itself would close before it could
+     * respond, so it transfers leadership and the caller retries on the new leader.
      */
     QuorumChange removeVoter(int nodeId, Duration timeout) {
         if (!leads()) {
@@ -339,7 +337,7 @@ final class RaftNode {
                 : handedOver;
     }
 
-    /** The voter that answers and has most of the log, this one aside. */
+    /** The responsive voter with the highest match index, other than this one. */
     private OptionalInt successor() {
         List<Integer> answering = membership.answering();
         return status().voters().stream()
@@ -359,8 +357,8 @@ final class RaftNode {
     }
 
     /**
-     * Whether a division that closed by itself did so because this node is no voter any more. It may not have heard how
-     * that was decided; then Ratis closes it in the same way as after an election that the disk has spoiled.
+     * Whether the division closed itself because this node was removed. A node that missed the configuration change is
+     * closed in the same way as one whose election hit a disk error, so a test write tells them apart.
      */
     boolean wasRemoved() {
         return !isVoter() || (machine.wasToldToLeave() && membership.hasOthers() && takesWrites());
@@ -386,7 +384,7 @@ final class RaftNode {
         return membership.includesSelf();
     }
 
-    /** Whether there is anything in the log, or in a snapshot, committed or not. */
+    /** Whether there is a snapshot or any log entry, committed or not. */
     boolean hasLog() {
         return division.getRaftLog().getNextIndex() > 0 || snapshots.latest() != null;
     }
@@ -422,7 +420,7 @@ final class RaftNode {
         return new QuorumStatus(leader(), info.getCurrentTerm(), committed, applied, Members.of(division));
     }
 
-    /** The division's own state: the server says RUNNING also when the division is long closed. */
+    /** The division's state; the server still reports RUNNING after the division has closed. */
     LifeCycle.State lifeCycle() {
         return division.getInfo().getLifeCycleState();
     }
@@ -431,18 +429,18 @@ final class RaftNode {
         leadership.reconcile(this::termLed);
     }
 
-    /** The term may end between two looks, and another node lead in the next. */
+    /** Reads the term twice, because it may change during the leadership check. */
     private long termLed() {
         long term = division.getInfo().getCurrentTerm();
         return leads() && division.getInfo().getCurrentTerm() == term ? term : LeadershipEvents.NONE;
     }
 
-    /** @param leavesSnapshot whether there is space for one, which shortens the next start */
+    /** @param leavesSnapshot whether there is space for a final snapshot, which shortens the next start */
     void close(boolean leavesSnapshot) {
         machine.release();
         try (lock) {
             server.close();
-            // Anything else means that another thread closes it, or that it did not wait: entries may still be applied.
+            // In any other state the close has not finished, and entries may still be applied.
             if (leavesSnapshot
                     && lifeCycle() == LifeCycle.State.CLOSED
                     && !Thread.currentThread().isInterrupted()) {

@@ -18,24 +18,22 @@ import org.apache.ratis.util.TimeDuration;
 /** Every Ratis setting that we depend on, with the reason; what is not listed keeps its default on purpose. */
 final class RaftSettings {
 
-    /** Above this a leader cannot send an entry and steps down. Never lower it later: it also bounds log loading. */
+    /** A leader that cannot send a larger entry steps down. Never lower it: it also limits entries read from disk. */
     static final int APPENDER_BYTES_MAX = 4 << 20;
 
-    /** A new voter that answers nothing for so long is given up. It may have to load a snapshot before it counts. */
+    /** Adding a voter fails if it is silent for this long. It may first have to load a snapshot. */
     static final int STAGING_SECONDS = 60;
 
     static final int SNAPSHOTS_KEPT = 3;
 
     private RaftSettings() {}
 
-    /** The longest sleep of a follower before it looks whether a leader was heard, milliseconds. */
+    /** The configured upper bound of the election timeout. */
     static int electionTimeoutMsMax(RaftProperties properties) {
         return Rpc.timeoutMax(properties).toIntExact(TimeUnit.MILLISECONDS);
     }
 
-    /**
-     * @param sparing keep no more log than safety needs; Ratis reads that once, so a node that runs cannot change it
-     */
+    /** @param sparing retain no log for lagging followers, to save space; Ratis reads this only at startup */
     static RaftProperties of(RaftConfig config, boolean sparing) {
         RaftProperties properties = new RaftProperties();
         storage(properties, config);
@@ -49,7 +47,7 @@ final class RaftSettings {
     private static void storage(RaftProperties properties, RaftConfig config) {
         File directory = config.raftDirectory().toFile();
         RaftServerConfigKeys.setStorageDir(properties, List.of(directory));
-        // The default lies in /tmp. We never remove groups, but a default must not write there either.
+        // The default is in /tmp. Groups are never removed, but Ratis must not write there.
         RaftServerConfigKeys.setRemovedGroupsDir(properties, new File(directory, "removed-groups"));
     }
 
@@ -58,24 +56,22 @@ final class RaftSettings {
         Log.setLogMetadataEnabled(properties, false);
         // The default waits 1 ms between two appends to the same follower.
         Log.Appender.setWaitTimeMin(properties, TimeDuration.valueOf(0, TimeUnit.MILLISECONDS));
-        // A follower that comes back hears its leader within 100 ms or, after a long absence, 1 s. By default it waits
-        // up
-        // to 5 s, stands for election meanwhile, and the majority that it may belong to waits with it.
+        // A returning follower hears from the leader within 100 ms, or 1 s after a long outage. With the default of up
+        // to 5 s it would start elections, and any majority that needs it would stall.
         Log.Appender.setRetryPolicy(properties, "1ms,10, 100ms,100, 1s,1000");
         Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(APPENDER_BYTES_MAX));
-        // A node of 1 GiB heap shares it with a broker: at most 64 MB of log in memory.
+        // Cache at most 64 MB of log, since a 1 GiB heap may be shared with a broker.
         Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("16MB"));
         Log.setSegmentCacheNumMax(properties, 2);
         Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("64MB"));
-        // Without this, one stopped follower keeps everybody's log for ever; it catches up by snapshot instead.
+        // Otherwise a stopped follower prevents purging forever; it catches up from a snapshot instead.
         Log.setPurgeUptoSnapshotIndex(properties, true);
         Log.setPurgePreservationLogNum(properties, preservedEntries);
-        // We purge after a snapshot only, so there is nothing to batch; the default leaves 1,024 entries of up to 1
-        // MiB.
+        // Purge after every snapshot; the default gap retains 1,024 entries of up to 1 MiB each.
         Log.setPurgeGap(properties, 1);
-        // A damaged log must refuse to start: the other policy drops committed entries anywhere.
+        // A corrupt log must prevent startup: the other policy silently drops committed entries.
         Log.setCorruptionPolicy(properties, Log.CorruptionPolicy.EXCEPTION);
-        // An acknowledgement means synced: neither of these may ever be true.
+        // An acknowledgement must imply an fsync, so never enable either of these.
         Log.setUnsafeFlushEnabled(properties, false);
         Log.setAsyncFlushEnabled(properties, false);
         // Ratis's append queue acknowledges, without writing it, a request that starts at the same index as a queued
@@ -84,24 +80,25 @@ final class RaftSettings {
         Snapshot.setRetentionFileNum(properties, SNAPSHOTS_KEPT);
         Snapshot.setAutoTriggerEnabled(properties, true);
         Snapshot.setAutoTriggerThreshold(properties, 100_000);
-        // Ratis would ask for it on the apply thread, which only publishes what is written; see Snapshots.leave.
+        // Ratis would call takeSnapshot, which only publishes an already written file; Snapshots takes the final one.
         Snapshot.setTriggerWhenStopEnabled(properties, false);
     }
 
     private static void elections(RaftProperties properties, RaftTuning.ElectionTiming timing, int voters) {
         Rpc.setTimeoutMin(properties, millis(timing.timeoutMsMin()));
         Rpc.setTimeoutMax(properties, millis(timing.timeoutMsMax()));
-        // A cluster that starts has no leader to disturb: elect soon. Not at once: asking a voter that does not listen
-        // yet costs gRPC's wait of a second before it connects again. A voter that is alone has nobody to wait for.
+        // A starting cluster has no leader to disrupt, so elect early. Not immediately, though: connecting to a voter
+        // that is not listening yet costs gRPC's one-second reconnect backoff. A sole voter need not wait.
         Rpc.setFirstElectionTimeoutMin(properties, millis(voters == 1 ? 10 : Math.min(300, timing.timeoutMsMin())));
         Rpc.setFirstElectionTimeoutMax(properties, millis(voters == 1 ? 20 : Math.min(800, timing.timeoutMsMax())));
-        // A leader that lost its majority resigns and stands for no election for so long. Others get the first chance,
-        // but not many: where they lack its newest entry none of them can win, and all wait for it. It is also the
-        // pause of the JVM after which a leader resigns; by then others stand anyway.
+        // A leader that lost its majority steps down and starts no election for this long. Keep it short: if the others
+        // lack its last entry, none of them can win. A leader also steps down after a JVM pause this long, by when the
+        // others have started an election anyway.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, millis(timing.timeoutMsMax()));
         // The default gives a new voter three election timeouts.
         RaftServerConfigKeys.setStagingTimeout(properties, TimeDuration.valueOf(STAGING_SECONDS, TimeUnit.SECONDS));
-        // Beyond this pause of the JVM Ratis closes the group for good; a suspended laptop is not a reason to.
+        // After a JVM pause this long, Ratis closes the group permanently. The default is too short for a suspended
+        // laptop.
         RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(10, TimeUnit.MINUTES));
     }
 

@@ -12,10 +12,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.util.ExitUtils;
 
-/**
- * Brings a node up in the one safe order: lock, preflight, clearance, storage, the mark that it may vote, then the
- * port.
- */
+/** Starts a node in the only safe order: lock, preflight, clearance, open storage, mark it formatted, bind the port. */
 final class RaftStart {
 
     private final RaftConfig config;
@@ -33,7 +30,7 @@ final class RaftStart {
     }
 
     /**
-     * Starts the node, or leaves nothing behind.
+     * Starts the node, or releases everything on failure.
      *
      * @throws StorageRefusedException when starting would endanger the cluster
      */
@@ -102,7 +99,7 @@ final class RaftStart {
         }
     }
 
-    /** Ratis wraps what happened in many layers, and reports a taken port as a request to exit. */
+    /** Unwraps Ratis's nested exceptions; it reports a port in use as an ExitException. */
     private IOException failure(Exception e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof ExitUtils.ExitException || cause instanceof BindException) {

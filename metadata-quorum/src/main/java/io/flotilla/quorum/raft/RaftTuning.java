@@ -1,9 +1,9 @@
 package io.flotilla.quorum.raft;
 
 /**
- * The few numbers of the Raft group that an operator or a test may turn; all others are fixed in the settings.
+ * The tunable Raft settings; all others are fixed in {@link RaftSettings}.
  *
- * @param freeBytesMin with fewer bytes free in the metadata directory, log is saved where possible; 0 never does
+ * @param freeBytesMin below this much free space, the log is purged early; 0 disables that
  */
 public record RaftTuning(ElectionTiming election, SnapshotPolicy snapshots, long freeBytesMin) {
 
@@ -20,13 +20,12 @@ public record RaftTuning(ElectionTiming election, SnapshotPolicy snapshots, long
         this(election, snapshots, FREE_BYTES_MIN);
     }
 
-    /** What the availability goals ask for. */
     public static RaftTuning defaults() {
         return new RaftTuning(ElectionTiming.defaults(), SnapshotPolicy.defaults());
     }
 
     /**
-     * A follower that hears no leader for a time drawn from this range stands for election.
+     * A follower starts an election after a random time in this range without hearing from the leader.
      *
      * @param timeoutMsMin lower bound in milliseconds; heartbeats go out about every half of it
      * @param timeoutMsMax upper bound in milliseconds, above the lower one
@@ -40,19 +39,19 @@ public record RaftTuning(ElectionTiming election, SnapshotPolicy snapshots, long
             }
         }
 
-        /** Fails over in about a second, and rides out pauses of a well-sized heap. */
+        /** Fails over in about a second, and tolerates the GC pauses of a well-sized heap. */
         public static ElectionTiming defaults() {
             return new ElectionTiming(500, 1000);
         }
     }
 
     /**
-     * When a snapshot is taken, and how much log stays behind it for followers that are a little late.
+     * When to take a snapshot, and how much log to retain for lagging followers.
      *
-     * @param firstAfterEntries the very first snapshot comes after this many entries: a restart then knows that much is
-     *     committed without asking anyone
+     * @param firstAfterEntries the first snapshot is due after this many entries, so that a restart knows that they are
+     *     committed without contacting a leader
      * @param logBytes a snapshot is due after this many bytes of commands
-     * @param intervalMs a snapshot is due after this many milliseconds in which something was applied
+     * @param intervalMs a snapshot is due after this long, if any entry was applied
      * @param preservedEntries entries below the snapshot that are not purged
      */
     public record SnapshotPolicy(int firstAfterEntries, long logBytes, long intervalMs, long preservedEntries) {
@@ -65,7 +64,7 @@ public record RaftTuning(ElectionTiming election, SnapshotPolicy snapshots, long
             }
         }
 
-        /** Replay after a restart stays below a second, and a follower may be away for 20,000 entries. */
+        /** Keeps replay after a restart below a second, and lets a follower lag by 20,000 entries. */
         public static SnapshotPolicy defaults() {
             return new SnapshotPolicy(256, 16L << 20, 600_000, 20_000);
         }

@@ -2,14 +2,14 @@ package io.flotilla.quorum.raft;
 
 import org.apache.ratis.util.ExitUtils;
 
-/** Takes the process back from Ratis, which would otherwise end it by itself. */
+/** Prevents Ratis from exiting the JVM. */
 final class RatisProcess {
 
     private RatisProcess() {}
 
     /**
-     * Ratis calls System.exit where it cannot bind, and installs a default handler that ends the process on any
-     * uncaught exception of any thread. Both are switched off; the handler of before stays.
+     * Ratis calls System.exit when it cannot bind, and installs a default handler that exits on any uncaught exception.
+     * This disables both and restores the previous handler.
      */
     static synchronized void tame() {
         Thread.UncaughtExceptionHandler ours = Thread.getDefaultUncaughtExceptionHandler();

@@ -9,11 +9,11 @@ import java.util.Properties;
 import java.util.UUID;
 
 /**
- * The file {@code recovery.properties}: a recovery from a lost majority has begun here, and whatever interrupts it, it
- * ends as it was meant to. A node does not start beside it.
+ * The file {@code recovery.properties}, which lets an interrupted recovery from a lost majority be completed. A node
+ * does not start while it exists.
  *
- * @param quorumId the quorum that the survivor becomes the only voter of
- * @param backup name of the folder that the storage of before moves to
+ * @param quorumId the id of the new quorum
+ * @param backup name of the directory that receives the old storage
  */
 record RecoveryMark(UUID quorumId, String backup) {
 

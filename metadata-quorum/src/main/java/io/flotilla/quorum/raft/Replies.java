@@ -12,14 +12,14 @@ import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.util.JavaUtils;
 import org.jspecify.annotations.Nullable;
 
-/** Reads Ratis's answers to a submission, as far as they settle anything. */
+/** Maps Ratis's error replies to submission outcomes. */
 final class Replies {
 
     private Replies() {}
 
     /**
-     * An answer settles a submission only where it never reached the log. Where it did, the log itself settles it: a
-     * success is already known from apply, and a failure is ambiguous.
+     * A reply completes a submission only if it was never appended. Otherwise the log decides the outcome: apply
+     * reports a success, and an error reply is ambiguous.
      */
     static void settleIfNotAppended(
             Submission submission, @Nullable RaftClientReply reply, @Nullable Throwable failure) {

@@ -19,9 +19,7 @@ import org.apache.ratis.util.MD5FileUtil;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The durable steps of a snapshot file: written and synced under a temporary name, renamed, then its digest beside it.
- */
+/** Writes a snapshot file durably: write and fsync under a temporary name, rename, then write the digest file. */
 final class SnapshotFiles {
 
     static final String WAY_OUT =
@@ -39,7 +37,7 @@ final class SnapshotFiles {
         return file.resolveSibling(file.getFileName() + TEMPORARY);
     }
 
-    /** Writes and syncs the state; the digest is of the bytes as written. */
+    /** Writes and fsyncs the state, and returns the digest of the bytes written. */
     static MD5Hash write(Path file, CapturedState state) throws IOException {
         MessageDigest md5 = newMd5();
         try (FileChannel channel = FileChannel.open(
@@ -53,7 +51,7 @@ final class SnapshotFiles {
         return MD5Hash.newInstance(md5.digest());
     }
 
-    /** The digest comes last: a file without one was not finished and does not count. */
+    /** The digest is written last: a snapshot without one is incomplete and is ignored. */
     static void publish(Path temporary, Path file, MD5Hash digest) throws IOException {
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         MD5FileUtil.saveMD5File(file.toFile(), digest);
@@ -78,7 +76,7 @@ final class SnapshotFiles {
 
     private static MessageDigest newMd5() {
         try {
-            return MessageDigest.getInstance("MD5"); // Ratis's format: it guards against decay, not against people
+            return MessageDigest.getInstance("MD5"); // required by Ratis's format; detects corruption only
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("Every Java platform has MD5", e);
         }

@@ -26,14 +26,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Snapshots in two steps: written in the pool from an immutable capture, then published on the apply thread, which only
- * renames.
+ * Takes snapshots in two steps: the pool writes an immutable capture, then the apply thread publishes it by renaming.
  */
 final class Snapshots {
 
     private static final Logger LOG = LoggerFactory.getLogger(Snapshots.class);
 
-    /** What Ratis does after each snapshot that it asks for. */
+    /** The policy that Ratis applies to the snapshots that it triggers. */
     private static final SnapshotRetentionPolicy RETENTION = new SnapshotRetentionPolicy() {
         @Override
         public int getNumSnapshotsRetained() {
@@ -47,7 +46,7 @@ final class Snapshots {
     private final AtomicBoolean preparing = new AtomicBoolean();
     private final AtomicReference<@Nullable Prepared> prepared = new AtomicReference<>();
 
-    /** Asks Raft to call back for publication. */
+    /** Asks Ratis to call takeSnapshot, which publishes the file. */
     private volatile Runnable publicationRequest = () -> {};
 
     private final AtomicLong entriesSince = new AtomicLong();
@@ -115,19 +114,19 @@ final class Snapshots {
         return prepared.get() != null;
     }
 
-    /** Whether a snapshot by time has anything to record. */
+    /** Whether any entry was applied since the last snapshot. */
     boolean hasNews() {
         return entriesSince.get() > 0;
     }
 
-    /** Whether one now would give this disk more room than it takes. */
+    /** Whether a snapshot now would free more space than it needs. */
     boolean wouldSave(FreeSpace space) {
         SingleFileSnapshotInfo newest = storage.getLatestSnapshot();
         return space.isSavedBy(
                 bytesSince.get(), newest == null ? 0 : newest.getFile().getFileSize());
     }
 
-    /** Starts writing, unless that is under way; the capture must belong to {@code at}. */
+    /** Starts writing a snapshot unless one is in progress. The state must have been captured at {@code at}. */
     void prepare(CapturedState state, TermIndex at) {
         if (at.getIndex() < 0 || !preparing.compareAndSet(false, true)) {
             return;
@@ -145,8 +144,8 @@ final class Snapshots {
     }
 
     /**
-     * Writes and publishes what a node that has stopped knows: the next start would else apply all of it again, which
-     * for ten thousand partitions takes seconds. The capture must belong to {@code at}.
+     * Writes and publishes a snapshot at shutdown, so that the next start need not replay the log, which takes seconds
+     * for 10,000 partitions. The state must have been captured at {@code at}.
      */
     void leave(CapturedState state, TermIndex at) throws IOException {
         if (hasNews() && at.getIndex() >= 0 && preparing.compareAndSet(false, true) && write(state, at)) {
@@ -155,7 +154,7 @@ final class Snapshots {
         }
     }
 
-    /** False when that failed, of which nothing is left then. */
+    /** On failure, deletes the partial file and returns false. */
     private boolean write(CapturedState state, TermIndex at) {
         Path file = SnapshotFiles.temporary(
                 storage.getSnapshotFile(at.getTerm(), at.getIndex()).toPath());
@@ -170,7 +169,7 @@ final class Snapshots {
         return true;
     }
 
-    /** Gives the prepared snapshot its name, unless a newer one has arrived meanwhile; null when there is none. */
+    /** Renames the prepared snapshot into place. Returns null if there is none, or a newer one was installed. */
     @Nullable
     TermIndex publish() throws IOException {
         Prepared ready = prepared.getAndSet(null);

@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 
 /**
- * Decides, before Ratis touches the disk, whether this node may start with the storage it finds. Ratis alone would
- * format a lost disk in silence and come back as a voter without memory, able to vote twice in one term.
+ * Checks, before Ratis opens the storage, that this node can safely start with it. Ratis would silently format an
+ * emptied disk, and the node could then vote twice in one term.
  */
 final class StoragePreflight {
 
@@ -22,13 +22,13 @@ final class StoragePreflight {
         this.config = config;
     }
 
-    /** The configuration for this storage: a node that has voted stays in the quorum in which it did. */
+    /** The configuration, with the quorum id from the storage if that is formatted. */
     RaftConfig config() {
         return config;
     }
 
     /**
-     * Checks identity and storage, repairs what is safe to repair, and says how Ratis is to open the storage.
+     * Checks identity and storage, makes the safe repairs, and returns how Ratis should open the storage.
      *
      * @throws StorageRefusedException when starting would endanger the cluster
      */
@@ -49,7 +49,7 @@ final class StoragePreflight {
         MetaProperties meta = found.get();
         refuseForeignIdentity(meta.identity());
         if (!meta.formatted()) {
-            // Claimed, but the node never got as far as being able to vote: nothing here can be missed.
+            // The first start was interrupted before the node could vote, so the storage holds nothing of value.
             MetaProperties.fresh(config.self()).write(config.identityFile());
             deleteRecursively(config.groupDirectory());
             return StartupOption.FORMAT;

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies the Raft files before Ratis opens them, and sets corrupt ones aside if the rest hold the same information. A
- * voter must not forget a vote or an acknowledged entry, so anything else is refused before a file is moved.
+ * Verifies the Raft files before Ratis opens them, and quarantines corrupt ones if the rest hold the same information.
+ * A voter must not forget a vote or an acknowledged entry, so in any other case startup fails before a file is moved.
  */
 final class StorageRepair {
     private static final Logger LOG = LoggerFactory.getLogger(StorageRepair.class);

@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshot and the log of a node that does not run, read to their very end: which of the last entries were
- * committed nobody can tell who has only one of the logs, and one that was must not be dropped.
+ * Reads the snapshot and the whole log of a stopped node. A single log does not show which of its last entries were
+ * committed, so all of them are kept.
  */
 final class StoredLog {
 
@@ -44,14 +44,14 @@ final class StoredLog {
 
     private final ReplicatedCore core;
 
-    /** Where the log ends. */
+    /** Term and index of the last entry. */
     private long term = NONE;
 
     private long index = NONE;
     private long votedTerm;
     private @Nullable LogEntryProto configuration;
 
-    /** What to do where this copy cannot be read; it may be the last one. */
+    /** Advice for an unreadable directory, which may be the last copy. */
     static final String KEEP = "Back up the whole directory, leave it unchanged, and try another surviving voter.";
 
     private StoredLog(ReplicatedCore core) {
@@ -61,7 +61,7 @@ final class StoredLog {
     /**
      * Reads everything into the core.
      *
-     * @throws StorageRefusedException when something is damaged or missing in the middle
+     * @throws StorageRefusedException if a file is corrupt or the log has a gap
      */
     static StoredLog replay(Path group, ReplicatedCore core) throws IOException {
         StoredLog log = new StoredLog(core);
@@ -75,7 +75,7 @@ final class StoredLog {
         return log;
     }
 
-    /** Oldest first. Empty ones are left alone: Ratis would delete them where it looks at their names. */
+    /** Oldest first. Skips empty files, which Ratis would delete when it parses their names. */
     private static List<Path> segments(Path current) throws IOException {
         return allSegments(current).stream()
                 .filter(file -> file.toFile().length() > 0)
@@ -92,10 +92,10 @@ final class StoredLog {
     }
 
     /**
-     * Deletes a log that ends before the newest snapshot does: a leader applies what two others have synced and it has
-     * not, and may lose that with its power. Ratis neither appends to such a log nor leads with it, and needs none.
+     * Deletes a log that ends before the newest snapshot. A leader can apply entries that only its followers have
+     * fsynced, and then lose them in a power failure. Ratis cannot append to such a log or lead with it.
      *
-     * @param open records in the segment that is being written
+     * @param open the number of records in the open segment
      */
     static void dropBehindSnapshot(Path group, int open) throws IOException {
         Path current = group.resolve("current");
@@ -108,7 +108,7 @@ final class StoredLog {
             return;
         }
         LOG.warn("Deleting the obsolete Raft log in {}, which ends before {}", current, newest.file());
-        for (Path segment : segments) { // the oldest first, so that no stop leaves a gap behind the snapshot
+        for (Path segment : segments) { // oldest first, so that a crash leaves no gap
             Files.delete(segment);
         }
         DurableFiles.syncDirectory(current);
@@ -165,7 +165,7 @@ final class StoredLog {
         }
     }
 
-    /** The newest snapshot that was finished. */
+    /** The newest complete snapshot. */
     private static Optional<Snapshot> newestSnapshot(Path group) throws IOException {
         return snapshots(group).stream().filter(Snapshot::isFinished).max(Comparator.comparingLong(Snapshot::index));
     }
@@ -201,7 +201,7 @@ final class StoredLog {
         index = newest.get().index();
     }
 
-    /** Reads a copy, from which a torn tail is cut: the original stays as it is. */
+    /** Reads a copy, so that truncating a torn tail does not modify the original. */
     private void readSegment(Path original) throws IOException {
         Path folder = Files.createTempDirectory("flotilla-recover");
         try {
@@ -265,14 +265,14 @@ final class StoredLog {
         return index;
     }
 
-    /** No node has voted in a later term, as far as this one knows. */
+    /** The highest term that this node has seen. */
     long termMax() {
         return Math.max(term, votedTerm);
     }
 
     /**
-     * The voters as of the last configuration, committed or not, in the order of their ids; amid a change those of
-     * before and after it, because both majorities decide.
+     * The voters of the last configuration, committed or not, sorted by id. During a joint configuration, both the old
+     * and the new voters.
      */
     List<RaftPeerProto> voters() {
         LogEntryProto last = configuration;

@@ -11,15 +11,15 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 
 /**
- * One command on its way into the log. Whether it reached the log is decided exactly once, by a race between Raft's
- * append and everything that gives up before; that makes "certainly not applied" a fact and not a guess.
+ * One pending command. An atomic transition decides whether Raft appends it or it is abandoned first, so a "not
+ * applied" outcome is always certain.
  */
 final class Submission {
 
     private enum Stage {
-        /** Not in the log, and may get there. */
+        /** Not appended yet. */
         WAITING,
-        /** In the leader's log: only the log's own progress tells what becomes of it. */
+        /** Appended to the leader's log; only applying the log reveals the outcome. */
         APPENDED,
         /** Will never be in the log. */
         ABANDONED
@@ -50,7 +50,7 @@ final class Submission {
         return outcome;
     }
 
-    /** The timer that gives up on this submission; cancelled once there is an outcome. */
+    /** Sets the timeout task, which is cancelled once there is an outcome. */
     void expiresBy(Future<?> timer) {
         expiry = timer;
         if (settled.get()) {
@@ -58,7 +58,7 @@ final class Submission {
         }
     }
 
-    /** Raft is about to append the command in {@code term}; false when somebody has given up on it before. */
+    /** Called before Raft appends the command in {@code term}. Returns false if it was abandoned. */
     boolean beginAppend(long term) {
         appendedTerm = term;
         return stage.compareAndSet(Stage.WAITING, Stage.APPENDED);
@@ -73,7 +73,7 @@ final class Submission {
         return stage.get() == Stage.APPENDED && appendedTerm < term;
     }
 
-    /** Refuses the command if it has not reached the log; says whether it had not. */
+    /** Rejects the command and returns true, unless it was already appended or abandoned. */
     boolean refuse(Reason reason, OptionalInt leader, String detail) {
         if (!stage.compareAndSet(Stage.WAITING, Stage.ABANDONED)) {
             return false;
@@ -82,14 +82,14 @@ final class Submission {
         return true;
     }
 
-    /** Gives up: refused if it has not reached the log, unknown otherwise. */
+    /** Completes with Refused if the command was not appended, and otherwise with Unknown. */
     void giveUp(Reason reason, String detail) {
         if (!refuse(reason, OptionalInt.empty(), detail)) {
             settle(new SubmitOutcome.Unknown(detail));
         }
     }
 
-    /** The first outcome wins. Delivered in the pool: callers must never run on the apply thread. */
+    /** The first outcome wins. It is delivered on the pool, so that callbacks never run on the apply thread. */
     void settle(SubmitOutcome result) {
         if (!settled.compareAndSet(false, true)) {
             return;

@@ -12,12 +12,12 @@ import org.apache.ratis.protocol.ClientId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of this process that have no outcome yet.
+ * The pending commands of this process.
  *
- * <p>Raft answers NotLeader also for a command that is already in its log and may still be committed by the next
- * leader. So that answer settles nothing here: this node's own log does. Either the entry is applied, and the reply is
- * at hand; or an entry of a later term is applied first, and then the command is certainly lost, because terms never
- * decrease along the log. No repetition is needed, and the retry cache (which forgets) is not relied on.
+ * <p>Ratis also returns NotLeader for a command that is in its log and that the next leader may still commit, so the
+ * outcome is taken from the local log instead. Either the entry is applied, or an entry of a later term is applied
+ * first; then the command is lost, because terms never decrease along the log. This needs neither retries nor Ratis's
+ * retry cache, whose entries expire.
  */
 final class Submissions {
 
@@ -47,13 +47,13 @@ final class Submissions {
         return submission;
     }
 
-    /** The submission behind a request, or null where it is not (or no longer) ours. */
+    /** Returns null if the request is not from this process or is no longer pending. */
     @Nullable
     Submission find(ClientId client, long callId) {
         return clientId.equals(client) ? pending.get(callId) : null;
     }
 
-    /** An entry of this term is being applied: what was appended in an earlier term and is still open is lost. */
+    /** Called when an entry of this term is applied: pending commands appended in earlier terms are lost. */
     void termReached(long term) {
         if (term <= termApplied) {
             return;
@@ -69,7 +69,7 @@ final class Submissions {
         }
     }
 
-    /** A snapshot of another node replaced the state: what it contains can no longer be told apart. */
+    /** Called when the leader's snapshot is installed, which may or may not include the pending commands. */
     void historySkippedTo(long term) {
         termApplied = term;
         for (Submission submission : List.copyOf(pending.values())) {
@@ -80,13 +80,13 @@ final class Submissions {
         }
     }
 
-    /** Settles everything that is open and refuses what comes later. */
+    /** Completes all pending commands and rejects later ones. */
     void close(String why) {
         closed.set(true);
         giveUpAll(Reason.CLOSED, why);
     }
 
-    /** Settles everything that is open: as refused if it has not reached the log, otherwise as unknown. */
+    /** Completes all pending commands: with Refused if they were not appended, and otherwise with Unknown. */
     void giveUpAll(Reason reason, String why) {
         for (Submission submission : List.copyOf(pending.values())) {
             submission.giveUp(reason, why);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks after what Ratis leaves unattended; runs on the lent timer and never blocks it. */
+/** Periodic checks and maintenance that Ratis does not do itself. Runs on the runtime's timer and never blocks it. */
 final class Watchdog implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
@@ -28,7 +28,7 @@ final class Watchdog implements AutoCloseable {
     private static final int DEAD_CHECKS_MAX = 2;
     private static final Duration NO_OP_TIMEOUT = Duration.ofSeconds(5);
 
-    /** While space is short, a snapshot is thought of after so many checks. */
+    /** While space is low, an early snapshot is considered once in this many checks. */
     private static final int SAVING_CHECKS = 20;
 
     /** Silent voters are probed once in so many checks. */
@@ -47,7 +47,7 @@ final class Watchdog implements AutoCloseable {
     /** Followers that missed two heartbeats in a row, and perhaps restarted meanwhile. Timer only. */
     private final Set<Integer> away = new HashSet<>();
 
-    /** Whether this node was a voter in this run. Timer only. */
+    /** Whether this node has been a voter since it started. Timer only. */
     private boolean voted;
 
     /** Checks since the division died. Timer only. */
@@ -108,7 +108,7 @@ final class Watchdog implements AutoCloseable {
         LifeCycle.State state = node.lifeCycle();
         if (!state.isClosingOrClosed() && state != LifeCycle.State.EXCEPTION) {
             voted |= node.isVoter();
-        } else if (deadChecks++ >= DEAD_CHECKS_MAX) { // Ratis tells why only after it has closed
+        } else if (deadChecks++ >= DEAD_CHECKS_MAX) { // Ratis reports the reason only after closing
             close();
             if (voted && node.wasRemoved()) {
                 runtime.fatal().removed(REMOVED);
@@ -119,8 +119,8 @@ final class Watchdog implements AutoCloseable {
     }
 
     /**
-     * A follower that comes back without its log answers heartbeats in a way that an idle leader never acts on: it
-     * believes in the position that it remembers. An entry of any kind makes it look.
+     * An idle leader keeps its old match index for a follower that returns without its log. Appending a no-op makes it
+     * detect the mismatch.
      */
     private void wakeReturnedFollowers() {
         if (!node.leads()) {
@@ -161,7 +161,7 @@ final class Watchdog implements AutoCloseable {
             return;
         }
         if (shortChecks++ % SAVING_CHECKS == 0) {
-            requestSnapshot(() -> node.requestSnapshotIfItSaves(space)); // after it, Ratis deletes the log before it
+            requestSnapshot(() -> node.requestSnapshotIfItSaves(space)); // Ratis then purges the log
         }
     }
 

@@ -1,9 +1,8 @@
 /**
- * One Raft group on Apache Ratis that replicates a {@link io.flotilla.quorum.log.ReplicatedCore}; the only importer of
- * Ratis.
+ * One Raft group on Apache Ratis that replicates a {@link io.flotilla.quorum.log.ReplicatedCore}. Only this package and
+ * its subpackages import Ratis.
  *
- * <p>Must not know topics, brokers or any command: it carries bytes. It creates no threads of its own beside those of
- * Ratis; pools and timers are lent by the process.
+ * <p>Must not know topics, brokers or commands: it carries bytes. The process provides its pools and timers.
  */
 @NullMarked
 package io.flotilla.quorum.raft;

@@ -31,11 +31,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of the controller that only the quorum's leader has: broker sessions, probes, and what they propose. Begins
- * with each leadership and ends with it; what it proposes carries the term, so that a late proposal is refused.
+ * The leader-only part of the controller: broker sessions, probes and the commands that they trigger. Its state lasts
+ * for one term, and its commands carry the term so that delayed ones are rejected.
  *
- * <p>Any thread may call; the work happens on the loop, which must run one task at a time, in order. The process calls
- * {@link #tick} every 20 ms or so, and closes it before the server that carries the heartbeat streams.
+ * <p>Thread-safe: the work runs on a serial loop. The process calls {@link #tick} about every 20 ms, and closes this
+ * before the server that carries the heartbeat streams.
  */
 public final class ActiveController implements LeadershipListener, DeltaListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ActiveController.class);
@@ -54,10 +54,10 @@ public final class ActiveController implements LeadershipListener, DeltaListener
     private boolean closed;
 
     /**
-     * What it works with.
+     * The controller's dependencies.
      *
      * @param loop runs one task at a time, in order, and never blocks for long
-     * @param ids makes fresh random ids
+     * @param ids generates random ids
      * @param resign starts handing over to another voter; false if there is none
      */
     public record Ports(
@@ -117,13 +117,13 @@ public final class ActiveController implements LeadershipListener, DeltaListener
         onLoop(this::changed);
     }
 
-    /** Of every voter, whether it leads or not. */
+    /** Logged on every voter, not only on the leader. */
     @Override
     public void differs(String difference) {
         LOG.error(difference);
     }
 
-    /** Lets time pass: probes and fencings that are due are made. */
+    /** Runs the probes and fencings that are due. */
     public void tick() {
         onLoop(() -> {
             if (!prepared) {
@@ -138,8 +138,8 @@ public final class ActiveController implements LeadershipListener, DeltaListener
     }
 
     /**
-     * The revision that all brokers in service have applied, as their heartbeats say; Long.MAX_VALUE where none did, as
-     * on a node that is not the active controller. Any thread.
+     * The lowest applied revision in the heartbeats of unfenced brokers. Long.MAX_VALUE if there are none, as on a node
+     * that is not the active controller. Thread-safe.
      */
     public long appliedByAll() {
         return appliedByAll;
@@ -153,7 +153,7 @@ public final class ActiveController implements LeadershipListener, DeltaListener
         brokerAhead = listener;
     }
 
-    /** Ends the heartbeat streams from this side, so that nobody takes their end for a death. */
+    /** Closes the heartbeat streams from this side, so that their end is not mistaken for a broker failure. */
     @Override
     public void close() {
         onLoop(() -> {
@@ -209,7 +209,7 @@ public final class ActiveController implements LeadershipListener, DeltaListener
         });
     }
 
-    /** A failure costs its own event, not those that follow. */
+    /** Catches exceptions, so that a failed event does not stop later ones. */
     private void onLoop(Runnable event) {
         ports.loop().execute(() -> {
             try {
@@ -234,7 +234,7 @@ public final class ActiveController implements LeadershipListener, DeltaListener
         }
     }
 
-    /** A line for each topic: a broker that comes back may lead thousands of partitions in this way. */
+    /** Logs one line per topic, because one broker may win thousands of such elections. */
     private static void reportLosses(List<RiskyElection> elections) {
         Map<RiskyLeader, List<Integer>> partitions = new LinkedHashMap<>();
         for (RiskyElection risky : elections) {

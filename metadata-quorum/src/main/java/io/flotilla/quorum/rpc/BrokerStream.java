@@ -3,14 +3,14 @@ package io.flotilla.quorum.rpc;
 import io.flotilla.proto.internal.v1.HeartbeatRequest;
 import io.flotilla.proto.internal.v1.HeartbeatResponse;
 
-/** A broker's open heartbeat stream: what it last said, and what it was last told. Owned by the controller's loop. */
+/** A broker's open heartbeat stream, with its last request and response. Owned by the controller's loop. */
 final class BrokerStream {
     final HeartbeatCall call;
     HeartbeatRequest last;
     HeartbeatResponse told = HeartbeatResponse.getDefaultInstance();
-    /** Whether what the broker last said is too old to act on: it was fenced since. */
+    /** Whether the broker was fenced after its last request, which must then not be acted on. */
     boolean outdated;
-    /** First revision at which the broker, shutting down, was seen to lead nothing; -1 before. */
+    /** The first revision at which the broker, in controlled shutdown, led no partition; -1 until then. */
     long leadsNothingSince = -1;
 
     BrokerStream(HeartbeatCall call, HeartbeatRequest first) {

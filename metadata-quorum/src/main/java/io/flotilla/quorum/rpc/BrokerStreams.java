@@ -27,13 +27,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The brokers' open heartbeat streams: what each broker wants, compared with what the committed metadata says, gives
- * the next command for it and the answer to it. An answer goes out on each heartbeat, and unasked when it changes, so
- * that nobody waits for an interval to pass. Owned by the active controller's loop.
+ * The brokers' open heartbeat streams. Compares each broker's requested state with the committed metadata to derive the
+ * next command and the response. A response is sent for each heartbeat, and pushed as soon as it changes. Owned by the
+ * active controller's loop.
  */
 final class BrokerStreams {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerStreams.class);
-    /** In one command, which must not grow with a disk; the rest follows once it is committed. */
+    /** Bounds the size of one command; the remaining replicas follow once it is committed. */
     private static final int LOST_AT_ONCE_MAX = 10_000;
 
     private final CommittedMetadata metadata;
@@ -41,14 +41,14 @@ final class BrokerStreams {
     private final BiPredicate<String, Command.Builder> submit;
     private final Map<Integer, BrokerStream> streams = new TreeMap<>();
 
-    /** @param submit sends a command for a purpose, and answers false when one for the same purpose is under way */
+    /** @param submit submits a command; returns false if one with the same purpose is in flight */
     BrokerStreams(CommittedMetadata metadata, BrokerSessions sessions, BiPredicate<String, Command.Builder> submit) {
         this.metadata = metadata;
         this.sessions = sessions;
         this.submit = submit;
     }
 
-    /** A broker with a session sent its state. */
+    /** Handles a heartbeat from a broker with a valid session. */
     void heard(HeartbeatCall call, HeartbeatRequest request) {
         BrokerStream known = streams.get(request.getBrokerId());
         BrokerStream stream = known != null && known.call == call ? known : open(call, request);
@@ -72,7 +72,7 @@ final class BrokerStreams {
         return stream;
     }
 
-    /** Another one's progress may be what a broker that shuts down was waiting for. */
+    /** A controlled shutdown may have been waiting for another broker to apply a revision. */
     private void tellWhoWaits() {
         for (BrokerStream waiting : List.copyOf(streams.values())) {
             if (waiting.last.getWantShutdown()) {
@@ -81,7 +81,9 @@ final class BrokerStreams {
         }
     }
 
-    /** A run that is not the registered one: it must not go on, if it is this node that knows better. */
+    /**
+     * Rejects a heartbeat with an unregistered epoch: as stale, unless this node's metadata is older than the epoch.
+     */
     void answerStranger(HeartbeatCall call, HeartbeatRequest request) {
         MetadataImage image = metadata.image();
         if (request.getBrokerEpoch() > image.revision()) {
@@ -105,11 +107,11 @@ final class BrokerStreams {
                 .build());
     }
 
-    /** The committed metadata moved on: wishes may be fulfilled, or possible. */
+    /** Re-evaluates every stream after a metadata change. */
     void changed() {
         for (BrokerStream stream : List.copyOf(streams.values())) {
             registration(stream).ifPresent(broker -> {
-                // A wish from before a fencing would undo it at once; it takes a sign of life.
+                // Acting on a request from before the fencing would undo it, so wait for a new heartbeat.
                 stream.outdated |= broker.fenced() && !stream.told.getFenced();
                 if (!stream.outdated) {
                     advance(stream, broker);
@@ -127,7 +129,7 @@ final class BrokerStreams {
         return reports;
     }
 
-    /** Forgets a stream; empty when it was replaced before, or never heard. */
+    /** Removes a stream. Returns empty if it was already replaced or never sent a heartbeat. */
     Optional<BrokerStream> closed(HeartbeatCall call) {
         Optional<BrokerStream> stream =
                 streams.values().stream().filter(open -> open.call == call).findFirst();
@@ -148,7 +150,7 @@ final class BrokerStreams {
                 .filter(broker -> broker.epoch() == stream.brokerEpoch());
     }
 
-    /** Proposes the next step towards what the broker wants. */
+    /** Submits the next command toward the broker's requested state. */
     private void advance(BrokerStream stream, BrokerRegistration broker) {
         HeartbeatRequest state = stream.last;
         int id = broker.brokerId();
@@ -202,7 +204,7 @@ final class BrokerStreams {
                 && state.getAppliedRevision() >= broker.epoch();
     }
 
-    /** Whether this log is still the one on which the cluster counts there. */
+    /** Whether the report is about the replica's current log, so that the loss is not recorded yet. */
     private boolean isNews(LostReplica replica, int broker) {
         return metadata.image()
                 .topics()

@@ -4,7 +4,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.StatusErrors;
 import java.util.concurrent.CompletionException;
 
-/** What went wrong with a future. */
+/** Unwraps the failure of a future. */
 final class CallFailures {
     private CallFailures() {}
 

@@ -4,13 +4,13 @@ import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.CommandResult;
 import java.util.concurrent.CompletableFuture;
 
-/** The way of commands into the replicated log. Safe for any thread; returns at once. */
+/** Submits commands to the replicated log. Thread-safe and non-blocking. */
 public interface Commands {
     /**
      * Submits a command.
      *
-     * @return the result of a command that was applied and holds; else fails with a
-     *     {@link io.flotilla.model.error.FlotillaException}, whose outcome says whether it may have been applied
+     * @return the result of an accepted command; otherwise fails with a
+     *     {@link io.flotilla.model.error.FlotillaException} whose outcome says whether it may have been applied
      */
     CompletableFuture<CommandResult> submit(Command command);
 }

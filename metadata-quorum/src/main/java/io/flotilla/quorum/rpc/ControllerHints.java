@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
-/** Where the active controller is, for callers who came to the wrong node. Safe for any thread. */
+/** Locates the active controller, to redirect requests that reached another node. Thread-safe. */
 public final class ControllerHints implements ControllerLocator {
     private static final long RETRY_AFTER_MS = 50;
 
@@ -24,9 +24,9 @@ public final class ControllerHints implements ControllerLocator {
     private final IntFunction<Optional<Endpoint>> joined;
 
     /**
-     * @param configured internal listeners of the controllers by node id, as far as the configuration tells; a combined
-     *     node's registration tells too, and wins
-     * @param leader the quorum's leader, where this node knows it
+     * @param configured the controllers' internal listeners from the configuration, by node id; a combined node's
+     *     broker registration takes precedence
+     * @param leader the quorum's leader, if known
      */
     public ControllerHints(
             Map<Integer, Endpoint> configured, Supplier<MetadataImage> image, Supplier<OptionalInt> leader) {
@@ -54,7 +54,7 @@ public final class ControllerHints implements ControllerLocator {
         int id = node.getAsInt();
         Optional<BrokerRegistration> registered = image.get().brokers().broker(id);
         String endpoint = registered
-                .filter(broker -> !broker.fenced()) // else it may be long gone, and the controller elsewhere
+                .filter(broker -> !broker.fenced()) // a fenced broker's endpoint may be stale
                 .flatMap(broker -> broker.listener(BrokerRegistration.INTERNAL_LISTENER))
                 .or(() -> joined.apply(id))
                 .or(() -> Optional.ofNullable(configured.get(id)))
@@ -64,7 +64,7 @@ public final class ControllerHints implements ControllerLocator {
         return Optional.of(new Location(id, endpoint));
     }
 
-    /** The refusal of a node that is not the active controller, with a hint of who is. */
+    /** Returns NOT_CONTROLLER, with the active controller as a hint if it is known. */
     public FlotillaError notController(String why) {
         Optional<Location> active = active();
         FlotillaError error = FlotillaError.notApplied(

@@ -44,8 +44,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What brokers ask of the controller, translated into commands. Safe for any thread, and for a direct executor: nothing
- * blocks. The server that carries it is closed by the process.
+ * Translates the brokers' requests into commands. Thread-safe and non-blocking, so it can run on a direct executor. The
+ * process closes its server.
  */
 public final class ControllerService extends ControllerServiceGrpc.ControllerServiceImplBase {
     private static final Logger LOG = LoggerFactory.getLogger(ControllerService.class);
@@ -57,9 +57,9 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
     private final Origin origin;
 
     /**
-     * Where times and ids of commands come from.
+     * The source of the timestamps and ids in commands.
      *
-     * @param ids makes fresh random ids
+     * @param ids generates random ids
      */
     public record Origin(Clock clock, Supplier<UUID> ids) {}
 

@@ -4,16 +4,16 @@ import io.flotilla.quorum.liveness.LivenessConfig;
 import java.util.Map;
 
 /**
- * What the operator decides about a controller.
+ * The controller's configuration.
  *
- * @param clusterId identity for a new cluster; empty to have one made up
- * @param liveness how patient it is with brokers
+ * @param clusterId the id for a new cluster; empty to generate one
+ * @param liveness the timeouts of broker failure detection
  * @param staticConfigs the cluster-wide keys that its server.properties sets
- * @param balancing how it spreads leaderships
+ * @param balancing the automatic leader rebalance
  */
 public record ControllerSettings(
         String clusterId, LivenessConfig liveness, Map<String, String> staticConfigs, LeaderBalancing balancing) {
-    /** With Kafka's defaults for the balance of leaders. */
+    /** With Kafka's defaults for the leader rebalance. */
     public ControllerSettings(String clusterId, LivenessConfig liveness, Map<String, String> staticConfigs) {
         this(clusterId, liveness, staticConfigs, LeaderBalancing.DEFAULT);
     }

@@ -30,15 +30,15 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * One leadership of this node: the sessions of the brokers, and the commands that they give rise to. Everything in it
- * is soft and dies with the term. Owned by the active controller's loop.
+ * One term of this node as the active controller: the broker sessions and the commands that they trigger. All of it is
+ * soft state, discarded when the term ends. Owned by the active controller's loop.
  */
 final class ControllerTerm {
     private static final Logger LOG = LoggerFactory.getLogger(ControllerTerm.class);
     private static final long NANOS_PER_MS = 1_000_000;
     private static final long RETRY_NANOS = 200 * NANOS_PER_MS;
 
-    /** Ticks come about every 20 ms; after so long the process did not run. */
+    /** Ticks come about every 20 ms; a longer gap than this is a pause of the process. */
     private static final long TICK_NANOS_MAX = 250 * NANOS_PER_MS;
 
     private final ActiveController.Ports ports;
@@ -47,7 +47,7 @@ final class ControllerTerm {
     private final BrokerSessions sessions;
     private final BrokerStreams streams;
     private final ControllerReachability reachability;
-    /** Commands without an outcome yet, by what they are for, so that none is sent twice at a time. */
+    /** The purposes of the commands in flight, so that none is submitted twice concurrently. */
     private final Set<String> underWay = new TreeSet<>();
 
     private long bootstrapAtNanos;
@@ -155,7 +155,7 @@ final class ControllerTerm {
         long sinceNanos = ports.clock().nanos();
         submit("the fencing of " + ids, Command.newBuilder().setFenceBrokers(fence), () -> {
             if (fence.getBrokersList().stream().noneMatch(this::isFenced)) {
-                return; // it has registered anew meanwhile
+                return; // the brokers have registered again
             }
             long leaderless = image().topics().byName().values().stream()
                     .flatMap(topic -> topic.partitions().stream())
@@ -176,7 +176,7 @@ final class ControllerTerm {
                 .isPresent();
     }
 
-    /** Heartbeats that came while this process stood still are not heard yet, and nobody is to blame for that. */
+    /** Extends the sessions after a pause of this process, during which heartbeats were not read. */
     private void forgiveStandstill(long nowNanos) {
         long excess = nowNanos - tickedAtNanos - TICK_NANOS_MAX;
         tickedAtNanos = nowNanos;
@@ -242,7 +242,7 @@ final class ControllerTerm {
                 .filter(known -> known.epoch() == probe.brokerEpoch())
                 .orElse(null);
         if (broker == null) {
-            return; // registered anew meanwhile: its session has started over
+            return; // the broker has registered again and has a new session
         }
         ports.prober()
                 .probe(broker)
@@ -259,19 +259,19 @@ final class ControllerTerm {
                 }));
     }
 
-    /** The committed metadata moved on. */
+    /** Called after each metadata change. */
     void changed() {
         sessions.brokers(image().brokers().all(), ports.clock().nanos());
         reachability.brokers(image().brokers().byId().keySet(), ports.clock().nanos());
         streams.changed();
     }
 
-    /** The revision that all brokers in service have applied, as far as they said; Long.MAX_VALUE before any did. */
+    /** The lowest applied revision that unfenced brokers have reported; Long.MAX_VALUE if none has. */
     long appliedByAll() {
         return sessions.appliedByAll();
     }
 
-    /** Lets every voter compare this revision, which just came into being, with what it has itself. */
+    /** Makes every voter compare its image at this revision with the leader's. */
     void compare(MetadataImage image) {
         submit("the metadata digest comparison at revision " + image.revision(), ImageDigest.comparison(image));
     }
@@ -310,7 +310,7 @@ final class ControllerTerm {
         streams.end(reason);
     }
 
-    /** Sends a command of this term; answers false when one for the same purpose is under way. */
+    /** Submits a command in this term. Returns false if one with the same purpose is in flight. */
     private boolean submit(String purpose, Command.Builder command) {
         return submit(purpose, command, () -> {});
     }
@@ -328,7 +328,7 @@ final class ControllerTerm {
                         onDone.run();
                     } else if (!ended) {
                         FlotillaError error = CallFailures.error(failure);
-                        // Who steps down leaves it to the next controller, which finds out for itself.
+                        // NOT_CONTROLLER is expected in a failover; the next controller repeats the decision.
                         LOG.atLevel(error.code() == ErrorCode.NOT_CONTROLLER ? Level.INFO : Level.WARN)
                                 .log("{} failed: {}", purpose, error);
                     }

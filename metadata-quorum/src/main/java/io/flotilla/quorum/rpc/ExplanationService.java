@@ -15,7 +15,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** Says why partitions are as they are. Safe for any thread, and for a direct executor. */
+/** Explains a partition's state from its decision history. Thread-safe and non-blocking. */
 public final class ExplanationService extends ExplanationServiceGrpc.ExplanationServiceImplBase {
     private final DecisionLog log;
     private final BooleanSupplier leads;

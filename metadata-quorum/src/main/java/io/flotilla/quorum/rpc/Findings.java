@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Why a partition is as it is, in sentences for people. A function of what is known of it. */
+/** Derives a human-readable explanation of a partition's state from its decision history. */
 final class Findings {
     private final MetadataImage image;
     private final List<Entry> entries;
@@ -94,7 +94,7 @@ final class Findings {
                 .orElse("not registered");
     }
 
-    /** Since when the present state has something, and why. */
+    /** Describes since when the predicate has held, and the cause. */
     private String since(Predicate<PartitionState> has) {
         int first = entries.size() - 1;
         while (first > 0 && has.test(entries.get(first - 1).state())) {

@@ -4,14 +4,13 @@ import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.v1.ConfigChange;
 
-/** Tells commands that only make the metadata larger from those that keep the cluster alive or make it smaller. */
+/** Classifies commands by whether they can be rejected while the metadata disk is low on space. */
 final class Growth {
     private Growth() {}
 
     /**
-     * Whether a command can wait until there is room for it. What says who is alive, who leads and who is in sync
-     * cannot (a partition would go down with the disk's space), nor a broker that comes back, nor the ids without which
-     * no producer starts. Without a default on purpose: whoever adds a kind decides.
+     * Whether the command only grows the metadata. Registration, fencing, elections, ISR changes and producer ids are
+     * needed for availability, so they cannot wait. There is no default case, so a new command must be classified.
      */
     static boolean canWait(Command command) {
         return switch (command.getCommandCase()) {
@@ -36,8 +35,8 @@ final class Growth {
     }
 
     /**
-     * A move adds, and can wait with the rest. What an operator needs where disks fill up cannot: to cancel a move, and
-     * to take a config away, such as a throttle.
+     * A new reassignment or config can wait. Cancelling a reassignment or deleting a config, such as a throttle,
+     * cannot: operators need those when disks fill up.
      */
     private static boolean canWait(AdministrativeOperation operation) {
         return switch (operation.getOperationCase()) {

@@ -7,10 +7,7 @@ import io.flotilla.proto.internal.v1.HeartbeatResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-/**
- * A heartbeat stream over gRPC: requests come on gRPC's threads, answers go out on the active controller's loop, which
- * is the only writer.
- */
+/** A gRPC heartbeat stream. Requests arrive on gRPC threads; only the active controller's loop writes responses. */
 final class GrpcHeartbeatCall implements HeartbeatCall, StreamObserver<HeartbeatRequest> {
     private final ServerCallStreamObserver<HeartbeatResponse> answers;
     private final ActiveController active;
@@ -21,7 +18,7 @@ final class GrpcHeartbeatCall implements HeartbeatCall, StreamObserver<Heartbeat
         this.answers = answers;
         this.active = active;
         answers.setOnCancelHandler(() -> {
-            // onError tells; the handler only keeps answers to a cancelled call from throwing.
+            // onError reports the cancellation; setting a handler keeps onNext from throwing.
         });
     }
 

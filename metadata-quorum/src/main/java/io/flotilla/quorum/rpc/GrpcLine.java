@@ -3,11 +3,11 @@ package io.flotilla.quorum.rpc;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 
-/** A channel without calls. */
+/** Reports the connectivity state of an idle gRPC channel. */
 final class GrpcLine implements Line {
     private final ManagedChannel channel;
 
-    /** The line closes the channel. */
+    /** Takes ownership of the channel. */
     GrpcLine(ManagedChannel channel) {
         this.channel = channel;
     }

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Asks nodes over gRPC who they are, each on a connection of its own. Safe for any thread; nothing to close. */
+/** Sends Introduce requests to joining nodes, each on a new connection. Thread-safe; nothing to close. */
 public final class GrpcNewcomers implements QuorumChanges.Newcomers {
     private static final long TIMEOUT_MS = 1_000;
 
@@ -60,7 +60,7 @@ public final class GrpcNewcomers implements QuorumChanges.Newcomers {
         return answer;
     }
 
-    /** No retry finds out more by itself: somebody has to start the node, or to name another endpoint. */
+    /** Not retriable: the operator must start the node or correct the endpoint. */
     private static FlotillaError unheard(Endpoint node, Throwable failure) {
         FlotillaError error = StatusErrors.ofFailure(failure);
         if (error.code() == ErrorCode.INCONSISTENT_CLUSTER_ID) {

@@ -20,16 +20,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes over gRPC, each on a connection of its own: an old one would show what was, and a channel that failed before
- * waits before it tries again. Safe for any thread; nothing to close.
+ * Probes over gRPC, each time on a new channel: an existing one may have stale state or be in reconnect backoff.
+ * Thread-safe; nothing to close.
  */
 public final class GrpcProber implements Prober {
-    /** Long enough for a busy machine; whoever is silent for so long has its session anyway. */
+    /** Long enough for a busy machine; the session timeout covers brokers that do not respond. */
     private static final long TIMEOUT_MS = 1000;
 
     private static final int INCARNATION_LENGTH = 16;
 
-    /** Where nobody listens: tcpmux, which no machine runs any more. */
+    /** A closed port: nothing runs tcpmux any more. */
     private static final Endpoint NOBODY = new Endpoint("127.0.0.1", 1);
 
     private final Function<Endpoint, ManagedChannel> channels;
@@ -45,13 +45,13 @@ public final class GrpcProber implements Prober {
         this.timeoutMs = timeoutMs;
     }
 
-    /** Sees a connection refused: the code for it is loaded only then, which takes long on a busy machine. */
+    /** Provokes a refused connection to load the classes on that path, which is slow on a busy machine. */
     @Override
     public void prepare() {
         ask(NOBODY, new FutureCallback<>() {
             @Override
             public void onSuccess(@Nullable WhoAreYouResponse response) {
-                // Nobody was meant to answer, and nobody minds.
+                // Unexpected but harmless.
             }
 
             @Override

@@ -7,6 +7,6 @@ import io.flotilla.proto.internal.v1.HeartbeatResponse;
 interface HeartbeatCall {
     void answer(HeartbeatResponse response);
 
-    /** Says why, and closes the stream from this side. */
+    /** Sends the error and closes the stream. */
     void refuse(FlotillaError error);
 }

@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** How this controller presents itself to nodes that are about to found or to join a quorum. Safe for any thread. */
+/** Describes this controller to nodes that are about to bootstrap or join a quorum. Thread-safe. */
 public final class Introduction {
     private final Self self;
     private final CommittedMetadata metadata;
@@ -20,7 +20,7 @@ public final class Introduction {
     private final BooleanSupplier hasLog;
 
     /**
-     * Who this controller is.
+     * This controller's identity.
      *
      * @param raftEndpoint where other voters reach its Raft port
      */
@@ -34,7 +34,7 @@ public final class Introduction {
         this.hasLog = hasLog;
     }
 
-    /** Throws a FlotillaException with INCONSISTENT_CLUSTER_ID for one of another cluster. */
+    /** Throws a FlotillaException with INCONSISTENT_CLUSTER_ID if the caller belongs to another cluster. */
     IntroduceResponse to(IntroduceRequest asker) {
         if (!asker.getClusterId().equals(self.clusterId())) {
             throw FlotillaError.notApplied(
@@ -58,7 +58,9 @@ public final class Introduction {
         return response.build();
     }
 
-    /** A combined node is registered for ever; of a controller alone, only what it has replicated tells. */
+    /**
+     * A combined node stays registered as a broker; a controller-only node is known only by its replication progress.
+     */
     private static boolean hasMet(int node, QuorumStatus now, MetadataImage image) {
         return image.brokers().broker(node).isPresent()
                 || now.members().stream()

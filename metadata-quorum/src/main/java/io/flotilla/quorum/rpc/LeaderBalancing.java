@@ -3,17 +3,16 @@ package io.flotilla.quorum.rpc;
 import io.flotilla.proto.internal.v1.BalanceLeadersCommand;
 
 /**
- * How an active controller gives leaderships back to the brokers that should have them.
+ * Settings of the automatic preferred leader election.
  *
- * @param enabled whether it does so by itself
- * @param intervalSeconds how often it looks, at least 1
- * @param imbalancePercentMax of the partitions that a broker should lead, so many percent may be led by others
+ * @param intervalSeconds the check interval, at least 1
+ * @param imbalancePercentMax the percentage of a broker's preferred partitions that other brokers may lead
  */
 public record LeaderBalancing(boolean enabled, int intervalSeconds, int imbalancePercentMax) {
-    /** Each takes no writes while it moves, for as long as its acknowledgements take: so only some move at a time. */
+    /** Limits concurrent moves, because a partition accepts no writes while its leader drains. */
     private static final int MOVES_MAX = 50;
 
-    /** Kafka's defaults: every 300 s, from 10 percent on. */
+    /** Kafka's defaults: every 300 s, above 10 percent. */
     public static final LeaderBalancing DEFAULT = new LeaderBalancing(true, 300, 10);
 
     public LeaderBalancing {

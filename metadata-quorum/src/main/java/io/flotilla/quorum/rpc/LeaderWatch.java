@@ -13,12 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices the end of the active controller's process sooner than Raft's silence does, by the evidence that brokers are
- * fenced on: a connection that it closed, then two refused ones. Then this voter stands for election at once, the ones
- * with larger ids after a pause each. Nothing rests on the finding: an election that nobody needed costs a term, and
- * what proves nothing is left to the election timeout.
+ * Detects the death of the active controller's process sooner than Raft's election timeout, by the same evidence as for
+ * brokers: a closed connection, then two refused ones. The voters then start elections, staggered by node id. Safety
+ * does not depend on it: a false positive costs one term, and the election timeout covers the other failures.
  *
- * <p>One loop ticks it; any thread closes it, before the quorum that it stands in.
+ * <p>One loop ticks it. Any thread may close it, before the quorum is closed.
  */
 public final class LeaderWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
@@ -26,28 +25,28 @@ public final class LeaderWatch implements AutoCloseable {
     private static final int PROOFS = 2;
     private static final long BETWEEN_PROOFS_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** A process that ends closes its connections before its listener, so that a look without proof is not the last. */
+    /** An exiting process closes its connections before its listener, so an inconclusive probe is retried. */
     private static final long BETWEEN_LOOKS_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** After these the election timeout has decided. */
+    /** By then the election timeout has expired. */
     private static final int LOOKS_MAX = 10;
 
-    /** An election takes some tens of milliseconds; whoever is next must not spoil it. */
+    /** An election takes tens of milliseconds, and the next candidate must not disrupt it. */
     private static final long BETWEEN_CANDIDATES_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** This voter, as the watch needs it. */
+    /** The local voter. */
     public interface Candidate {
-        /** Whether this node counts for the majority and does not lead. */
+        /** Whether this node is a voter and not the leader. */
         boolean isFollower();
 
-        /** How many of the other voters stand before this one when {@code leader} is gone. */
+        /** The number of voters that start an election before this one when {@code leader} fails. */
         int rankWithout(int leader);
 
-        /** Stands for election, unless the quorum has another leader by now; false when it does not. */
+        /** Starts an election unless the leader has changed, and returns whether it did. */
         boolean standWithout(int leader);
     }
 
-    /** How it looks: a line that tells of an end, and whether connections to an endpoint are refused now. */
+    /** Opens the monitored connection, and probes whether an endpoint refuses connections. */
     record Eyes(Function<Endpoint, Line> lines, Function<Endpoint, CompletableFuture<Boolean>> refuses) {}
 
     private final Clock clock;
@@ -55,7 +54,7 @@ public final class LeaderWatch implements AutoCloseable {
     private final Candidate candidate;
     private final Eyes eyes;
 
-    /** Guarded by this, as all that follows. */
+    /** This and the following fields are guarded by this. */
     private @Nullable Watched watched;
 
     private boolean closed;
@@ -80,7 +79,7 @@ public final class LeaderWatch implements AutoCloseable {
         this.eyes = eyes;
     }
 
-    /** A leader under watch, and how far it is suspected. */
+    /** The monitored leader and the state of its probes. */
     private static final class Watched {
         private final ControllerLocator.Location leader;
         private final Endpoint endpoint;
@@ -100,9 +99,7 @@ public final class LeaderWatch implements AutoCloseable {
         }
     }
 
-    /**
-     * Looks; every few milliseconds. Blocks only where this voter stands for election, which Ratis notes on its disk.
-     */
+    /** Call every few milliseconds. Blocks only to start an election, which Ratis persists. */
     public synchronized void tick() {
         Watched now = closed ? null : watch();
         if (now == null) {
@@ -120,7 +117,7 @@ public final class LeaderWatch implements AutoCloseable {
         }
     }
 
-    /** The leader to watch; none while this node leads, waits to be added, or knows no leader. */
+    /** Returns the leader to monitor; null if this node is the leader, is not a voter, or knows no leader. */
     private @Nullable Watched watch() {
         Optional<ControllerLocator.Location> leader = candidate.isFollower() ? locator.active() : Optional.empty();
         leader = leader.filter(location -> !location.endpoint().isEmpty());

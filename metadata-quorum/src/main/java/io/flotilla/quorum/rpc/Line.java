@@ -1,8 +1,8 @@
 package io.flotilla.quorum.rpc;
 
-/** A connection that is kept only to see whether the process at its other end lives. Closed by who opened it. */
+/** An idle connection that shows whether the remote process is alive. Closed by its creator. */
 interface Line extends AutoCloseable {
-    /** Whether it stands now; one that does not is tried again. */
+    /** Whether it is connected; if not, this triggers a reconnect. */
     boolean isUp();
 
     @Override

@@ -12,12 +12,12 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.function.BooleanSupplier;
 
-/** The metadata feed over gRPC, at the speed of each watcher. Safe for any thread, and for a direct executor. */
+/** Serves the metadata feed over gRPC, with flow control per subscriber. Thread-safe and non-blocking. */
 public final class MetadataFeedService extends MetadataFeedServiceGrpc.MetadataFeedServiceImplBase {
     private final MetadataFeed feed;
     private final BooleanSupplier votes;
 
-    /** @param votes whether this node is a voter: one that waits to be added hears nothing that it could tell */
+    /** @param votes whether this node is a voter; until it is, it receives no metadata to serve */
     public MetadataFeedService(MetadataFeed feed, BooleanSupplier votes) {
         this.feed = feed;
         this.votes = votes;

@@ -4,12 +4,12 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.quorum.liveness.ProbeAnswer;
 import java.util.concurrent.CompletableFuture;
 
-/** Finds out whether a run of a broker is gone. Safe for any thread. */
+/** Checks whether a broker's registered process is alive. Thread-safe. */
 @FunctionalInterface
 public interface Prober {
-    /** Asks the broker's internal listener; the future never fails and ends within a fraction of a second. */
+    /** Probes the broker's internal listener. The future never fails, and completes within about a second. */
     CompletableFuture<ProbeAnswer> probe(BrokerRegistration broker);
 
-    /** Gets ready, so that the first probe that matters is as fast as any; returns at once. */
+    /** Warms up without blocking, so that the first real probe is fast. */
     default void prepare() {}
 }

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What operators change about the quorum, one change at a time. A call is answered within two seconds, if only with how
- * far it is; a repetition of the same call waits for the same change. Safe for any thread; nothing to close.
+ * Runs the quorum changes that operators request, one at a time. A call returns within two seconds, with the progress
+ * if the change is unfinished; a retry waits for the same change. Thread-safe; nothing to close.
  */
 public final class QuorumChanges {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumChanges.class);
@@ -37,16 +37,16 @@ public final class QuorumChanges {
     private @Nullable Running running;
 
     /**
-     * How far a change is.
+     * The progress of a change.
      *
-     * @param detail a sentence for operators
+     * @param detail a message for operators
      */
     public record Step(QuorumChangeState state, String detail, List<QuorumNode> voters) {}
 
-    /** What is to become of the quorum, and which call asked for it first. */
+    /** A description of the change, and the id of the request that started it. */
     private record Purpose(String text, ByteString requestId) {}
 
-    /** A change under way, or the last one: its caller may not have heard yet how it ended. */
+    /** The current or last change; a finished one is kept for a caller that missed the result. */
     private record Running(Purpose purpose, CompletableFuture<QuorumChange> end) {
         boolean serves(Purpose asked) {
             return end.isDone()
@@ -54,13 +54,13 @@ public final class QuorumChanges {
                     : asked.text().equals(purpose.text());
         }
 
-        /** Another node led: that says nothing about the next attempt. */
+        /** Whether it ended because leadership moved, in which case a retry starts over. */
         private boolean endedElsewhere() {
             return !end.isCompletedExceptionally() && !end.join().isFinal();
         }
     }
 
-    /** Asks a node that is to be added who it is; fails with a FlotillaException that says why it must not. */
+    /** Fetches a joining node's identity; fails with a FlotillaException if the node cannot be added. */
     public interface Newcomers {
         CompletionStage<IntroduceResponse> ask(Endpoint node);
     }
@@ -133,7 +133,7 @@ public final class QuorumChanges {
                 .thenApply(outcome -> outcome.map(this::step).orElseGet(() -> underWay(purpose.text())));
     }
 
-    /** The change with that purpose, which is begun unless it is under way. */
+    /** Returns the running change with that purpose, or starts it. */
     private synchronized CompletableFuture<QuorumChange> begun(
             Purpose purpose, Supplier<CompletionStage<QuorumChange>> change) {
         Running now = running;

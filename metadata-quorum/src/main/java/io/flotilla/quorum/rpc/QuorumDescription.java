@@ -22,7 +22,7 @@ public final class QuorumDescription {
         this.hints = hints;
     }
 
-    /** The description; throws a FlotillaException with NOT_CONTROLLER where this node does not lead. */
+    /** Throws a FlotillaException with NOT_CONTROLLER unless this node is the leader. */
     DescribeQuorumResponse describe() {
         QuorumStatus now = status.get();
         if (now.leader().isEmpty() || now.leader().getAsInt() != nodeId) {

@@ -18,8 +18,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * What controllers and brokers ask about the quorum itself, translated. Safe for any thread, and for a direct executor:
- * nothing blocks. The server that carries it is closed by the process.
+ * The gRPC adapter for quorum discovery and quorum changes. Thread-safe and non-blocking, so it can run on a direct
+ * executor. The process closes its server.
  */
 public final class QuorumService extends QuorumServiceGrpc.QuorumServiceImplBase {
     private final Introduction introduction;

@@ -14,9 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands through the metadata quorum. Made before the quorum starts, because a quorum that starts may be elected and
- * already has something to submit; until it is attached, commands are refused. Safe for any thread; the process closes
- * the quorum.
+ * Submits commands to the metadata quorum. It is created before the quorum starts, because the node may be elected and
+ * submit commands during startup; until the quorum is attached, they are rejected. Thread-safe; the process closes the
+ * quorum.
  */
 public final class RaftCommands implements Commands {
     private static final long RETRY_AFTER_MS = 100;
@@ -27,7 +27,7 @@ public final class RaftCommands implements Commands {
     private volatile @Nullable CommandLog raft;
 
     /**
-     * @param hints where to go instead of here
+     * @param hints redirects callers to the active controller
      * @param timeout how long a command may take
      */
     public RaftCommands(ControllerHints hints, Duration timeout) {
@@ -35,7 +35,6 @@ public final class RaftCommands implements Commands {
         this.timeout = timeout;
     }
 
-    /** From now on commands go to this member of the quorum. */
     public void attach(CommandLog member) {
         raft = member;
     }

@@ -1,6 +1,6 @@
 /**
- * The controller's edge: gRPC services that translate, the active controller's loop over sessions and probes, and the
- * way of commands into the quorum. Decides nothing about metadata: that is {@code quorum.command}.
+ * The controller's gRPC services, the active controller's loop, and command submission to the quorum. Metadata
+ * decisions belong in {@code quorum.command}.
  */
 @NullMarked
 package io.flotilla.quorum.rpc;

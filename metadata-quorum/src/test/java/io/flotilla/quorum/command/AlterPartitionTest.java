@@ -24,7 +24,7 @@ class AlterPartitionTest {
     }
 
     @Test
-    void aShrinkAndAnExpansionAreTaken() {
+    void isrShrinkAndExpansionAreAccepted() {
         cluster.shrinkOrExpand(topic, 1, 2);
         assertThat(cluster.partition(topic).isr()).containsExactly(1, 2);
 
@@ -36,7 +36,7 @@ class AlterPartitionTest {
     }
 
     @Test
-    void whatAlreadyIsStillMovesThePartitionEpochAndKillsLateCopies() {
+    void unchangedIsrStillBumpsThePartitionEpochAndFencesDelayedProposals() {
         PartitionProposal.Builder late = cluster.proposal(topic, 1, 2);
 
         cluster.shrinkOrExpand(topic, 1, 2, 3);
@@ -56,7 +56,7 @@ class AlterPartitionTest {
     }
 
     @Test
-    void first_aLeaderOfAnEarlierRunIsRefusedAltogether() {
+    void first_staleBrokerEpochRejectsTheWholeRequest() {
         Command.Builder stale = cluster.alter(1, cluster.proposal(topic, 1, 2));
         cluster.restart(1, true);
 
@@ -109,7 +109,7 @@ class AlterPartitionTest {
     }
 
     @Test
-    void seventh_membersAreNeitherFencedNorOfAnEarlierRunNorJoiningWhileShuttingDown() {
+    void seventh_fencedStaleOrJoiningShuttingDownMembersAreIneligible() {
         PartitionProposal.Builder withEarlierRun = cluster.proposal(topic, 1, 2, 3);
         cluster.restart(3, true);
         withEarlierRun.setPartitionEpoch(cluster.partition(topic).partitionEpoch());
@@ -151,7 +151,7 @@ class AlterPartitionTest {
     }
 
     @Test
-    void oneBadProposalDoesNotSpoilTheOthers() {
+    void invalidProposalDoesNotFailTheOthers() {
         TopicId other = cluster.topic("payments", Map.of(), 1, 2);
 
         var response = cluster.accepted(

@@ -25,7 +25,7 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** ACLs, credentials and quotas change together, once, and within limits. */
+/** ACL, credential and quota changes are atomic, idempotent and bounded. */
 class AlterSecurityTest {
     private final TestCluster cluster = TestCluster.atLevel(7, 1);
 
@@ -35,7 +35,7 @@ class AlterSecurityTest {
     }
 
     @Test
-    void whatOlderVotersRejectWaitsForItsFeatureLevel() {
+    void entriesThatOlderVotersRejectNeedTheirFeatureLevel() {
         var transactional =
                 new Acl(new ResourcePattern(Resource.Type.TRANSACTIONAL_ID, false, "tx"), "User:a", "*", READ, true);
         var user = new Acl(new ResourcePattern(Resource.Type.USER, false, "User:b"), "User:a", "*", READ, true);

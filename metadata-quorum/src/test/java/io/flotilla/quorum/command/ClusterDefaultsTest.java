@@ -101,7 +101,7 @@ class ClusterDefaultsTest {
         cluster.accepted(publish(Map.of("unclean.leader.election.enable", "true", "message.max.bytes", "2048")));
 
         assertThat(cluster.topicImage(topic).configs())
-                .as("what released voters store for the same commands")
+                .as("the configs that released voters store for the same commands")
                 .containsEntry(MIN_ISR, "2")
                 .containsEntry("unclean.leader.election.enable", "false")
                 .containsEntry("max.message.bytes", "1048576");

@@ -64,7 +64,7 @@ class ConfigsAndIdsTest {
     }
 
     @Test
-    void aTopicMaySayHowLongItsRecordsAreKept() {
+    void retentionConfigsAreValidatedAndApplied() {
         TopicId topic = cluster.topic("orders", Map.of("segment.bytes", "1048576"), 1);
 
         cluster.accepted(cluster.config(topic, "retention.ms", "-1"));
@@ -98,7 +98,7 @@ class ConfigsAndIdsTest {
         "file.delete.delay.ms, 2147483648",
         "cleanup.policy, ''"
     })
-    void whatOlderVotersRejectWaitsForItsFeatureLevel(String key, String value) {
+    void valuesThatOlderVotersRejectNeedTheirFeatureLevel(String key, String value) {
         TestCluster old = TestCluster.atLevel(FeatureRange.SECURITY, 1);
 
         old.refused(ErrorCode.INVALID_CONFIG, old.config(old.topic("orders", Map.of(), 1), key, value));
@@ -132,7 +132,7 @@ class ConfigsAndIdsTest {
     }
 
     @Test
-    void badConfigsAndAnotherDurabilityAreRefused() {
+    void invalidConfigsAndDurabilityChangesAreRejected() {
         TopicId topic = cluster.topic("orders", Map.of(), 1);
 
         cluster.refused(ErrorCode.INVALID_CONFIG, cluster.config(topic, "min.insync.replica", "2"));
@@ -192,7 +192,7 @@ class ConfigsAndIdsTest {
     }
 
     @Test
-    void aClusterKeepsItsIdentity() {
+    void secondBootstrapCannotChangeTheClusterId() {
         long revision = cluster.image().revision();
 
         cluster.accepted(bootstrap("c1", "h2"));
@@ -203,7 +203,7 @@ class ConfigsAndIdsTest {
     }
 
     @Test
-    void withoutAnIdentityNothingElseIsDecided() {
+    void commandsAreRejectedBeforeBootstrap() {
         Command allocate = Command.newBuilder()
                 .setAllocateProducerIds(AllocateProducerIdsRequest.getDefaultInstance())
                 .build();
@@ -217,7 +217,7 @@ class ConfigsAndIdsTest {
     }
 
     @Test
-    void whatChangesNothingMakesNoRevision() {
+    void noOpCreatesNoRevision() {
         long revision = cluster.image().revision();
 
         CommandResult result = cluster.accepted(Command.newBuilder().setNoop(NoopCommand.getDefaultInstance()));
@@ -227,7 +227,7 @@ class ConfigsAndIdsTest {
     }
 
     @Test
-    void garbageIsAnAnswerAndNotAnException() throws Exception {
+    void malformedCommandIsRejectedWithoutAnException() throws Exception {
         CommandResult unreadable = CommandResult.parseFrom(cluster.state()
                 .apply(new byte[] {(byte) 0xff, 1, 2}, TestCluster.TERM, 1000)
                 .get());

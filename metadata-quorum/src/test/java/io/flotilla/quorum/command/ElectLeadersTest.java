@@ -14,12 +14,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Leaders that are elected because somebody asks, or because too many are not the preferred ones. */
+/** Elections that an operator requests, and the automatic leader rebalance. */
 class ElectLeadersTest {
     private final TestCluster cluster = TestCluster.of(3);
 
     @Test
-    void aPreferredLeaderIsPlannedAndTakesOverWhenThePresentOneHasDrained() {
+    void preferredLeaderTakesOverAfterTheCurrentOneDrains() {
         TopicId topic = ledByAnother("orders");
         int epoch = cluster.partition(topic).leaderEpoch();
 
@@ -38,7 +38,7 @@ class ElectLeadersTest {
     }
 
     @Test
-    void aPlannedLeaderThatDiesIsPlannedNoMore() {
+    void fencingThePlannedLeaderCancelsTheMove() {
         TopicId topic = ledByAnother("orders");
         elect(ElectionType.ELECTION_TYPE_PREFERRED, "orders");
 
@@ -49,7 +49,7 @@ class ElectLeadersTest {
     }
 
     @Test
-    void aPlannedLeaderLeadsAtOnceWhenThePresentOneDies() {
+    void plannedLeaderIsElectedWhenTheCurrentOneIsFenced() {
         TopicId topic = ledByAnother("orders");
         elect(ElectionType.ELECTION_TYPE_PREFERRED, "orders");
 
@@ -60,7 +60,7 @@ class ElectLeadersTest {
     }
 
     @Test
-    void anElectionThatIsNotNeededOrNotPossibleSaysSo() {
+    void unneededOrImpossibleElectionReturnsAnError() {
         TopicId topic = cluster.topic("orders", Map.of(), 1, 2, 3);
         assertThat(elect(ElectionType.ELECTION_TYPE_PREFERRED, "orders")
                         .getError()
@@ -88,7 +88,7 @@ class ElectLeadersTest {
     }
 
     @Test
-    void anUncleanElectionLetsAnybodyLeadAndIsCounted() {
+    void uncleanElectionPicksAnOutOfSyncReplicaAndIsReported() {
         TopicId topic = cluster.topic("orders", Map.of(), 1, 2, 3);
         cluster.shrinkOrExpand(topic, 1, 2);
         cluster.fence(1, 2);
@@ -111,7 +111,7 @@ class ElectLeadersTest {
     }
 
     @Test
-    void anUncleanElectionWithoutAnyBrokerSaysSo() {
+    void uncleanElectionFailsWithoutALiveReplica() {
         cluster.topic("orders", Map.of(), 1, 2);
         cluster.fence(1, 2);
 
@@ -122,7 +122,7 @@ class ElectLeadersTest {
     }
 
     @Test
-    void anElectionOfNothingIsRefused() {
+    void electionWithoutPartitionsIsRejected() {
         AdministrativeOperation.Builder nothing = Operations.elect(ElectionType.ELECTION_TYPE_UNCLEAN);
         nothing.getElectLeadersBuilder().setEveryPartition(false);
 
@@ -130,7 +130,7 @@ class ElectLeadersTest {
     }
 
     @Test
-    void anElectionOfAllAnswersOnlyWhatItChanges() {
+    void electionOfAllPartitionsOmitsThoseThatNeedNone() {
         cluster.topic("asc", Map.of(), 1, 2, 3);
         TopicId moved = ledByAnother("orders");
         cluster.shrinkOrExpand(
@@ -146,7 +146,7 @@ class ElectLeadersTest {
     }
 
     @Test
-    void leadersAreBalancedOnlyWhereTooManyAreElsewhereAndAFewAtATime() {
+    void rebalanceRespectsTheImbalanceThresholdAndTheMoveLimit() {
         TopicId one = ledByAnother("one");
         TopicId two = ledByAnother("two");
 
@@ -159,7 +159,7 @@ class ElectLeadersTest {
 
         balance(10, 1);
         assertThat(cluster.partition(two).plan().movesLeader())
-                .as("one move is under way")
+                .as("one move is in progress")
                 .isFalse();
 
         resign(one);
@@ -168,7 +168,7 @@ class ElectLeadersTest {
     }
 
     @Test
-    void nothingIsProposedWhereNothingWouldMove() {
+    void balancedClusterProposesNoRebalance() {
         cluster.topic("orders", Map.of(), 1, 2, 3);
         BalanceLeadersCommand limits =
                 BalanceLeadersCommand.newBuilder().setMovesMax(10).build();
@@ -185,7 +185,7 @@ class ElectLeadersTest {
                         .setMovesMax(moves)));
     }
 
-    /** Broker 1 should lead, was away, and is in sync again; broker 2 leads. */
+    /** Creates a topic that broker 2 leads, and whose preferred leader, broker 1, is back in the ISR. */
     private TopicId ledByAnother(String name) {
         TopicId topic = cluster.topic(name, Map.of(), 1, 2, 3);
         cluster.fence(1);

@@ -15,7 +15,7 @@ import io.flotilla.proto.v1.ElectionType;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Brokers out of service, back in service, and leaving by themselves. */
+/** Fencing, unfencing, controlled shutdown and lost replicas. */
 class FencingTest {
     private final TestCluster cluster = TestCluster.of(3);
 
@@ -31,7 +31,7 @@ class FencingTest {
     }
 
     @Test
-    void nobodyIsElectedWhoIsFencedInTheSameCommand() {
+    void brokerFencedInTheSameCommandIsNotElected() {
         TopicId topic = cluster.topic("orders", Map.of(), 1, 2, 3);
 
         cluster.fence(1, 2);
@@ -42,7 +42,7 @@ class FencingTest {
     }
 
     @Test
-    void theIsrMayBecomeEmptyAndTheElrHoldsWhoeverMayLeadNext() {
+    void lastIsrMemberMovesToTheElrWhenFenced() {
         TopicId topic = cluster.topic("orders", Map.of("min.insync.replicas", "1"), 1, 2);
         cluster.shrinkOrExpand(topic, 1);
 
@@ -56,7 +56,7 @@ class FencingTest {
     }
 
     @Test
-    void anIncompleteReplicaIsElectedOnlyByConfigAndCounted() {
+    void incompleteReplicaIsElectedOnlyByConfigAndIsReported() {
         TopicId topic = cluster.topic("orders", Map.of("min.insync.replicas", "1"), 1, 2);
         cluster.shrinkOrExpand(topic, 1);
         cluster.fence(1);
@@ -71,7 +71,7 @@ class FencingTest {
     }
 
     @Test
-    void fencingMeansOneRegistrationAndLeavesAnotherAlone() {
+    void fencingWithAStaleBrokerEpochIsIgnored() {
         long old = cluster.epoch(1);
         cluster.restart(1, true);
         cluster.unfence(1);
@@ -86,7 +86,7 @@ class FencingTest {
     }
 
     @Test
-    void aDecisionOfAnEarlierTermIsRefused() {
+    void commandFromAnEarlierTermIsRejected() {
         cluster.refused(
                 ErrorCode.NOT_CONTROLLER,
                 Command.newBuilder()
@@ -98,7 +98,7 @@ class FencingTest {
     }
 
     @Test
-    void anEarlierRunIsNotUnfenced() {
+    void unfencingWithAStaleBrokerEpochIsRejected() {
         long old = cluster.epoch(1);
         cluster.restart(1, true);
 
@@ -110,7 +110,7 @@ class FencingTest {
     }
 
     @Test
-    void aBrokerThatShutsDownHandsOverAndLeavesTheIsrsThatStayLargeEnough() {
+    void controlledShutdownMovesLeadershipAndLeavesIsrsThatKeepMinIsr() {
         TopicId large = cluster.topic("large", Map.of(), 1, 2, 3);
         TopicId small = cluster.topic("small", Map.of(), 1, 2);
 
@@ -126,7 +126,7 @@ class FencingTest {
     }
 
     @Test
-    void aLeadershipThatNobodyCanTakeOverEndsAndComesBackWithItsBroker() {
+    void soleReplicaLosesLeadershipOnShutdownAndRegainsItAfterRestart() {
         TopicId topic = cluster.topic("single", Map.of(), 1);
 
         cluster.beginShutdown(1);
@@ -136,16 +136,16 @@ class FencingTest {
         int epoch = cluster.partition(topic).partitionEpoch();
         cluster.restart(1, true);
         assertThat(cluster.partition(topic).partitionEpoch())
-                .as("neither the end of its run nor the next one changes what it has left already")
+                .as("the restart does not change the partition again")
                 .isEqualTo(epoch);
         cluster.unfence(1);
         assertThat(cluster.partition(topic).leader()).isEqualTo(1);
         assertThat(cluster.partition(topic).leaderEpoch()).isEqualTo(2);
     }
 
-    /** Its stop alone must lose nothing: an empty ISR would let the other one lead at once. */
+    /** An empty ISR would elect the incomplete replica at once, so a mere shutdown would lose records. */
     @Test
-    void whoStopsAloneStaysInTheIsrWhereAnIncompleteReplicaMayLead() {
+    void soleIsrMemberStaysInTheIsrOnShutdownIfUncleanElectionIsEnabled() {
         TopicId topic = cluster.topic("clicks", Map.of("unclean.leader.election.enable", "true"), 1, 2);
         cluster.shrinkOrExpand(topic, 1);
 
@@ -155,15 +155,14 @@ class FencingTest {
         assertThat(cluster.partition(topic).isr()).containsExactly(1);
     }
 
-    /** The last who leaves a partition below its minimum, and the one who went before: either may lead it again. */
     @Test
-    void wholeClustersMayStopOneByOne() {
+    void eitherOfTheLastTwoBrokersToStopCanLeadAfterAFullShutdown() {
         TopicId topic = cluster.topic("orders", Map.of(), 1, 2, 3);
 
         cluster.beginShutdown(1);
         cluster.fence(1);
         cluster.beginShutdown(2);
-        assertThat(cluster.partition(topic).isr()).as("writes go on").containsExactly(2, 3);
+        assertThat(cluster.partition(topic).isr()).as("writes continue").containsExactly(2, 3);
         cluster.fence(2);
         cluster.beginShutdown(3);
 
@@ -175,7 +174,7 @@ class FencingTest {
     }
 
     @Test
-    void aDamagedReplicaLeavesIsrAndElr() {
+    void lostReplicaLeavesIsrAndElr() {
         TopicId topic = cluster.topic("orders", Map.of(), 1, 2, 3);
         cluster.lost(1, topic);
         assertThat(cluster.partition(topic).leader()).isEqualTo(2);
@@ -192,9 +191,9 @@ class FencingTest {
         assertThat(cluster.image().revision()).isEqualTo(revision);
     }
 
-    /** Its leader may have proposed it for what the lost log held. */
+    /** The leader may have proposed the replica based on the contents of the lost log. */
     @Test
-    void aLogThatIsLostOutsideTheIsrEndsTheProposalsUnderWayToo() {
+    void logLostOutsideTheIsrFencesInFlightProposals() {
         TopicId topic = cluster.topic("orders", Map.of(), 1, 2, 3);
         cluster.shrinkOrExpand(topic, 1, 2);
         PartitionProposal.Builder late = cluster.proposal(topic, 1, 2, 3);
@@ -210,7 +209,7 @@ class FencingTest {
     }
 
     @Test
-    void whoeverLostHisLogIsElectedLastAndOnlyWhereSomebodyAsks() {
+    void replicaWithALostLogIsElectedLastAndOnlyOnRequest() {
         TopicId topic = cluster.topic(
                 "orders", Map.of("min.insync.replicas", "1", "unclean.leader.election.enable", "true"), 1, 2);
         cluster.shrinkOrExpand(topic, 1);

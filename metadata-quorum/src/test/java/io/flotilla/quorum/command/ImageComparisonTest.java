@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Every 1,000 revisions the voters compare their images, and one that differs says so and goes on. */
+/** Voters compare their images every 1,000 revisions; one that differs reports it and keeps running. */
 class ImageComparisonTest {
     private static final long INDEX = 1_000_000;
 
@@ -33,7 +33,7 @@ class ImageComparisonTest {
     }
 
     @Test
-    void aVoterWithTheSameImageGoesOn() throws IOException {
+    void matchingImageReportsNothing() throws IOException {
         ControllerState voter = voterLike(leader);
         toTheThousandth(leader, voter);
 
@@ -43,7 +43,7 @@ class ImageComparisonTest {
     }
 
     @Test
-    void aFollowerThatDiffersSaysWhatToDoAndGoesOn() throws IOException {
+    void divergedFollowerReportsAdviceAndKeepsRunning() throws IOException {
         ControllerState healthy = voterLike(leader);
         ControllerState wrong = voterLike(leader);
         // The same command, and a placement that came out differently on one voter.
@@ -68,7 +68,7 @@ class ImageComparisonTest {
     }
 
     @Test
-    void ofALeaderThatDiffersEveryFollowerTellsAndNoneStops() throws IOException {
+    void everyFollowerReportsADivergedLeaderAndKeepsRunning() throws IOException {
         toTheThousandth(leader);
         Command.Builder wrong = ImageDigest.comparison(leader.image().withNextProducerId(7));
         ControllerState one = voterLike(leader);
@@ -86,7 +86,7 @@ class ImageComparisonTest {
     }
 
     @Test
-    void ofTwoVotersThatDifferNeitherStops() throws IOException {
+    void twoVotersThatDifferBothKeepRunning() throws IOException {
         toTheThousandth(leader);
         MetadataImage image = leader.image().withNextProducerId(7);
         ControllerState leading = voterWith(image);
@@ -105,14 +105,14 @@ class ImageComparisonTest {
     }
 
     @Test
-    void theWordingOfARememberedRefusalIsNoDifference() throws IOException {
+    void wordingOfACachedErrorIsNotCompared() throws IOException {
         Command.Builder twice = TestCluster.create(leader.newTopic("orders"));
         twice.getCreateTopicsBuilder()
                 .setRequestId(TestCluster.requestId(1))
                 .addTopics(twice.getCreateTopics().getTopics(0));
         leader.accepted(twice);
         toTheThousandth(leader);
-        // Another version words the refusal of the second topic in its own way.
+        // Another version words the error for the second topic differently.
         ControllerState reworded = voterWith(reworded(leader.image()));
 
         compare(reworded);
@@ -161,7 +161,7 @@ class ImageComparisonTest {
     }
 
     @Test
-    void aComparisonOfAnotherTermIsNoComparison() throws IOException {
+    void comparisonFromAnotherTermIsIgnored() throws IOException {
         toTheThousandth(leader);
         ControllerState voter = voterLike(leader);
         Command.Builder deposed =
@@ -243,7 +243,7 @@ class ImageComparisonTest {
         ControllerState voter = new ControllerState(new DeltaListener() {
             @Override
             public void applied(AppliedDelta applied) {
-                // The state itself is asked.
+                // The tests read the state directly.
             }
 
             @Override

@@ -11,12 +11,12 @@ import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What a survivor of a lost majority knows goes on under numbers that nobody was given before. */
+/** Recovery from a lost majority keeps the metadata and continues with unused revisions, epochs and producer ids. */
 class NewHistoryTest {
     private final TestCluster cluster = TestCluster.of(3);
 
     @Test
-    void everyNumberThatTheLostVotersMayHaveGivenIsSkipped() {
+    void revisionsEpochsAndProducerIdsSkipAhead() {
         cluster.topic("orders", Map.of(), 1, 2, 3);
         MetadataImage before = cluster.image();
 
@@ -38,7 +38,7 @@ class NewHistoryTest {
     }
 
     @Test
-    void brokersTopicsAndAnswersAreAsBefore() {
+    void brokersTopicsAndCachedResponsesAreUnchanged() {
         cluster.topic("orders", Map.of(), 1, 2, 3);
 
         MetadataImage after = NewHistory.of(cluster.image(), "h2");
@@ -52,7 +52,7 @@ class NewHistoryTest {
     }
 
     @Test
-    void itIsStoredAndReadAsAnySnapshotIs() throws IOException {
+    void newHistorySurvivesASnapshotRoundTrip() throws IOException {
         cluster.topic("orders", Map.of(), 1, 2, 3);
         MetadataImage after = NewHistory.of(cluster.image(), "h2");
         ByteArrayOutputStream stored = new ByteArrayOutputStream();

@@ -23,11 +23,11 @@ import io.flotilla.proto.v1.TopicPartitions;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import java.util.List;
 
-/** What operators ask of a controller. */
+/** Builds and runs administrative operations. */
 final class Operations {
     private Operations() {}
 
-    /** The result of an operation that is not refused as a whole. */
+    /** Runs the operation, expects it to be accepted, and returns its result. */
     static AdministrativeResult run(TestCluster cluster, AdministrativeOperation.Builder operation) {
         CommandResult result = cluster.accepted(command(operation));
         assertThat(result.getAdminister().getRevision()).isEqualTo(result.getRevision());
@@ -48,7 +48,7 @@ final class Operations {
         return AdministrativeOperation.newBuilder().setElectLeaders(request);
     }
 
-    /** No target cancels. */
+    /** An empty target cancels the reassignment. */
     static AdministrativeOperation.Builder reassign(String topic, int partition, List<Integer> target) {
         return AdministrativeOperation.newBuilder()
                 .setAlterPartitionReassignments(AlterPartitionReassignmentsRequest.newBuilder()
@@ -58,7 +58,7 @@ final class Operations {
                                 .addAllTarget(target)));
     }
 
-    /** Why a reassignment was refused; empty text when it was not. */
+    /** Reassigns partition 0 and returns the error's reason, or an empty string on success. */
     static String reassigned(TestCluster cluster, String topic, Integer... target) {
         Error error = run(cluster, reassign(topic, 0, List.of(target)))
                 .getAlterPartitionReassignments()

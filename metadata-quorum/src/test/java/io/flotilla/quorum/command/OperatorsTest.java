@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Configs that change while the cluster runs, and topics that grow. */
+/** Dynamic configs and partition creation. */
 class OperatorsTest {
     private final TestCluster cluster = TestCluster.of(4);
     private final TopicId topic = cluster.topic("orders", Map.of("min.insync.replicas", "3"), 1, 2, 3);
@@ -25,7 +25,7 @@ class OperatorsTest {
     // ---- configs -------------------------------------------------------------------------------------------------
 
     @Test
-    void aTopicsConfigIsSetAndTakenAway() {
+    void topicConfigIsSetAndDeleted() {
         alter(Operations.topicConfig("orders", "max.message.bytes", "2048"));
         assertThat(topic().settings().maxMessageBytes()).isEqualTo(2048);
 
@@ -51,7 +51,7 @@ class OperatorsTest {
     }
 
     @Test
-    void aResourceChangesWhollyOrNotAtAll() {
+    void changesToOneResourceAreAtomic() {
         AdministrativeOperation.Builder mixed = Operations.topicConfig("orders", "max.message.bytes", "2048");
         mixed.getAlterConfigsBuilder()
                 .getAlterationsBuilder(0)
@@ -65,7 +65,7 @@ class OperatorsTest {
     }
 
     @Test
-    void whatIsOnlyValidatedChangesNothing() {
+    void validateOnlyChangesNothing() {
         AdministrativeOperation.Builder validated = Operations.topicConfig("orders", "max.message.bytes", "2048");
         validated.getAlterConfigsBuilder().setValidateOnly(true);
         long revision = cluster.image().revision();
@@ -81,7 +81,7 @@ class OperatorsTest {
     }
 
     @Test
-    void newTopicsGetWhatAllBrokersSay() {
+    void newTopicsUseTheClusterDefaults() {
         alter(Operations.brokerConfig(-1, "num.partitions", "3"));
         alter(Operations.brokerConfig(-1, "min.insync.replicas", "1"));
 
@@ -91,12 +91,12 @@ class OperatorsTest {
         assertThat(created.partitions()).hasSize(3);
         assertThat(created.settings().minInsyncReplicas()).isEqualTo(1);
         assertThat(topic().settings().minInsyncReplicas())
-                .as("older topics keep theirs")
+                .as("the override of an existing topic stays")
                 .isEqualTo(3);
     }
 
     @Test
-    void wrongBrokerConfigsAreRefusedWithTheWayOut() {
+    void invalidBrokerConfigsAreRejectedWithAdvice() {
         assertThat(refusal(Operations.brokerConfig(1, "log.dirs", "/x")).getMessage())
                 .contains("log.dirs", "server.properties", "cordoned.log.dirs");
         assertThat(refusal(Operations.brokerConfig(1, "num.partitions", "3")).getMessage())
@@ -115,9 +115,9 @@ class OperatorsTest {
         assertThat(cluster.image().brokerConfigs()).isEqualTo(BrokerConfigsImage.EMPTY);
     }
 
-    /** Their answers could not be kept, and a repetition would be refused for what it did itself. */
+    /** A larger response is not cached, so a retry would fail because of the first attempt. */
     @Test
-    void noMoreThanAThousandMovesAreBegunAtOnce() {
+    void requestHasAtMostAThousandReassignments() {
         AdministrativeOperation.Builder cancel = Operations.reassign("orders", 0, List.of());
         PartitionReassignment one = cancel.getAlterPartitionReassignments().getReassignments(0);
         cancel.getAlterPartitionReassignmentsBuilder().addAllReassignments(Collections.nCopies(999, one));
@@ -139,7 +139,7 @@ class OperatorsTest {
                 .allSatisfy(state -> assertThat(state.replicaIds()).doesNotContain(4));
         cluster.restart(4, true);
         assertThat(cluster.image().brokerConfigs().cordons(4))
-                .as("a restart forgets nothing")
+                .as("the cordon survives a restart")
                 .isTrue();
         assertThat(cluster.accepted(TestCluster.create(cluster.newTopic("wide").setReplicationFactor(4)))
                         .getCreateTopics()
@@ -170,7 +170,7 @@ class OperatorsTest {
     // ---- partitions ----------------------------------------------------------------------------------------------
 
     @Test
-    void newPartitionsHaveAsManyReplicasAndLeaveTheOthersAlone() {
+    void addedPartitionsKeepTheReplicationFactorAndLeaveExistingOnesUnchanged() {
         var before = cluster.partition(topic);
 
         assertThat(grow(Operations.partitions("orders", 4)).hasError()).isFalse();
@@ -187,7 +187,7 @@ class OperatorsTest {
     }
 
     @Test
-    void newPartitionsGoWhereTheyAreAskedFor() {
+    void addedPartitionsFollowAnExplicitAssignment() {
         assertThat(grow(assigned(List.of(4, 3, 2), List.of(2, 3, 4))).hasError())
                 .isFalse();
 
@@ -196,7 +196,7 @@ class OperatorsTest {
     }
 
     @Test
-    void wrongNumbersOfPartitionsAreRefused() {
+    void invalidPartitionCountsAndAssignmentsAreRejected() {
         assertThat(grow(Operations.partitions("orders", 1)).getError().getMessage())
                 .contains("has 1 partitions", "cannot have 1", "more than 1");
         assertThat(grow(Operations.partitions("orders", 10_001)).getError().getReason())
@@ -213,7 +213,7 @@ class OperatorsTest {
     }
 
     @Test
-    void aTopicOnTheMoveDoesNotGrow() {
+    void partitionsCannotBeAddedDuringAReassignment() {
         Operations.reassigned(cluster, "orders", 1, 2, 4);
 
         assertThat(grow(Operations.partitions("orders", 2)).getError().getReason())
@@ -221,7 +221,7 @@ class OperatorsTest {
     }
 
     @Test
-    void theTopicOfGroupsDoesNotGrow() {
+    void partitionsCannotBeAddedToTheOffsetsTopic() {
         cluster.topic("__consumer_offsets", Map.of(), 1);
 
         assertThat(grow(Operations.partitions("__consumer_offsets", 2))
@@ -230,7 +230,7 @@ class OperatorsTest {
                 .isEqualTo("POLICY_VIOLATION");
     }
 
-    /** The partitions from 1 on, by their replicas. */
+    /** Adds partitions from index 1 with these replicas. */
     @SafeVarargs
     private static AdministrativeOperation.Builder assigned(List<Integer>... replicas) {
         AdministrativeOperation.Builder operation = Operations.partitions("orders", 1 + replicas.length);

@@ -25,7 +25,7 @@ class PartitionLimitTest {
     }
 
     @Test
-    void addedPartitionsCount() {
+    void addedPartitionsCountTowardTheLimit() {
         limit(5);
         create(topic("a", 3));
 

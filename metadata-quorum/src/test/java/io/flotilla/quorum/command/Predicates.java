@@ -61,7 +61,7 @@ final class Predicates {
         }
     }
 
-    /** What is planned can still be done: its brokers are replicas, and who is to lead is in sync and in service. */
+    /** The plan is feasible: its brokers are replicas, and the next leader is in sync and in service. */
     private static void planShape(MetadataImage image, PartitionState state) {
         PartitionPlan plan = state.plan();
         assertThat(state.replicaIds()).as("%s", state).doesNotHaveDuplicates().containsAll(plan.adding());

@@ -30,7 +30,7 @@ import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Thousands of random commands: the predicates hold after each, and the state is what its records and snapshot say. */
+/** Runs thousands of random commands, checking the invariants after each, then the replay and the snapshot. */
 class RandomCommandsTest {
     private static final int BROKERS = 5;
     private static final int COMMANDS = 4000;
@@ -40,7 +40,7 @@ class RandomCommandsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void predicatesHoldAndStateIsWhatItsRecordsAndItsSnapshotSay(long seed) throws IOException {
+    void invariantsHoldAndReplayAndSnapshotReproduceTheImage(long seed) throws IOException {
         Random random = new Random(seed);
         for (int i = 0; i < COMMANDS; i++) {
             step(random); // TestCluster checks the predicates after every revision
@@ -75,15 +75,15 @@ class RandomCommandsTest {
         assertThat(cluster.history.stream()
                         .mapToInt(delta -> delta.riskyElections().size())
                         .sum())
-                .as("risky elections happen in this walk")
+                .as("the run includes risky elections")
                 .isPositive();
-        assertThat(ended).as("reassignments come to their end in this walk").isPositive();
-        assertThat(led).as("leaders move as planned in this walk").isPositive();
+        assertThat(ended).as("the run completes reassignments").isPositive();
+        assertThat(led).as("the run completes planned leader moves").isPositive();
     }
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = 6)
-    void aDamagedOrTornSnapshotIsRefused(long seed) throws IOException {
+    void corruptOrTruncatedSnapshotIsRejected(long seed) throws IOException {
         Random random = new Random(seed);
         for (int i = 0; i < 200; i++) {
             step(random);
@@ -141,7 +141,7 @@ class RandomCommandsTest {
     private void reassign(Random random, TopicImage topic) {
         List<Integer> brokers = new ArrayList<>(List.of(1, 2, 3, 4, 5));
         Collections.shuffle(brokers, random);
-        List<Integer> target = brokers.subList(0, random.nextInt(4)); // none cancels
+        List<Integer> target = brokers.subList(0, random.nextInt(4)); // an empty target cancels
         int partition = random.nextInt(topic.partitions().size());
         Operations.run(cluster, Operations.reassign(topic.name(), partition, target));
     }
@@ -204,7 +204,7 @@ class RandomCommandsTest {
         return topics.isEmpty() ? Optional.empty() : Optional.of(topics.get(random.nextInt(topics.size())));
     }
 
-    /** A proposal that is sometimes right, and otherwise wrong in any way. */
+    /** Submits an ISR proposal that is randomly valid or invalid. */
     private void propose(Random random, TopicImage topic) {
         TopicId id = topic.id();
         PartitionState state = cluster.partition(id);
@@ -243,7 +243,7 @@ class RandomCommandsTest {
 
             @Override
             public void loaded(MetadataImage image) {
-                // The state itself is asked.
+                // The test reads the state directly.
             }
         });
         fresh.load(new ByteArrayInputStream(bytes));

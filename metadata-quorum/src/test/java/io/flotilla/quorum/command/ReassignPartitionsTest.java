@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** A partition's way to other brokers: the new replicas join, and once they are in sync the old ones go (KIP-455). */
+/** Reassignment (KIP-455): new replicas are added, and the old ones are removed once the new ones are in sync. */
 class ReassignPartitionsTest {
     private final TestCluster cluster = TestCluster.of(5);
     private final TopicId topic = cluster.topic("orders", Map.of(), 1, 2, 3);
 
     @Test
-    void newReplicasComeAtOnceAndOldOnesGoWhenTheNewOnesAreInSync() {
+    void newReplicasAreAddedAtOnceAndOldOnesRemovedWhenTheyAreInSync() {
         assertThat(Operations.reassigned(cluster, "orders", 1, 4, 5)).isEmpty();
         assertThat(state().replicaIds()).containsExactly(1, 2, 3, 4, 5);
         assertThat(state().plan().adding()).containsExactly(4, 5);
@@ -31,11 +31,11 @@ class ReassignPartitionsTest {
         assertThat(state().isr()).containsExactly(1, 4, 5);
         assertThat(state().plan()).isEqualTo(PartitionPlan.NONE);
         assertThat(state().leader()).isEqualTo(1);
-        assertThat(state().leaderEpoch()).as("the leader goes on").isZero();
+        assertThat(state().leaderEpoch()).as("the leader is unchanged").isZero();
     }
 
     @Test
-    void eachReplicaKeepsTheRevisionAtWhichItCame() {
+    void eachReplicaKeepsItsAssignmentRevision() {
         long came = state().replica(1).map(Replica::assignmentRevision).orElseThrow();
         Operations.reassigned(cluster, "orders", 1, 2, 4);
         long moved = cluster.image().revision();
@@ -49,7 +49,7 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void whoHasYetToFetchEverythingIsNotElectedForBeingThere() {
+    void newEmptyReplicaIsNotElectedEvenUncleanly() {
         Map<String, String> unclean = Map.of("min.insync.replicas", "1", "unclean.leader.election.enable", "true");
         TopicId single = cluster.topic("single", unclean, 1);
         Operations.reassigned(cluster, "single", 4);
@@ -62,7 +62,7 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void aLeaderOutsideTheTargetDrainsBeforeItGoes() {
+    void leaderOutsideTheTargetDrainsBeforeItIsRemoved() {
         Operations.reassigned(cluster, "orders", 4, 5);
         cluster.shrinkOrExpand(topic, 1, 2, 3, 4, 5);
         assertThat(state().replicaIds()).containsExactly(1, 2, 3, 4, 5);
@@ -77,7 +77,7 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void anotherLeaderIsPlannedWhenThePlannedOneDies() {
+    void plannedLeaderIsDroppedWhenFencedAndPlannedAgainWhenInSync() {
         Operations.reassigned(cluster, "orders", 4, 5);
         cluster.shrinkOrExpand(topic, 1, 2, 3, 4, 5);
 
@@ -92,7 +92,7 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void aCancelledMoveGoesBackToTheReplicasFromBeforeInTheirOrder() {
+    void cancellationRestoresTheOriginalReplicasInOrder() {
         Operations.reassigned(cluster, "orders", 4, 2, 5);
         cluster.shrinkOrExpand(topic, 1, 2, 3, 4);
 
@@ -105,13 +105,13 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void aCancelledMoveKeepsTheNewReplicasWhileTheOldOnesAreTooFew() {
+    void cancellationKeepsNewReplicasUntilTheOriginalOnesReachMinIsr() {
         Operations.reassigned(cluster, "orders", 4, 5);
         cluster.shrinkOrExpand(topic, 1, 4);
 
         assertThat(Operations.reassigned(cluster, "orders")).isEmpty();
         assertThat(state().isr())
-                .as("what is acknowledged stays on two brokers")
+                .as("acknowledged records stay on two brokers")
                 .containsExactly(1, 4);
 
         cluster.shrinkOrExpand(topic, 1, 2, 4);
@@ -120,7 +120,7 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void aCancelledMoveDoesNotEndBecauseTheIsrShrinks() {
+    void cancellationDoesNotCompleteWhenTheIsrShrinks() {
         Operations.reassigned(cluster, "orders", 4, 5);
         cluster.shrinkOrExpand(topic, 1, 4);
         Operations.reassigned(cluster, "orders");
@@ -129,13 +129,13 @@ class ReassignPartitionsTest {
 
         assertThat(state().isr()).containsExactly(1);
         assertThat(state().elr())
-                .as("it holds what was acknowledged on two brokers")
+                .as("broker 4 holds the second copy of acknowledged records")
                 .containsExactly(4);
         assertThat(state().replicaIds()).contains(4);
     }
 
     @Test
-    void aMoveToFewerDoesNotEndBecauseTheIsrShrinks() {
+    void reassignmentToFewerReplicasDoesNotCompleteWhenTheIsrShrinks() {
         cluster.fence(2);
         Operations.reassigned(cluster, "orders", 1, 2);
         assertThat(state().isr()).containsExactly(1, 3);
@@ -148,7 +148,7 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void theMinimumStaysUntilTheEndOfAMoveToFewer() {
+    void minIsrIsUnchangedUntilAReassignmentToFewerReplicasCompletes() {
         Operations.reassigned(cluster, "orders", 4);
         cluster.fence(2, 3);
 
@@ -158,7 +158,7 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void aMoveToFewerForgetsNobodyWhoIsEligible() {
+    void reassignmentToFewerReplicasKeepsTheElr() {
         cluster.shrinkOrExpand(topic, 1);
         assertThat(state().elr()).containsExactly(2, 3);
 
@@ -168,7 +168,7 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void aMoveCanBeTurnedElsewhere() {
+    void targetCanChangeDuringAReassignment() {
         Operations.reassigned(cluster, "orders", 1, 2, 4);
         assertThat(Operations.reassigned(cluster, "orders", 1, 2, 5)).isEmpty();
         assertThat(state().replicaIds()).containsExactly(1, 2, 3, 4, 5);
@@ -179,7 +179,7 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void moreReplicasAskForMoreInSyncOnesOnlyOnceTheyAreThere() {
+    void minIsrRisesOnlyWhenAReassignmentToMoreReplicasCompletes() {
         TopicId single = cluster.topic("single", Map.of("min.insync.replicas", "2"), 1);
 
         Operations.reassigned(cluster, "single", 1, 2);
@@ -192,7 +192,7 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void fewerReplicasAndAnotherOrderAreThereAtOnce() {
+    void removingOrReorderingInSyncReplicasCompletesAtOnce() {
         Operations.reassigned(cluster, "orders", 2, 1);
 
         assertThat(state().replicaIds()).containsExactly(2, 1);
@@ -211,12 +211,12 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void theLeadersDeathInTheMiddleElectsAnotherAndTheMoveGoesOn() {
+    void reassignmentContinuesAfterALeaderFailover() {
         Operations.reassigned(cluster, "orders", 1, 4, 5);
         cluster.shrinkOrExpand(topic, 1, 2, 3, 4);
 
         cluster.fence(1);
-        assertThat(state().leader()).as("replicas from before come first").isEqualTo(2);
+        assertThat(state().leader()).as("the original replicas are preferred").isEqualTo(2);
         assertThat(state().plan().reassigns()).isTrue();
 
         cluster.shrinkOrExpand(topic, 2, 3, 4, 5);
@@ -227,7 +227,7 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void wrongTargetsAreRefused() {
+    void invalidTargetsAreRejected() {
         assertThat(Operations.reassigned(cluster, "orders", 1, 1)).isEqualTo("INVALID_REPLICA_ASSIGNMENT");
         assertThat(Operations.reassigned(cluster, "orders", 1, 9)).isEqualTo("INVALID_REPLICA_ASSIGNMENT");
         assertThat(Operations.reassigned(cluster, "nowhere", 1, 2)).isEqualTo("UNKNOWN_TOPIC_OR_PARTITION");
@@ -235,7 +235,7 @@ class ReassignPartitionsTest {
     }
 
     @Test
-    void aCordonedBrokerGetsNothingNewAndKeepsWhatItHas() {
+    void cordonedBrokerKeepsItsReplicasButGetsNoNewOnes() {
         Operations.run(cluster, Operations.brokerConfig(4, "cordoned.log.dirs", "*"));
         Operations.run(cluster, Operations.brokerConfig(3, "cordoned.log.dirs", "*"));
 

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** R6: what a new run of a broker ends, and what of its past it keeps. */
+/** R6: how a new incarnation of a broker affects ISRs, ELRs and leaderships. */
 class RegisterBrokerTest {
     private static final Map<String, String> SYNCED = Map.of();
     private static final Map<String, String> REPLICATED = Map.of("durability", "replicated");
@@ -38,7 +38,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void aRepeatedRegistrationOfOneRunChangesNothing() {
+    void retriedRegistrationChangesNothing() {
         RegisterBrokerRequest.Builder request = cluster.newRun(1, true);
         cluster.accepted(TestCluster.register(request));
         cluster.unfence(1);
@@ -54,7 +54,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void aNewRunIsFencedAndOutOfEveryIsrAndItsLeadershipEndsInOneRevision() {
+    void newIncarnationIsFencedAndLosesIsrsAndLeadershipsInOneRevision() {
         TopicId topic = cluster.topic("orders", SYNCED, 1, 2, 3);
         long revision = cluster.image().revision();
 
@@ -70,7 +70,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void theOnlyReplicaIsElectedAgainInANewEpochOnceItsNewRunServes() {
+    void soleReplicaIsReelectedInANewEpochWhenUnfenced() {
         TopicId topic = cluster.topic("orders", SYNCED, 1);
 
         cluster.restart(1, false);
@@ -84,7 +84,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void whoeverLeavesAnIsrThatFallsBelowTheMinimumGoesToTheElr() {
+    void replicaThatLeavesAnIsrBelowMinIsrJoinsTheElr() {
         TopicId topic = cluster.topic("orders", SYNCED, 1, 2, 3);
         cluster.restart(1, false);
         cluster.restart(2, false);
@@ -123,7 +123,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void aCleanStopThatTheControllerDoesNotRememberCountsAsUnclean() {
+    void cleanShutdownWithAnUnknownPreviousEpochCountsAsUnclean() {
         TopicId topic = cluster.topic("metrics", REPLICATED, 1, 2);
 
         cluster.accepted(TestCluster.register(cluster.newRun(1, true).setPreviousBrokerEpoch(1)));
@@ -176,7 +176,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void withNobodyCompleteLeftTheLastKnownLeaderOfAReplicatedTopicLeadsAndIsCounted() {
+    void replicatedTopicWithEmptyIsrAndElrElectsTheLastKnownLeaderAndReportsIt() {
         TopicId topic = cluster.topic("metrics", REPLICATED, 1, 2);
         cluster.restart(2, false);
         cluster.restart(1, false);
@@ -213,9 +213,9 @@ class RegisterBrokerTest {
         assertThat(cluster.partition(replicated).lastKnownLeader()).isEqualTo(PartitionState.NO_LEADER);
     }
 
-    /** The first replica is back with an empty disk before the others, which hold something. */
+    /** The first replica returns with an empty disk before the second, which still has records. */
     @Test
-    void anEmptyDiskIsElectedUncleanlyOnlyWhereNobodyHasMore() {
+    void emptyDiskIsElectedUncleanlyOnlyIfNoOtherReplicaMayHaveRecords() {
         Map<String, String> unclean = Map.of("min.insync.replicas", "1", "unclean.leader.election.enable", "true");
         TopicId copied = cluster.topic("copied", unclean, 1, 2);
         TopicId byHand = cluster.topic("by-hand", Map.of("min.insync.replicas", "1"), 1, 2);
@@ -237,7 +237,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void aSingleReplicaWhoseLogWasLostLeadsAgainAfterARestartWhereTheConfigTakesWhatIsLeft() {
+    void soleReplicaWithALostLogIsElectedUncleanlyAfterARestartFindsItIntact() {
         TopicId topic = cluster.topic("single", Map.of("unclean.leader.election.enable", "true"), 1);
         cluster.lost(1, topic);
         cluster.fence(1);
@@ -254,9 +254,9 @@ class RegisterBrokerTest {
         assertThat(cluster.partition(topic).leader()).isEqualTo(1);
     }
 
-    /** The logs in the others are as good as before; of those in the missing one the broker tells before it serves. */
+    /** The other directories stay trusted; the broker reports the logs of the missing one before it serves. */
     @Test
-    void aRunWithoutOneOfItsDirectoriesLosesWhatItReportsAndNothingElse() {
+    void missingDirectoryLosesOnlyTheReportedReplicas() {
         DirectoryId second = cluster.addDirectory(1);
         cluster.restart(1, true);
         cluster.unfence(1);
@@ -280,9 +280,9 @@ class RegisterBrokerTest {
         assertThat(registered().directoryMissing()).isFalse();
     }
 
-    /** It may hold an old log of a partition whose newer one was in the directory that is missing now. */
+    /** The returning directory may hold a stale log of a partition whose current log was in the missing one. */
     @Test
-    void whileADirectoryIsMissingNoOtherMayStandInForIt() {
+    void replacingAMissingDirectoryWithAnOldOneLosesAllLogs() {
         DirectoryId old = cluster.addDirectory(1);
         cluster.restart(1, true);
         cluster.unfence(1);
@@ -305,9 +305,9 @@ class RegisterBrokerTest {
         assertThat(cluster.partition(topic).hasLeader()).isFalse();
     }
 
-    /** Nothing was reported of the missing one, and it may have been rolled back meanwhile. */
+    /** The broker never reported the missing directory's logs, and the directory may have been rolled back. */
     @Test
-    void aDirectoryThatIsBackBeforeTheRunWithoutItServedCostsAllLogs() {
+    void directoryThatReturnsBeforeTheBrokerServedLosesAllLogs() {
         DirectoryId second = cluster.addDirectory(1);
         cluster.restart(1, true);
         cluster.unfence(1);
@@ -324,7 +324,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void aRunWithOnlyNewDirectoriesHasLostEverything() {
+    void brokerWithOnlyNewDirectoriesLosesAllLogs() {
         TopicId topic = cluster.topic("orders", SYNCED, 1);
 
         comesBackWithANewDisk(1);
@@ -334,7 +334,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void whoHasFetchedSomethingIsBetterThanWhoComesBackWithAnEmptyDisk() {
+    void uncleanElectionPrefersAReplicaInServiceToOneReturningWithAnEmptyDisk() {
         TopicId topic = cluster.topic("orders", Map.of("unclean.leader.election.enable", "true"), 2, 1);
         comesBackWithANewDisk(1);
         cluster.wipe(2);
@@ -384,9 +384,9 @@ class RegisterBrokerTest {
         return cluster.image().brokers().broker(1).orElseThrow();
     }
 
-    /** One had a new disk and has fetched next to nothing when the other's disk fails, and is well after a restart. */
+    /** Broker 1 has a new disk and has fetched little. Broker 2's disk then fails, and recovers after a restart. */
     @Test
-    void whereEveryLogWasLostTheOneThatComesBackLeadsAndNotWhoIsThere() {
+    void whenAllLogsWereLostTheBrokerThatRecoversItsLogIsElected() {
         TopicId topic = cluster.topic("orders", Map.of("unclean.leader.election.enable", "true"), 1, 2);
         comesBackWithANewDisk(1);
         cluster.lost(2, topic);
@@ -403,7 +403,7 @@ class RegisterBrokerTest {
         TopicId topic = cluster.topic("orders", SYNCED, 1, 2);
         cluster.fence(1);
         RegisterBrokerRequest.Builder rolledBack = cluster.newRun(1, true);
-        // The image of the disk was taken before the registered run: its mark is gone, the directory's id is not.
+        // The disk image predates the registered incarnation: it has the directory id but not that incarnation.
         rolledBack.getLogDirsBuilder(0).clearIncarnations().addIncarnations(rolledBack.getIncarnation());
 
         cluster.accepted(TestCluster.register(rolledBack));
@@ -412,7 +412,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void aSecondProcessWithTheSameIdOnOtherDisksIsRefusedWhileTheFirstServes() {
+    void duplicateBrokerIdOnOtherDisksIsRejectedUntilTheFirstIsFenced() {
         BrokerRegistration first = cluster.image().brokers().broker(1).orElseThrow();
         cluster.wipe(1);
         RegisterBrokerRequest.Builder second = cluster.newRun(1, false);
@@ -434,9 +434,9 @@ class RegisterBrokerTest {
         assertThat(cluster.epoch(1)).isGreaterThan(epoch);
     }
 
-    /** A controller that stood still finds the requests of two runs, and may take the later one first. */
+    /** A paused controller may hold the requests of two incarnations and process the newer one first. */
     @Test
-    void aRunThatIsHeardAfterItsSuccessorIsRefusedAndLosesNoLogs() {
+    void delayedRegistrationOfAnOlderIncarnationIsRejectedAndLosesNoLogs() {
         TopicId topic = cluster.topic("orders", SYNCED, 1);
         RegisterBrokerRequest.Builder late = cluster.newRun(1, true);
         cluster.restart(1, true);
@@ -452,7 +452,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void aRepeatedRegistrationIsRefusedOnceARunOnOtherDisksIsRegistered() {
+    void retriedRegistrationIsRejectedAfterAnIncarnationOnOtherDisksRegisters() {
         RegisterBrokerRequest.Builder first = cluster.newRun(1, true);
         cluster.accepted(TestCluster.register(first));
         cluster.wipe(1);
@@ -465,7 +465,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void onlyTheNewestEarlierRunsAreKept() {
+    void listOfPreviousIncarnationsIsBounded() {
         for (int run = 0; run < 2 * BrokerRegistration.EARLIER_RUNS_MAX; run++) {
             cluster.restart(1, true);
         }
@@ -480,7 +480,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void strangersAreRefused() {
+    void wrongClusterFeatureLevelOrListenersAreRejected() {
         cluster.refused(
                 ErrorCode.INCONSISTENT_CLUSTER_ID,
                 TestCluster.register(cluster.newRun(4, false).setClusterId("c2")));

@@ -31,8 +31,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A command whose outcome is unknown is repeated by whoever wants it, after any time, through any leader: Raft's cache
- * of answers forgets. So a repetition must do nothing, whatever the kind; a new kind has to find its line here.
+ * A command with an unknown outcome may be retried at any time through any leader, after Raft's retry cache has
+ * expired. So every command type must be idempotent, and a new type needs a case here.
  */
 class RepetitionTest {
     private final TestCluster cluster = TestCluster.of(3);
@@ -40,7 +40,7 @@ class RepetitionTest {
 
     @ParameterizedTest
     @EnumSource(value = CommandCase.class, mode = EnumSource.Mode.EXCLUDE, names = "COMMAND_NOT_SET")
-    void aRepeatedCommandChangesNothing(CommandCase kind) {
+    void retriedCommandChangesNothing(CommandCase kind) {
         Command.Builder command = command(kind);
         assertThat(command.getCommandCase()).isEqualTo(kind);
         CommandResult first = cluster.accepted(command);
@@ -50,13 +50,13 @@ class RepetitionTest {
 
         switch (kind) {
             case ALLOCATE_PRODUCER_IDS -> {
-                // Costs a block, and hands nothing out twice.
+                // Wastes a block, but allocates no id twice.
                 assertThat(cluster.image().nextProducerId()).isEqualTo(once.nextProducerId() + 1000);
                 assertThat(again.getAllocateProducerIds().getFirstProducerId())
                         .isNotEqualTo(first.getAllocateProducerIds().getFirstProducerId());
             }
             case ALTER_PARTITION -> {
-                // Compare-and-set: the answer says that the state is a newer one, which the feed brings.
+                // Compare-and-set: the retry fails, and the leader gets the new state from the feed.
                 assertThat(cluster.image()).isSameAs(once);
                 assertThat(again.getAlterPartition().getResults(0).getError().getReason())
                         .isEqualTo("INVALID_UPDATE_VERSION");
@@ -134,7 +134,7 @@ class RepetitionTest {
 
     @ParameterizedTest
     @EnumSource(value = OperationCase.class, mode = EnumSource.Mode.EXCLUDE, names = "OPERATION_NOT_SET")
-    void aRepeatedOperationGetsTheFirstAnswer(OperationCase kind) {
+    void retriedOperationGetsTheOriginalResponse(OperationCase kind) {
         Command.Builder command = Operations.command(operation(kind).setRequestId(TestCluster.requestId(3)));
 
         CommandResult first = cluster.accepted(command);
@@ -148,7 +148,7 @@ class RepetitionTest {
     }
 
     @Test
-    void aRequestIdOfAnotherKindIsRefused() {
+    void requestIdReusedForAnotherOperationIsRejected() {
         cluster.accepted(
                 Operations.command(operation(OperationCase.CREATE_PARTITIONS).setRequestId(TestCluster.requestId(4))));
 

@@ -19,14 +19,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Requests that are small, and whose answers would not be. */
+/** Small requests must not produce huge responses. */
 class RequestBoundsTest {
     private static final int TOO_MANY = RequestBounds.NAMED_MAX + 1;
 
     private final TestCluster cluster = TestCluster.of(3);
 
     @Test
-    void anElectionMayNotNameOnePartitionForEver() {
+    void electionWithTooManyPartitionsIsRejected() {
         refused(elect(TopicPartitions.newBuilder()
                 .setTopic("orders")
                 .addAllPartitions(Collections.nCopies(TOO_MANY, 0))
@@ -34,7 +34,7 @@ class RequestBoundsTest {
     }
 
     @Test
-    void anElectionMayNotMultiplyALongName() {
+    void electionWithAnOverlongTopicNameIsRejected() {
         refused(elect(TopicPartitions.newBuilder()
                 .setTopic("x".repeat(250))
                 .addPartitions(0)
@@ -42,7 +42,7 @@ class RequestBoundsTest {
     }
 
     @Test
-    void anElectionMayNameAllOfATopicOnceAndItsPartitionsAsItLikes() {
+    void electionMayRepeatAPartitionButNotAWholeTopic() {
         cluster.topic("orders", Map.of(), 1, 2, 3);
         TopicPartitions all = TopicPartitions.newBuilder().setTopic("orders").build();
         TopicPartitions first = all.toBuilder().addPartitions(0).build();
@@ -51,7 +51,7 @@ class RequestBoundsTest {
     }
 
     @Test
-    void configsOfOneResourceAreChangedOnceInARequest() {
+    void duplicateConfigResourceIsRejected() {
         ConfigAlteration alteration = ConfigAlteration.newBuilder()
                 .setResource(ConfigResource.newBuilder()
                         .setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER)
@@ -62,7 +62,7 @@ class RequestBoundsTest {
     }
 
     @Test
-    void topicsComeAndGoInHandfuls() {
+    void creatingOrDeletingTooManyTopicsIsRejected() {
         refused(Command.newBuilder()
                 .setCreateTopics(CreateTopicsCommand.newBuilder()
                         .addAllTopics(Collections.nCopies(TOO_MANY, TopicToCreate.getDefaultInstance()))));

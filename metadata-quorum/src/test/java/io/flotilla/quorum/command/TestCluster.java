@@ -41,7 +41,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** A controller and what its brokers' disks remember; every command goes through bytes, and is checked. */
+/** A controller and its brokers' log directories. Serializes every command, and checks invariants on every revision. */
 final class TestCluster {
     static final long TERM = 5;
 
@@ -111,7 +111,7 @@ final class TestCluster {
         assertThat(image().revision()).isEqualTo(revision);
     }
 
-    /** A registration as a new run of the broker sends it, after it has marked its directories. */
+    /** Records a new incarnation in the broker's directories, and returns its registration request. */
     RegisterBrokerRequest.Builder newRun(int broker, boolean clean) {
         IncarnationId incarnation = new IncarnationId(new UUID(broker, ++ids));
         Map<DirectoryId, List<IncarnationId>> dirs = disks.computeIfAbsent(broker, id -> {
@@ -145,19 +145,19 @@ final class TestCluster {
         return Command.newBuilder().setRegisterBroker(request);
     }
 
-    /** The process ends and another begins on the same disks. */
+    /** Registers a new incarnation on the same disks. */
     void restart(int broker, boolean clean) {
         accepted(register(newRun(broker, clean)));
     }
 
-    /** The broker's next run has one log directory more. */
+    /** Adds a log directory for the broker's next incarnation. */
     DirectoryId addDirectory(int broker) {
         DirectoryId added = new DirectoryId(new UUID(100 + broker, ++ids));
         disks.get(broker).put(added, new ArrayList<>());
         return added;
     }
 
-    /** The broker's next run has the directory no more; answers what it remembers. */
+    /** Removes a log directory for the broker's next incarnation, and returns the incarnations recorded in it. */
     List<IncarnationId> removeDirectory(int broker, DirectoryId directory) {
         return disks.get(broker).remove(directory);
     }
@@ -205,7 +205,7 @@ final class TestCluster {
                         BeginShutdownCommand.newBuilder().setBrokerId(broker).setBrokerEpoch(epoch(broker))));
     }
 
-    /** The broker loses the log on which the cluster counts. */
+    /** Reports the broker's current log as lost. */
     void lost(int broker, TopicId topic) {
         lost(
                 broker,
@@ -254,7 +254,7 @@ final class TestCluster {
         return topicImage(topic).partitions().get(0);
     }
 
-    /** The leader's proposal as a correct leader makes it. */
+    /** A valid proposal for the partition's current state. */
     PartitionProposal.Builder proposal(TopicId topic, Integer... isr) {
         PartitionState state = partition(topic);
         PartitionProposal.Builder proposal = PartitionProposal.newBuilder()

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Topics come into being and go. */
+/** Topic creation and deletion. */
 class TopicsTest {
     private final TestCluster cluster = TestCluster.of(3);
 
@@ -48,7 +48,7 @@ class TopicsTest {
     }
 
     @Test
-    void eachTopicStandsForItself() {
+    void invalidTopicsDoNotFailTheOthersInARequest() {
         cluster.topic("taken", Map.of(), 1);
 
         CreateTopicsResponse response = created(TestCluster.create(
@@ -77,7 +77,7 @@ class TopicsTest {
     }
 
     @Test
-    void anAssignmentIsTakenAsItIsAndOnlyBrokersInServiceAreInSync() {
+    void explicitAssignmentIsKeptAndFencedBrokersStartOutsideTheIsr() {
         cluster.fence(2);
         TopicToCreate.Builder topic = cluster.newTopic("orders");
         topic.addAssignmentsBuilder().setPartition(1).addAllBrokerIds(List.of(2, 3));
@@ -94,7 +94,7 @@ class TopicsTest {
     }
 
     @Test
-    void assignmentsThatMakeNoSenseAreRefused() {
+    void invalidAssignmentsAreRejected() {
         cluster.fence(2);
         assertThat(assigned(0, 1, 1)).isEqualTo("INVALID_REPLICA_ASSIGNMENT");
         assertThat(assigned(0, 1, 9)).isEqualTo("INVALID_REPLICA_ASSIGNMENT");
@@ -138,7 +138,7 @@ class TopicsTest {
     }
 
     @Test
-    void aRetryWithTheSameRequestIdGetsTheSameAnswer() {
+    void retryWithTheSameRequestIdGetsTheSameResponse() {
         Command.Builder create = TestCluster.create(cluster.newTopic("orders"), cluster.newTopic("a/b"));
         create.getCreateTopicsBuilder().setRequestId(TestCluster.requestId(1));
         CreateTopicsResponse first = created(create);
@@ -173,7 +173,7 @@ class TopicsTest {
     }
 
     @Test
-    void theClustersOwnTopicsStay() {
+    void internalTopicsCannotBeDeleted() {
         TopicId id = cluster.topic("__consumer_offsets", Map.of(), 1);
 
         DeleteTopicsResponse response = deleted(

@@ -11,7 +11,7 @@ import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import org.junit.jupiter.api.Test;
 
-/** The feature level goes up to what everybody understands, and never down. */
+/** The feature level can be raised to one that all brokers support, and never lowered. */
 class UpdateFeaturesTest {
     private final TestCluster cluster = TestCluster.of(4);
 
@@ -23,7 +23,7 @@ class UpdateFeaturesTest {
     }
 
     @Test
-    void aLowLevelIsRaisedToTheHighestThatAllUnderstand() {
+    void upgradePicksTheHighestLevelThatAllBrokersSupport() {
         MetadataImage low = cluster.image().withFeatureLevel(1);
         Command.Builder grow = Operations.command(Operations.partitions("orders", 2));
         assertThat(Decisions.decide(low, grow.build(), 1))
@@ -40,7 +40,7 @@ class UpdateFeaturesTest {
     }
 
     @Test
-    void aBrokerThatDoesNotUnderstandALevelStandsInItsWay() {
+    void levelThatABrokerDoesNotSupportIsRejected() {
         UpdateFeaturesResponse refused = update(10);
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What was decided on a partition is remembered, within bounds. */
+/** The bounded history of each partition's changes. */
 class DecisionLogTest {
     private static final TopicId ORDERS = new TopicId(new UUID(1, 1));
 
@@ -27,7 +27,7 @@ class DecisionLogTest {
     private MetadataImage image = MetadataImage.EMPTY;
 
     @Test
-    void everyDecisionIsThereWithItsCause() {
+    void everyDecisionIsRecordedWithItsCause() {
         create("created");
         decide("elected", new PartitionSet(ORDERS, 0, led(2)));
 
@@ -67,7 +67,7 @@ class DecisionLogTest {
     }
 
     @Test
-    void allPartitionsTogetherKeepSoMany() {
+    void totalNumberOfEntriesIsBounded() {
         MetadataRecord[] records = new MetadataRecord[31];
         records[0] = new TopicCreated("orders", ORDERS);
         for (int number = 0; number < 30; number++) {
@@ -80,14 +80,14 @@ class DecisionLogTest {
             Entry first = log.find("orders", number).orElseThrow().entries().get(0);
             kept += first.cause().isEmpty() ? 0 : 1;
             assertThat(first.state().leader())
-                    .as("what is forgotten is still described")
+                    .as("an evicted partition still has its current state")
                     .isEqualTo(1);
         }
         assertThat(kept).isEqualTo(20);
     }
 
     @Test
-    void aSnapshotForgetsAndWhatComesAfterSaysSo() {
+    void loadingASnapshotClearsTheHistoryAndMarksItIncomplete() {
         create("created");
         log.loaded(image);
         assertThat(log.find("orders", 0).orElseThrow().complete()).isFalse();
@@ -99,7 +99,7 @@ class DecisionLogTest {
     }
 
     @Test
-    void aDeletedTopicIsForgotten() {
+    void deletingATopicClearsItsHistory() {
         create("created");
         decide("deleted", new TopicRemoved(ORDERS));
 

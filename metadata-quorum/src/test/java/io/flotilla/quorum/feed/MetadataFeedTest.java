@@ -31,7 +31,7 @@ class MetadataFeedTest {
     private MetadataImage image = MetadataImage.EMPTY;
 
     @Test
-    void whoStartsWithNothingGetsASnapshotAndThenTheDeltasAfterIt() {
+    void newSubscriberGetsASnapshotAndThenDeltas() {
         revisions(5);
         Watcher watcher = new Watcher("", 0);
 
@@ -43,7 +43,7 @@ class MetadataFeedTest {
     }
 
     @Test
-    void whoResumesGetsTheDeltasThatItMissed() {
+    void resumingSubscriberGetsTheDeltasThatItMissed() {
         revisions(8);
 
         Watcher watcher = new Watcher("h1", 5);
@@ -53,7 +53,7 @@ class MetadataFeedTest {
     }
 
     @Test
-    void whoComesTooLateForTheRingStartsOver() {
+    void subscriberBehindTheRingGetsASnapshot() {
         revisions(30);
 
         Watcher watcher = new Watcher("h1", 5);
@@ -78,7 +78,7 @@ class MetadataFeedTest {
     }
 
     @Test
-    void anotherHistoryStartsOver() {
+    void subscriberOfAnotherHistoryGetsASnapshot() {
         revisions(5);
 
         Watcher watcher = new Watcher("h0", 4);
@@ -88,7 +88,7 @@ class MetadataFeedTest {
     }
 
     @Test
-    void whoIsAheadHearsNothingUntilThisNodeHasCaughtUp() {
+    void subscriberThatIsAheadGetsNothingUntilThisNodeCatchesUp() {
         revisions(5);
         MetadataImage behind = image;
         RecordingSink sink = new RecordingSink();
@@ -111,7 +111,7 @@ class MetadataFeedTest {
     }
 
     @Test
-    void nothingIsSaidBeforeTheClusterHasAnIdentity() {
+    void onlyProgressIsSentBeforeBootstrap() {
         Watcher watcher = new Watcher("", 0);
         assertThat(watcher.sink.messages).hasSize(1);
         assertThat(watcher.sink.messages.get(0).hasProgress()).isTrue();
@@ -144,7 +144,7 @@ class MetadataFeedTest {
     }
 
     @Test
-    void aSlowWatcherIsDroppedToASnapshotAndNeverPilesUp() {
+    void slowSubscriberGetsASnapshotInsteadOfABacklog() {
         revisions(1);
         Watcher watcher = new Watcher("", 0);
         watcher.sink.credit = 0;
@@ -162,7 +162,7 @@ class MetadataFeedTest {
     }
 
     @Test
-    void anIdleFeedSaysThatItIsAliveAndWhoTheControllerIs() {
+    void idleFeedSendsProgressWithTheActiveController() {
         revisions(3);
         Watcher watcher = new Watcher("", 0);
         feed.tick();
@@ -181,7 +181,7 @@ class MetadataFeedTest {
     }
 
     @Test
-    void aSnapshotFromTheQuorumTakesWatchersAlong() {
+    void installedSnapshotIsSentToSubscribers() {
         revisions(3);
         Watcher watcher = new Watcher("", 0);
         for (int i = 0; i < 5; i++) {
@@ -198,7 +198,7 @@ class MetadataFeedTest {
     }
 
     @Test
-    void aStrangerIsRefused() {
+    void subscriberOfAnotherClusterIsRejected() {
         revisions(1);
         RecordingSink sink = new RecordingSink();
 
@@ -210,7 +210,7 @@ class MetadataFeedTest {
     }
 
     @Test
-    void aBrokenCallDisturbsNobodyElse() {
+    void failedStreamDoesNotAffectOtherSubscribers() {
         revisions(1);
         RecordingSink broken = new RecordingSink();
         feed.follow(request("", 0), broken);
@@ -225,7 +225,7 @@ class MetadataFeedTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3})
-    void watchersOfAnySpeedEndWithThePrefixThatTheyWereTold(long seed) {
+    void subscribersOfAnySpeedConvergeOnTheImage(long seed) {
         Random random = new Random(seed);
         revisions(1);
         List<Watcher> watchers = new ArrayList<>();
@@ -251,7 +251,7 @@ class MetadataFeedTest {
         }
     }
 
-    /** Makes so many revisions of one record each; the first names the cluster. */
+    /** Applies {@code count} revisions; the first one bootstraps the cluster. */
     private void revisions(int count) {
         for (int i = 0; i < count; i++) {
             feed.applied(
@@ -305,7 +305,7 @@ class MetadataFeedTest {
         }
     }
 
-    /** Builds its image from what it hears, as a broker does, and checks that nothing is missing between. */
+    /** Builds its image from the feed, as a broker does, and checks that there are no gaps. */
     private final class Watcher {
         final RecordingSink sink = new RecordingSink();
         final MetadataFeed.Subscription subscription;

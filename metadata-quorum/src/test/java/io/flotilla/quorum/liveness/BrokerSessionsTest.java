@@ -22,7 +22,7 @@ class BrokerSessionsTest {
     private long now = Long.MAX_VALUE - 1000 * MS; // nanoTime may wrap
 
     @Test
-    void whoHeartbeatsStays() {
+    void brokerThatSendsHeartbeatsIsNotFenced() {
         BrokerSessions sessions = active(3);
         for (int i = 0; i < 100; i++) {
             after(500);
@@ -46,7 +46,7 @@ class BrokerSessionsTest {
         assertThat(sessions.due(now)).isEmpty();
         after(500);
         heartbeats(sessions, 1, 2);
-        assertThat(sessions.due(now)).hasSize(1); // nobody has seen it fenced yet
+        assertThat(sessions.due(now)).hasSize(1); // retried, since the fencing was not applied
         sessions.brokers(brokers(3, 3), now);
         after(2000);
         heartbeats(sessions, 1, 2);
@@ -54,7 +54,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void forgivenSilenceDoesNotCount() {
+    void controllerPauseExtendsTheSessions() {
         BrokerSessions sessions = active(3);
         after(5000);
         heartbeats(sessions, 3);
@@ -67,7 +67,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void aClosedStreamAndTwoRefusedProbesProveADeath() {
+    void closedStreamAndTwoRefusedProbesFenceTheBroker() {
         BrokerSessions sessions = active(3);
 
         sessions.streamClosed(3, 3, true, now);
@@ -84,7 +84,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void anotherIncarnationIsProofToo() {
+    void responseFromAnotherIncarnationCountsAsARefusal() {
         BrokerSessions sessions = active(3);
 
         assertThat(fencedAfter(sessions, 3, ProbeAnswer.REFUSED, ProbeAnswer.ANOTHER_INCARNATION))
@@ -92,7 +92,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void aStreamThatWeClosedOurselvesIsNoSuspicion() {
+    void streamClosedByTheControllerTriggersNoProbe() {
         BrokerSessions sessions = active(3);
 
         sessions.streamClosed(3, 3, false, now);
@@ -102,7 +102,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void whatProvesNothingCostsTheSession() {
+    void inconclusiveProbesFallBackToTheSessionTimeout() {
         BrokerSessions sessions = active(3);
 
         assertThat(fencedAfter(sessions, 3, ProbeAnswer.NO_ANSWER)).isFalse();
@@ -124,7 +124,7 @@ class BrokerSessionsTest {
         after(150);
         assertThat(sessions.due(now)).containsExactly(new Probe(3, 3));
         sessions.probed(3, 3, ProbeAnswer.REFUSED, now);
-        assertThat(sessions.due(now)).as("one proof is none").isEmpty();
+        assertThat(sessions.due(now)).as("one refused probe is not enough").isEmpty();
         heartbeats(sessions, 3);
 
         after(200);
@@ -142,7 +142,7 @@ class BrokerSessionsTest {
 
         after(50);
         assertThat(sessions.due(now)).isEmpty();
-        sessions.probed(3, 3, ProbeAnswer.REFUSED, now); // a late answer to nobody's question
+        sessions.probed(3, 3, ProbeAnswer.REFUSED, now); // a late result
         assertThat(sessions.due(now)).isEmpty();
     }
 
@@ -159,7 +159,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void afterASessionTheNextMinorityMayFollow() {
+    void probeFencingLimitResetsAfterASessionTimeout() {
         BrokerSessions sessions = active(3);
         assertThat(fencedAfter(sessions, 3, ProbeAnswer.REFUSED, ProbeAnswer.REFUSED))
                 .isTrue();
@@ -176,7 +176,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void aNewControllerProbesWhoeverHasNotOpenedAStreamInTime() {
+    void newControllerProbesBrokersWithoutAStreamAfterTheGracePeriod() {
         BrokerSessions sessions = new BrokerSessions(CONFIG, brokers(3), now);
         after(50);
         heartbeats(sessions, 1, 2);
@@ -189,13 +189,13 @@ class BrokerSessionsTest {
         sessions.probed(3, 3, ProbeAnswer.NO_ANSWER, now);
         after(2700);
         heartbeats(sessions, 1, 2);
-        assertThat(sessions.due(now)).containsExactly(new Probe(3, 3)); // only silent: it gets its full session
+        assertThat(sessions.due(now)).containsExactly(new Probe(3, 3)); // inconclusive, so it gets its full session
         after(200);
         assertThat(sessions.due(now)).containsExactly(new Fence(3, 3, "it was silent for 3000 ms"));
     }
 
     @Test
-    void whoStopsAsAgreedIsFencedAtOnce() {
+    void brokerIsFencedAtOnceAfterAControlledShutdown() {
         BrokerSessions sessions = active(3);
         sessions.mayStop(2, 2);
 
@@ -205,7 +205,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void anEarlierRunHasNoSay() {
+    void staleBrokerEpochIsIgnored() {
         BrokerSessions sessions = active(3);
 
         assertThat(sessions.heartbeat(3, 2, 10, now)).isFalse();
@@ -216,7 +216,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void aNewRegistrationStartsOver() {
+    void newRegistrationStartsANewSession() {
         BrokerSessions sessions = active(3);
         sessions.streamClosed(3, 3, true, now);
         List<BrokerRegistration> brokers = new ArrayList<>(brokers(2));
@@ -229,7 +229,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void othersHaveAppliedWhatTheySaid() {
+    void othersAppliedUsesTheRevisionsReportedByUnfencedBrokers() {
         BrokerSessions sessions = active(3);
         sessions.heartbeat(1, 1, 20, now);
         sessions.heartbeat(2, 2, 19, now);
@@ -240,7 +240,7 @@ class BrokerSessionsTest {
         assertThat(sessions.othersApplied(3, 20)).isTrue();
     }
 
-    /** The broker's stream closes, and probes answer so; whether it is to be fenced then. */
+    /** Closes the broker's stream, reports these probe results, and returns whether it is then fenced. */
     private boolean fencedAfter(BrokerSessions sessions, int id, ProbeAnswer... answers) {
         sessions.streamClosed(id, id, true, now);
         for (ProbeAnswer answer : answers) {

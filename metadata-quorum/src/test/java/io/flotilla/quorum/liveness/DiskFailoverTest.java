@@ -71,7 +71,7 @@ class DiskFailoverTest {
     void aSharedHangKeepsTheLeaderAndDoesNotHideTheNextOne() {
         assertThat(resignsAfterMs(20_000, HUNG, HUNG, HUNG)).isEqualTo(NEVER);
         assertThat(resignsAfterMs(500, HUNG, 5, 5))
-                .as("the followers thaw first")
+                .as("the followers recover first")
                 .isEqualTo(NEVER);
         assertThat(resignsAfterMs(1_000, 5, 5, 5)).isEqualTo(NEVER);
 

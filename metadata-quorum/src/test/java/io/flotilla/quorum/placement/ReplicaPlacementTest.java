@@ -42,7 +42,7 @@ class ReplicaPlacementTest {
 
     @ParameterizedTest
     @CsvSource({"6,3,3", "6,2,2", "9,3,3", "5,2,2", "7,3,3", "6,2,3"})
-    void replicasLieInDifferentRacksForAsLongAsThereAreAny(int brokers, int racks, int replicationFactor) {
+    void replicasSpreadOverAsManyRacksAsPossible(int brokers, int racks, int replicationFactor) {
         for (long seed = 0; seed < 20; seed++) {
             List<List<Integer>> placed = ReplicaPlacement.place(brokers(brokers, racks), 40, replicationFactor, seed);
 
@@ -67,7 +67,7 @@ class ReplicaPlacementTest {
     }
 
     @Test
-    void theSameSeedPlacesAlikeAndAnotherElsewhere() {
+    void placementIsDeterministicForASeed() {
         assertThat(ReplicaPlacement.place(brokers(6, 3), 9, 3, 5))
                 .isEqualTo(ReplicaPlacement.place(brokers(6, 3), 9, 3, 5))
                 .isNotEqualTo(ReplicaPlacement.place(brokers(6, 3), 9, 3, 6));

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Trap: Ratis answers NotLeader to a command that is in its log already, and commits it afterwards. */
+/** Trap: Ratis returns NotLeader for a command that is already in its log, and commits it afterwards. */
 @Tag("slow")
 class AmbiguousNotLeaderTrapTest {
 
@@ -21,7 +21,7 @@ class AmbiguousNotLeaderTrapTest {
     Path directory;
 
     @Test
-    void ratisSaysNotLeaderAndThenAppliesTheCommand() throws Exception {
+    void ratisReturnsNotLeaderAndThenAppliesTheCommand() throws Exception {
         List<Voter> voters = Quorum.freeVoters(3);
         List<RawRatis> servers = new ArrayList<>();
         RawRatis.Journal[] journals = {new RawRatis.Journal(), new RawRatis.Journal(), new RawRatis.Journal()};
@@ -39,7 +39,7 @@ class AmbiguousNotLeaderTrapTest {
 
             assertThat(reply.getNotLeaderException()).isNotNull();
             RawRatis.Journal former = journals[servers.indexOf(leader)];
-            cuts.restoreAllBut(servers.indexOf(leader) == 0 ? 2 : 1); // of the two that are left, only it has the entry
+            cuts.restoreAllBut(servers.indexOf(leader) == 0 ? 2 : 1); // only the former leader has the entry
             Await.until("applied all the same", () -> former.commands().equals(List.of("x")));
         } finally {
             for (RawRatis server : servers) {
@@ -62,7 +62,7 @@ class AmbiguousNotLeaderTrapTest {
                     .filter(member -> member != leader)
                     .findFirst()
                     .orElseThrow()
-                    .id()); // of the two that are left, only the former leader has the entry
+                    .id()); // of the two connected voters, only the former leader has the entry
 
             assertThat(outcome.get(10, TimeUnit.SECONDS)).isInstanceOf(SubmitOutcome.Applied.class);
             cuts.heal();
@@ -73,7 +73,7 @@ class AmbiguousNotLeaderTrapTest {
     }
 
     @Test
-    void aCommandThatDiedWithItsLeaderIsCertainlyRefused() throws Exception {
+    void commandLostInALeaderChangeIsReportedAsNotApplied() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
                 Cuts cuts = new Cuts()) {
             Member deposed = quorum.leader();

@@ -30,7 +30,7 @@ class CallbackTrapsTest {
     Path directory;
 
     @Test
-    void inRatisARepetitionAfterAThrowingStartTransactionHangs() throws Exception {
+    void inRatisARetryAfterAThrowingStartTransactionHangs() throws Exception {
         RawRatis.Journal throwing = new RawRatis.Journal() {
             @Override
             public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
@@ -51,7 +51,7 @@ class CallbackTrapsTest {
     }
 
     @Test
-    void aRefusalBeforeTheLogIsAnsweredEveryTime() throws Exception {
+    void rejectionBeforeTheAppendIsReturnedOnEveryRetry() throws Exception {
         CoreStateMachine machine = machine(new JournalCore(), (reason, cause) -> {});
         try (RawRatis raw = RawRatis.start(1, Quorum.freeVoters(1), directory, machine)) {
             raw.awaitLeader();

@@ -68,7 +68,7 @@ class CorruptStorageTest {
         "current/raft-meta.conf, FLIP",
         "current/raft-meta.conf, TRUNCATE"
     })
-    void aRedundantFileIsSetAside(String name, Damage damage) throws IOException {
+    void corruptRedundantFileIsQuarantined(String name, Damage damage) throws IOException {
         damage(file(name), damage);
 
         assertStartsWithAllCommands();
@@ -93,7 +93,7 @@ class CorruptStorageTest {
         "current/log_inprogress_4, HEADER",
         "current/raft-meta, TRUNCATE"
     })
-    void theOnlyCopyIsNamedWithTheRemedy(String name, Damage damage) throws IOException {
+    void corruptOnlyCopyFailsStartupWithFileNameAndRemedy(String name, Damage damage) throws IOException {
         Directories.delete(file("sm"));
         damage(file(name), damage);
 
@@ -109,7 +109,7 @@ class CorruptStorageTest {
     }
 
     @Test
-    void aSnapshotBeyondTheEndOfTheLogIsNotSetAside() throws IOException {
+    void corruptSnapshotBeyondTheEndOfTheLogFailsStartup() throws IOException {
         damage(file("sm/snapshot.3_5"), Damage.FLIP);
         Files.delete(file("current/log_inprogress_4"));
 

@@ -5,7 +5,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.util.CodeInjectionForTesting;
 
-/** Cuts nodes off from the others inside this JVM: their Raft calls fail on arrival, in both directions. */
+/** Injects network partitions within this JVM: Raft requests fail on arrival, in both directions. */
 final class Cuts implements AutoCloseable {
 
     private static final List<String> CALLS = List.of("RaftServerImpl.appendEntries", "RaftServerImpl.requestVote");
@@ -28,12 +28,12 @@ final class Cuts implements AutoCloseable {
         isolated.add(Integer.toString(id));
     }
 
-    /** Nobody hears anybody. */
+    /** Disconnects every node from every other. */
     void everyLink() {
         everywhere = true;
     }
 
-    /** Everybody hears everybody again, except this node. */
+    /** Reconnects all nodes except this one. */
     void restoreAllBut(int id) {
         isolate(id);
         everywhere = false;

@@ -7,7 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What happens to directories when disks are lost. */
+/** Deletes, copies and lists directory trees. */
 final class Directories {
 
     private Directories() {}

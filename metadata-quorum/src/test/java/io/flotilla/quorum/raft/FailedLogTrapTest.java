@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Trap: one write that the disk refuses, and Ratis's log takes nothing more until the process starts again, whatever
- * becomes of the disk. The disk refuses here as a full one does, with an IOException when the next segment is due:
- * every name that it may get is a link into a directory that does not exist.
+ * Trap: after one failed write, Ratis's log rejects appends until the process restarts, even if the disk recovers. The
+ * test simulates a full disk with an IOException at the next segment roll: every possible segment name is a dangling
+ * link.
  */
 @Tag("slow")
 class FailedLogTrapTest {
@@ -32,7 +32,7 @@ class FailedLogTrapTest {
     Path directory;
 
     @Test
-    void inRatisTheLogStaysFailedWhenTheDiskIsWellAgain() throws Exception {
+    void inRatisTheLogStaysFailedAfterTheDiskRecovers() throws Exception {
         RaftConfig config = Quorum.configOf(1, Quorum.freeVoters(1), directory);
         AtomicBoolean failed = new AtomicBoolean();
         RawRatis.Journal journal = new RawRatis.Journal() {
@@ -54,12 +54,12 @@ class FailedLogTrapTest {
             Files.createDirectory(directory.resolve("missing"));
 
             assertThat(accepts(raw, "after")).isFalse();
-            assertThat(raw.leads()).as("it believes that it leads").isTrue();
+            assertThat(raw.leads()).as("it still reports itself as the leader").isTrue();
         }
     }
 
     @Test
-    void aNodeWhoseLogFailedLeavesAndSaysWhatToDo() throws Exception {
+    void nodeWhoseLogFailedStopsWithAdvice() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory)) {
             Member member = quorum.leader();
             member.apply("before");
@@ -72,9 +72,9 @@ class FailedLogTrapTest {
         }
     }
 
-    /** Some errors of the disk close Ratis's group without a word to the state machine. */
+    /** Some disk errors close Ratis's group without notifying the state machine. */
     @Test
-    void aNodeWhoseLogDirectoryVanishedLeavesAndSaysWhatToDo() throws Exception {
+    void nodeWhoseLogDirectoryVanishedStopsWithAdvice() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory)) {
             Member member = quorum.leader();
             member.apply("before");

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** A disk that runs short of space is noticed before it is full, and the log gives back what it can. */
+/** Low disk space is detected before the disk is full, and the log is then purged early. */
 class FreeSpaceTest {
 
     private static final long MIB = 1 << 20;
@@ -28,7 +28,7 @@ class FreeSpaceTest {
     Path directory;
 
     @Test
-    void shortageIsToldWithTheLimitAndEndsALittleAboveIt() {
+    void shortageReportsTheLimitAndEndsWithHysteresis() {
         FreeSpace space = new FreeSpace(directory, 80 * MIB);
 
         space.judge(80 * MIB);
@@ -48,7 +48,7 @@ class FreeSpaceTest {
     }
 
     @Test
-    void aRealDiskIsLookedAt() {
+    void freeSpaceIsReadFromTheFileSystem() {
         FreeSpace enough = new FreeSpace(directory, 1);
         FreeSpace tooLittle = new FreeSpace(directory, NEVER_ENOUGH);
 
@@ -60,7 +60,7 @@ class FreeSpaceTest {
     }
 
     @Test
-    void aDiskThatCannotBeAskedIsToldOnceEachTime() throws Exception {
+    void failingCheckIsLoggedOncePerOutage() throws Exception {
         Path gone = directory.resolve("gone");
         FreeSpace space = new FreeSpace(gone, 1);
         Logger log = (Logger) LoggerFactory.getLogger(FreeSpace.class);
@@ -86,12 +86,12 @@ class FreeSpaceTest {
                     .containsExactly(Level.WARN, Level.INFO, Level.WARN);
         } finally {
             log.detachAppender(told);
-            log.setLevel(null); // as its parent
+            log.setLevel(null); // inherit the level again
         }
     }
 
     @Test
-    void aSnapshotToSaveSpaceMustFitTwiceAndBeWorthIt() {
+    void earlySnapshotMustFitTwiceAndPurgeEnoughLog() {
         FreeSpace space = new FreeSpace(directory, 80 * MIB);
         assertThat(space.isSavedBy(100 * MIB, 0)).isFalse(); // there is room
 
@@ -106,7 +106,7 @@ class FreeSpaceTest {
 
     @Test
     void whileSpaceIsShortTheLogIsSnapshottedAndDeletedEarly() throws Exception {
-        // By itself this node would take no snapshot, and keep 20,000 entries below one.
+        // With enough space, this policy would take no snapshot and retain 20,000 entries.
         SnapshotPolicy late = new SnapshotPolicy(1_000_000, Long.MAX_VALUE, 3_600_000, 20_000);
         RaftTuning tuning = new RaftTuning(new ElectionTiming(100, 200), late, NEVER_ENOUGH);
         try (Quorum quorum = Quorum.of(1, directory, tuning)) {

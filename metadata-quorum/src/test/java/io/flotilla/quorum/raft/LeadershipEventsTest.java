@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
-/** Raft's notifications race and repeat; the listener hears ready and lost in turn. */
+/** Raft's notifications race and repeat; the listener gets strictly alternating ready and lost events. */
 class LeadershipEventsTest {
 
     private final List<String> heard = new ArrayList<>();
@@ -28,14 +28,14 @@ class LeadershipEventsTest {
             pool::add);
 
     @Test
-    void losingWithoutHavingLedIsNoNews() {
+    void lossWithoutLeadershipIsNotReported() {
         events.lost();
 
         assertThat(heard()).isEmpty();
     }
 
     @Test
-    void repetitionsAreHeardOnce() {
+    void duplicateNotificationsAreDeliveredOnce() {
         events.ready(1);
         events.ready(1);
         events.lost();
@@ -53,7 +53,7 @@ class LeadershipEventsTest {
     }
 
     @Test
-    void aBeliefThatOutlivedTheFactIsCorrected() {
+    void reconcileReportsAMissedLoss() {
         events.ready(1);
         events.reconcile(() -> 1);
         events.reconcile(() -> LeadershipEvents.NONE);
@@ -62,7 +62,7 @@ class LeadershipEventsTest {
     }
 
     @Test
-    void aMissedNotificationIsMadeUpFor() {
+    void reconcileReportsAMissedElection() {
         events.reconcile(() -> 3);
         events.ready(3);
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who leads, who is told, and what happens when the leader goes. */
+/** Leadership notifications, transfers and failover. */
 @Tag("slow")
 class LeadershipTest {
 
@@ -19,7 +19,7 @@ class LeadershipTest {
     Path directory;
 
     @Test
-    void theLeaderIsToldItsTermAndTheOldOneThatItLost() throws Exception {
+    void transferNotifiesTheOldAndTheNewLeader() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
             Member old = quorum.leader();
             Member next = quorum.followers().get(0);
@@ -43,7 +43,7 @@ class LeadershipTest {
     }
 
     @Test
-    void aLeaderThatIsCutOffIsToldWithinItsElectionTimeoutAndItsWritesAreNotAcknowledged() throws Exception {
+    void isolatedLeaderStepsDownAndAcknowledgesNoWrites() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
                 Cuts cuts = new Cuts()) {
             Member deposed = quorum.leader();
@@ -58,8 +58,8 @@ class LeadershipTest {
     }
 
     @Test
-    void followersHearAtOnceWhatIsCommitted() throws Exception {
-        // The next heartbeat comes long after the test has given up.
+    void followersLearnOfCommitsWithoutWaitingForAHeartbeat() throws Exception {
+        // The heartbeat interval exceeds the test's timeout.
         try (Quorum quorum = Quorum.patient(3, directory)) {
             Member leader = quorum.leader();
             for (int number = 1; number <= 20; number++) {
@@ -74,7 +74,7 @@ class LeadershipTest {
     }
 
     @Test
-    void aFollowerThatKnowsItsLeaderGoneNeedNotWaitForTheSilence() throws Exception {
+    void followerStartsAnElectionAtOnceWhenItsLeaderIsKnownDead() throws Exception {
         try (Quorum quorum = Quorum.patient(3, directory)) {
             Member old = quorum.leader();
             old.apply("a");
@@ -87,7 +87,7 @@ class LeadershipTest {
             assertThat(others.get(0).raft().rankWithout(old.id())).isZero();
             assertThat(others.get(1).raft().rankWithout(old.id())).isEqualTo(1);
             assertThat(others.get(1).raft().standWithout(others.get(0).id()))
-                    .as("the one that is gone does not lead")
+                    .as("the given node is not the leader")
                     .isFalse();
             assertThat(old.raft().standWithout(old.id()))
                     .as("the leader itself")
@@ -115,7 +115,7 @@ class LeadershipTest {
                     "all have it",
                     () -> leader.raft().status().members().stream().allMatch(member -> member.matchIndex() >= index));
             Await.until("it is applied", () -> {
-                QuorumStatus seen = leader.raft().status(); // an answer may come before the index that counts it
+                QuorumStatus seen = leader.raft().status(); // the reply may precede the applied index
                 return seen.appliedIndex() >= index && seen.appliedIndex() == seen.commitIndex();
             });
 
@@ -132,9 +132,9 @@ class LeadershipTest {
         }
     }
 
-    /** Prints how long the quorum was without a leader; nothing is asserted about it, machines differ. */
+    /** Prints the failover time, which depends on the machine and so is not asserted. */
     @Test
-    void afterALeaderVanishesTheOthersGoOnWithEverythingThatWasAcknowledged() throws Exception {
+    void failoverKeepsAllAcknowledgedCommands() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
                 Cuts cuts = new Cuts()) {
             Member first = quorum.leader();
@@ -157,11 +157,11 @@ class LeadershipTest {
     }
 
     /**
-     * Trap: a leader that lost its majority may not stand for a while, also where nobody else can win because it alone
-     * has the newest entry. Prints how long that takes.
+     * Trap: a leader that lost its majority starts no election for a while, even if it alone has the newest entry and
+     * no other node can win. Prints how long that takes.
      */
     @Test
-    void aLeaderThatResignedStandsAgainWhereItAloneHasTheNewestEntry() throws Exception {
+    void deposedLeaderIsReelectedIfItAloneHasTheNewestEntry() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
                 Cuts cuts = new Cuts()) {
             Member first = quorum.leader();
@@ -196,7 +196,7 @@ class LeadershipTest {
             DiskMonitor disk = new DiskMonitor(config.directory(), node, space, lent.runtime());
             try (Watchdog watchdog = new Watchdog(node, space, disk, timeout -> {}, lent.runtime(), config.tuning())) {
                 watchdog.start();
-                node.close(false); // as after a very long pause of the JVM: nobody asked for it
+                node.close(false); // as Ratis does by itself after a very long JVM pause
 
                 Await.until("the process is stopped", () -> !lent.stops().isEmpty());
                 assertThat(lent.stops())

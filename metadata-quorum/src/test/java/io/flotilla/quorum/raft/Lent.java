@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 
-/** What a process lends to its member of the quorum, remembering what it is told. */
+/** A {@link RaftRuntime} for tests that records leadership events and fatal stops. */
 final class Lent implements AutoCloseable {
 
     private final List<String> events = new CopyOnWriteArrayList<>();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Trap: with RECOVER, Ratis silently formats a storage that has vanished, and the voter is back without memory. */
+/** Trap: with RECOVER, Ratis silently formats missing storage, and the voter rejoins without its log and votes. */
 @Tag("slow")
 class LostDiskTrapTest {
 
@@ -18,7 +18,7 @@ class LostDiskTrapTest {
     Path directory;
 
     @Test
-    void ratisAloneComesBackWithoutMemory() throws Exception {
+    void stockRatisRestartsWithAnEmptyLog() throws Exception {
         List<Voter> voters = Quorum.freeVoters(1);
         try (RawRatis raw = RawRatis.start(1, voters, directory, new RawRatis.Journal())) {
             assertThat(raw.awaitLeader().submit("acknowledged").join().isSuccess())
@@ -34,7 +34,7 @@ class LostDiskTrapTest {
     }
 
     @Test
-    void aNodeWhoseStorageHasVanishedRefusesToStartAndSaysWhatToDo() throws Exception {
+    void nodeWhoseStorageVanishedFailsStartupWithAdvice() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory)) {
             quorum.leader().apply("acknowledged");
             quorum.stop(quorum.leader());
@@ -128,7 +128,7 @@ class LostDiskTrapTest {
     }
 
     @Test
-    void aDamagedIdentityFileIsRefused() throws Exception {
+    void corruptIdentityFileFailsStartup() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory)) {
             quorum.stop(quorum.leader());
             Files.writeString(quorum.config(1).identityFile(), "version=1\ncluster.id=test-cluster\n");

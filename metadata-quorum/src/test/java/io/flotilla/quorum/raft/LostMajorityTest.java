@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One voter of three is left, and becomes the first of a new quorum. */
+/** Recovery of a new quorum from the one surviving voter of three. */
 @Tag("slow")
 class LostMajorityTest {
 
@@ -23,7 +23,7 @@ class LostMajorityTest {
     Path directory;
 
     @Test
-    void theSurvivorGoesOnAloneWithAllItHasAndGrowsAgain() throws Exception {
+    void survivorKeepsItsLogAndCanAddVotersAgain() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
             quorum.leader().apply("a");
             quorum.leader().apply("b");
@@ -49,9 +49,9 @@ class LostMajorityTest {
         }
     }
 
-    /** They outnumber the survivor, and go on by themselves; with the same group they would drag it back. */
+    /** The two lost voters form a majority; with the same group id they would overwrite the survivor's log. */
     @Test
-    void theOthersAreNotHeardWhenTheyComeBack() throws Exception {
+    void lostVotersAreIgnoredWhenTheyReturn() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
             quorum.leader().apply("a");
             awaitAll(quorum, List.of("a"));
@@ -73,7 +73,7 @@ class LostMajorityTest {
         }
     }
 
-    /** Nobody can tell any more whether it was committed, so it counts. */
+    /** The entry may have been committed, so it must be kept. */
     @Test
     void anEntryThatOnlyTheSurvivorHasIsKept() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory, Quorum.calm())) {
@@ -91,7 +91,7 @@ class LostMajorityTest {
     }
 
     @Test
-    void theSnapshotAndTheLogAfterItAreReadAsOne() throws Exception {
+    void replayReadsTheSnapshotAndTheLogAfterIt() throws Exception {
         RaftTuning tuning = Quorum.tuning(1, new RaftTuning.SnapshotPolicy(20, 1 << 20, 3_600_000, 0));
         List<String> commands =
                 IntStream.range(0, 50).mapToObj(number -> "command-" + number).toList();
@@ -120,7 +120,7 @@ class LostMajorityTest {
             Path home = quorum.config(1).directory();
             UUID id = recover(home, 3);
             Path backup = home.resolve("raft.before-recovery-1");
-            // As it was when the process ended between two steps: the old storage is away, the new one not yet there.
+            // Simulates a crash between the two renames: the old storage is moved away, the new one is still staged.
             Files.move(home.resolve("raft"), home.resolve("raft.recovered"));
             new RecoveryMark(id, "raft.before-recovery-1").write(home);
 

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** One running node with everything that a process would lend it. */
+/** One running node with its runtime. */
 final class Member implements AutoCloseable {
 
     private final RaftConfig config;

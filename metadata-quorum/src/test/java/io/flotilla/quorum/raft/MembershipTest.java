@@ -50,9 +50,9 @@ class MembershipTest {
         }
     }
 
-    /** Its configuration still names itself as the only voter; alone it would elect itself at once. */
+    /** Its static configuration still lists only itself, with which it would elect itself at once. */
     @Test
-    void aFounderThatStartsAgainTakesTheVotersFromItsLog() throws Exception {
+    void restartedInitialVoterTakesTheVotersFromItsLog() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory, RaftTuning.defaults())) {
             Member founder = quorum.leader();
             for (Voter joiner : Quorum.freeVoters(3).subList(1, 3)) {
@@ -88,7 +88,7 @@ class MembershipTest {
     }
 
     @Test
-    void aRemovedVoterThatRunsIsToldToStopAndCanBeAddedAgainWithAnEmptyDirectory() throws Exception {
+    void removedVoterStopsAndCanBeAddedAgainWithAnEmptyDirectory() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
             Member leader = quorum.leader();
             leader.apply("a");
@@ -125,16 +125,16 @@ class MembershipTest {
     }
 
     @Test
-    void theLastVoterStays() throws Exception {
+    void lastVoterCannotBeRemoved() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory)) {
             assertThat(remove(quorum.leader(), 1)).isEqualTo(Verdict.REFUSED);
             assertThat(quorum.leader().apply("a")).isEqualTo("1");
         }
     }
 
-    /** With three voters of which one is gone, removing a living one would leave two of which one answers. */
+    /** With one of three voters down, removing a live one would leave only one of two reachable. */
     @Test
-    void aVoterWithoutWhomTheOthersAreNoMajorityStays() throws Exception {
+    void removalThatWouldLoseTheMajorityIsRejected() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
             Member leader = quorum.leader();
             List<Member> followers = quorum.followers();
@@ -165,7 +165,7 @@ class MembershipTest {
     }
 
     @Test
-    void theLeadershipGoesToAVoterThatAnswersAndToNobodyElse() throws Exception {
+    void leadershipTransfersOnlyToAResponsiveVoter() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
             Member old = quorum.leader();
             Member next = quorum.followers().get(0);
@@ -191,9 +191,9 @@ class MembershipTest {
         }
     }
 
-    /** One, three, five, three voters, while commands come all along: each that was answered is there in the end. */
+    /** Goes from one voter to five to three under load; no acknowledged command may be lost. */
     @Test
-    void commandsGoOnWhileTheQuorumGrowsAndShrinks() throws Exception {
+    void commandsCommitWhileTheQuorumGrowsAndShrinks() throws Exception {
         ExecutorService client = Executors.newSingleThreadExecutor();
         try (Quorum quorum = Quorum.of(1, directory, RaftTuning.defaults())) {
             AtomicBoolean ending = new AtomicBoolean();
@@ -206,7 +206,7 @@ class MembershipTest {
                 quorum.join(joiner);
                 until(quorum, leader -> leader.raft().addVoter(joiner, ""));
             }
-            for (int leaving : List.of(1, 2)) { // the founder, which has led all along, among them
+            for (int leaving : List.of(1, 2)) { // includes the initial voter, which is the leader
                 until(quorum, leader -> leader.raft().removeVoter(leaving, Quorum.TIMEOUT));
                 quorum.stop(quorum.member(leaving));
             }
@@ -233,7 +233,7 @@ class MembershipTest {
         }
     }
 
-    /** Asks whoever leads until the change is made. */
+    /** Retries on the current leader until the change succeeds. */
     private static void until(Quorum quorum, ChangeOfVoters change) {
         Await.until("the voters have changed", Duration.ofSeconds(30), () -> {
             Verdict verdict = change.by(quorum.leader()).join().verdict();

@@ -11,14 +11,14 @@ import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The quorum at work: one and three voters in this JVM, on loopback. */
+/** Quorums of one and three voters in this JVM, on loopback. */
 class MetadataRaftTest {
 
     @TempDir
     Path directory;
 
     @Test
-    void oneVoterCommitsAndRemembersAfterARestart() throws Exception {
+    void singleVoterCommitsAndReplaysAfterARestart() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory)) {
             assertThat(quorum.leader().apply("a")).isEqualTo("1");
             assertThat(quorum.leader().apply("b")).isEqualTo("2");
@@ -47,7 +47,7 @@ class MetadataRaftTest {
     }
 
     @Test
-    void aFollowerRefusesForCertainAndNamesTheLeader() throws Exception {
+    void followerRejectsACommandAndNamesTheLeader() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
             Member follower = quorum.followers().get(0);
             Await.until("the follower knows", () -> follower.raft().leader().isPresent());
@@ -75,9 +75,9 @@ class MetadataRaftTest {
         }
     }
 
-    /** Who is not reached by the cluster must not lead it. */
+    /** A node that the cluster cannot reach must not become its leader. */
     @Test
-    void aNodeThatIsNotClearedNeitherListensNorVotes() throws Exception {
+    void nodeWithoutClearanceNeitherListensNorVotes() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory);
                 Lent lent = new Lent()) {
             quorum.leader().apply("a");

@@ -16,7 +16,7 @@ class OversizedEntryTrapTest {
     Path directory;
 
     @Test
-    void inRatisItCostsTheLeadership() throws Exception {
+    void inRatisAnOversizedEntryMakesTheLeaderStepDown() throws Exception {
         try (RawRatis raw = RawRatis.start(1, Quorum.freeVoters(1), directory, new RawRatis.Journal())) {
             long term = raw.awaitLeader().division().getInfo().getCurrentTerm();
 
@@ -31,7 +31,7 @@ class OversizedEntryTrapTest {
     }
 
     @Test
-    void itIsRefusedBeforeRatisSeesItAndNothingElseHappens() throws Exception {
+    void oversizedCommandIsRejectedWithoutALeaderChange() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory)) {
             Member leader = quorum.leader();
             long term = leader.raft().status().term();

@@ -19,7 +19,7 @@ final class Quorum implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
     static final String CLUSTER = "test-cluster";
 
-    /** A voter that is alone need not fear a hasty election. */
+    /** A single voter can use short election timeouts. */
     private static final RaftTuning.ElectionTiming ALONE = new RaftTuning.ElectionTiming(100, 200);
 
     private final List<Voter> voters;
@@ -41,8 +41,8 @@ final class Quorum implements AutoCloseable {
     }
 
     /**
-     * Nobody misses its leader there before a test has given up. A first vote that is split would be repeated as late,
-     * so such a quorum is given up for another one.
+     * Starts a quorum whose election timeouts exceed the test's timeout. A split first vote would take as long to
+     * resolve, so that attempt is discarded and repeated.
      */
     static Quorum patient(int size, Path directory) throws IOException {
         RaftTuning patient =
@@ -73,7 +73,7 @@ final class Quorum implements AutoCloseable {
         return of(size, directory, tuning(size, RaftTuning.SnapshotPolicy.defaults()));
     }
 
-    /** Elections that a busy machine does not provoke, for tests in which the leader has to stay. */
+    /** Timeouts long enough that a busy machine causes no election, for tests that need a stable leader. */
     static RaftTuning calm() {
         return new RaftTuning(new RaftTuning.ElectionTiming(1_500, 3_000), RaftTuning.SnapshotPolicy.defaults());
     }
@@ -105,7 +105,7 @@ final class Quorum implements AutoCloseable {
         return member;
     }
 
-    /** Starts one that is not among the founders; the leader has yet to add it. */
+    /** Starts a node that is not an initial voter; the leader must still add it. */
     Member join(Voter voter) throws IOException {
         return join(voter, NodeIdentity.foundingQuorum(CLUSTER));
     }

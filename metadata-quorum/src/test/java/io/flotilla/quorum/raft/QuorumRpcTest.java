@@ -18,13 +18,13 @@ class QuorumRpcTest {
     }
 
     @Test
-    void entriesAtTheBeginningOfTheLogCommitNothingBehindThem() {
+    void firstEntriesOfTheLogCommitNothingBeyondThem() {
         assertThat(QuorumRpc.bounded(request(2).setLeaderCommit(7).build()).getLeaderCommit())
                 .isEqualTo(1);
     }
 
     @Test
-    void whatIsComparedIsLeftAlone() {
+    void commitIndexWithinTheMatchedLogIsUnchanged() {
         AppendEntriesRequestProto little = request(2).setLeaderCommit(0).build();
         assertThat(QuorumRpc.bounded(little)).isSameAs(little);
         AppendEntriesRequestProto later = request(2)
@@ -35,7 +35,7 @@ class QuorumRpcTest {
     }
 
     @Test
-    void ratisFindsItByItsName() {
+    void ratisInstantiatesTheTransportByClassName() {
         RaftProperties properties = new RaftProperties();
         RaftConfigKeys.Rpc.setType(properties, new QuorumRpc());
         assertThat(RaftConfigKeys.Rpc.type(properties, name -> {})).isInstanceOf(QuorumRpc.class);

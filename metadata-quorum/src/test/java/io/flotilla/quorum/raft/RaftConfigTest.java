@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is refused before anything starts, each with the offending text in the message. */
+/** Invalid configuration is rejected with the offending text in the message. */
 class RaftConfigTest {
 
     @Test
-    void aVoterIsParsedAndPrintedAlike() {
+    void voterRoundTripsThroughParseAndToString() {
         assertThat(Voter.parse("3@host.example:9094")).isEqualTo(new Voter(3, "host.example", 9094));
         assertThat(Voter.parse("3@host.example:9094")).hasToString("3@host.example:9094");
     }
@@ -59,7 +59,7 @@ class RaftConfigTest {
     }
 
     @Test
-    void aVoterThatIsAloneWaitsForNobodyBeforeItsFirstElection() {
+    void singleVoterStartsItsFirstElectionAtOnce() {
         assertThat(firstElectionMsMax(config(1, "1@a:1"))).isLessThanOrEqualTo(20);
         assertThat(firstElectionMsMax(config(1, "1@a:1", "2@b:1", "3@c:1"))).isGreaterThanOrEqualTo(300);
     }
@@ -75,7 +75,7 @@ class RaftConfigTest {
     }
 
     @Test
-    void theGroupDependsOnTheClusterAlone() {
+    void quorumIdDependsOnlyOnTheClusterId() {
         assertThat(new NodeIdentity("a", 1).quorumId()).isEqualTo(new NodeIdentity("a", 2).quorumId());
         assertThat(new NodeIdentity("a", 1).quorumId()).isNotEqualTo(new NodeIdentity("b", 1).quorumId());
     }

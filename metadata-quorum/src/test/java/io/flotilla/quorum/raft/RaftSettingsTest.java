@@ -51,9 +51,9 @@ class RaftSettingsTest {
         assertThat(RaftServerConfigKeys.LeaderElection.preVote(properties())).isTrue();
     }
 
-    /** Where space is short, a late follower gets a snapshot. */
+    /** A lagging follower then gets a snapshot instead. */
     @Test
-    void aNodeThatStartsShortOfSpaceKeepsNoLogForLateFollowers() {
+    void nodeThatStartsLowOnSpaceRetainsNoLogForLaggingFollowers() {
         assertThat(RaftSettings.of(config(), true).get("raft.server.log.purge.preservation.log.num"))
                 .isEqualTo("0");
     }

@@ -24,7 +24,7 @@ import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** Ratis as it is, with our settings but none of our protection: shows what each trap does. */
+/** Ratis with our settings but none of our workarounds, to demonstrate each trap. */
 final class RawRatis implements AutoCloseable {
 
     private final RaftServer server;
@@ -129,7 +129,7 @@ final class RawRatis implements AutoCloseable {
         server.close();
     }
 
-    /** A state machine that remembers commands; tests override what they want to go wrong. */
+    /** A state machine that records commands; tests override its methods to inject faults. */
     static class Journal extends BaseStateMachine {
         private final List<String> commands = new CopyOnWriteArrayList<>();
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Snapshots: taken in time, off the apply thread, durable, loaded again, installed on those that are far behind. */
+/** When snapshots are taken, and how they are retained, loaded and installed on lagging followers. */
 @Tag("slow")
 class SnapshotsTest {
 
@@ -23,7 +23,7 @@ class SnapshotsTest {
     Path directory;
 
     @Test
-    void theFirstOneComesEarlyAndARestartLoadsItBeforeAnyLeaderIsKnown() throws Exception {
+    void firstSnapshotIsTakenEarlyAndLoadedBeforeALeaderIsKnown() throws Exception {
         SnapshotPolicy afterThree = new SnapshotPolicy(3, Long.MAX_VALUE, 3_600_000, 0);
         try (Quorum quorum = Quorum.of(3, directory, Quorum.tuning(3, afterThree))) {
             for (int i = 0; i < 5; i++) {
@@ -41,7 +41,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void aNodeThatStopsInGoodOrderLeavesOneSoThatItsNextStartAppliesNothingAgain() throws Exception {
+    void cleanShutdownTakesASnapshot() throws Exception {
         SnapshotPolicy never = new SnapshotPolicy(1_000_000, Long.MAX_VALUE, 3_600_000, 0);
         try (Quorum quorum = Quorum.of(3, directory, Quorum.tuning(3, never))) {
             int id = quorum.leader().id();
@@ -58,7 +58,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void laterOnesFollowByBytesAndThreeAreKept() throws Exception {
+    void snapshotsAreTakenByLogSizeAndThreeAreKept() throws Exception {
         SnapshotPolicy everyKilobyte = new SnapshotPolicy(1_000_000, 1_000, 3_600_000, 0);
         try (Quorum quorum = Quorum.of(1, directory, Quorum.tuning(1, everyKilobyte))) {
             for (int round = 1; round <= 5; round++) {
@@ -73,7 +73,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void oneIsTakenByTimeWhenAnythingWasApplied() throws Exception {
+    void snapshotIsTakenByTimeIfAnEntryWasApplied() throws Exception {
         SnapshotPolicy everyInstant = new SnapshotPolicy(1_000_000, Long.MAX_VALUE, 200, 0);
         try (Quorum quorum = Quorum.of(1, directory, Quorum.tuning(1, everyInstant))) {
             quorum.leader().apply("a");
@@ -84,7 +84,7 @@ class SnapshotsTest {
 
     /** A same-thread pool finishes the write while Ratis is still handling the request that started it. */
     @Test
-    void oneThatIsWrittenAtOnceIsStillPublished() throws Exception {
+    void snapshotThatIsWrittenSynchronouslyIsStillPublished() throws Exception {
         SnapshotPolicy everyInstant = new SnapshotPolicy(1_000_000, Long.MAX_VALUE, 200, 0);
         RaftConfig config = Quorum.configOf(1, Quorum.freeVoters(1), directory, Quorum.tuning(1, everyInstant));
         try (Lent lent = new Lent()) {
@@ -129,7 +129,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void aDamagedSnapshotIsRefusedOnceItsLogIsGone() throws Exception {
+    void corruptSnapshotFailsStartupOnceItsLogIsGone() throws Exception {
         SnapshotPolicy atOnce = new SnapshotPolicy(1, Long.MAX_VALUE, 3_600_000, 0);
         try (Quorum quorum = Quorum.of(1, directory, Quorum.tuning(1, atOnce))) {
             quorum.leader().apply("a");

@@ -20,7 +20,7 @@ class StalledLeaderTest {
     Path directory;
 
     @Test
-    void itHandsOverAndCatchesUpAfterTheThaw() throws Exception {
+    void stalledLeaderStepsDownAndCatchesUpWhenItsDiskRecovers() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory, Quorum.calm())) {
             Member hung = quorum.leader();
             CompletableFuture<Boolean> thaw = new CompletableFuture<>();

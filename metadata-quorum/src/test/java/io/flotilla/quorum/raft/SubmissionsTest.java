@@ -25,7 +25,7 @@ class SubmissionsTest {
     private final Submission command = submissions.open();
 
     @Test
-    void whatIsGivenUpBeforeTheLogNeverGetsThere() {
+    void commandThatTimesOutBeforeTheAppendIsNeverAppended() {
         command.giveUp(Reason.TIMED_OUT, "late");
 
         assertThat(command.beginAppend(TERM)).isFalse();
@@ -33,7 +33,7 @@ class SubmissionsTest {
     }
 
     @Test
-    void whatIsGivenUpInTheLogIsUnknown() {
+    void commandThatTimesOutAfterTheAppendIsUnknown() {
         assertThat(command.beginAppend(TERM)).isTrue();
 
         command.giveUp(Reason.TIMED_OUT, "late");
@@ -42,7 +42,7 @@ class SubmissionsTest {
     }
 
     @Test
-    void aNotLeaderAnswerSettlesOnlyWhatIsNotInTheLog() {
+    void notLeaderReplyCompletesOnlyCommandsThatWereNotAppended() {
         Submission appended = submissions.open();
         assertThat(appended.beginAppend(TERM)).isTrue();
 
@@ -54,14 +54,14 @@ class SubmissionsTest {
     }
 
     @Test
-    void everyAnswerOfRatisHasItsReason() {
+    void ratisExceptionsMapToReasons() {
         assertThat(refusedAfter(new LeaderNotReadyException(member()))).isEqualTo(Reason.NOT_READY);
         assertThat(refusedAfter(new ResourceUnavailableException("full"))).isEqualTo(Reason.OVERLOADED);
         assertThat(refusedAfter(new IllegalStateException("broken"))).isEqualTo(Reason.FAILED);
     }
 
     @Test
-    void anEntryOfALaterTermProvesTheLossOfWhatWasAppendedBefore() {
+    void entryOfALaterTermFailsCommandsAppendedEarlier() {
         assertThat(command.beginAppend(TERM)).isTrue();
 
         submissions.termReached(TERM);
@@ -72,7 +72,7 @@ class SubmissionsTest {
     }
 
     @Test
-    void anEntryOfALaterTermProvesNothingAboutWhatIsNotInTheLogYet() {
+    void entryOfALaterTermDoesNotAffectCommandsNotYetAppended() {
         submissions.termReached(TERM + 1);
 
         assertThat(command.outcome()).isNotDone();
@@ -80,7 +80,7 @@ class SubmissionsTest {
     }
 
     @Test
-    void behindASnapshotNothingCanBeToldApart() {
+    void installedSnapshotMakesAppendedCommandsUnknown() {
         assertThat(command.beginAppend(TERM)).isTrue();
 
         submissions.historySkippedTo(TERM);
@@ -89,7 +89,7 @@ class SubmissionsTest {
     }
 
     @Test
-    void theFirstOutcomeStands() {
+    void firstOutcomeWins() {
         assertThat(command.beginAppend(TERM)).isTrue();
 
         command.settle(new Applied(JournalCore.bytes("reply"), TERM, 1));
@@ -101,7 +101,7 @@ class SubmissionsTest {
     }
 
     @Test
-    void closingSettlesWhatIsOpenAndRefusesTheRest() {
+    void closeCompletesPendingCommandsAndRejectsNewOnes() {
         Submission appended = submissions.open();
         assertThat(appended.beginAppend(TERM)).isTrue();
 

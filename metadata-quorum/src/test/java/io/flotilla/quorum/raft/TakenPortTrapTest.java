@@ -17,7 +17,7 @@ import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Trap: where Ratis cannot bind its port it ends the process by itself, past every catch and finally. */
+/** Trap: when Ratis cannot bind its port, it calls System.exit, bypassing every catch and finally. */
 class TakenPortTrapTest {
 
     private static final int MAIN_SURVIVED = 42;
@@ -47,7 +47,7 @@ class TakenPortTrapTest {
     }
 
     @Test
-    void aTakenPortIsAnErrorThatNamesIt() throws Exception {
+    void portInUseFailsStartupWithItsAddress() throws Exception {
         Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             List<Voter> voters = List.of(new Voter(1, "127.0.0.1", taken.getLocalPort()));
@@ -76,7 +76,7 @@ class TakenPortTrapTest {
         }
     }
 
-    /** A process that starts Ratis as its documentation says, and would go on after a failure. */
+    /** Starts Ratis as documented, in a process that would survive an exception. */
     static final class Starter {
 
         private Starter() {}

@@ -52,7 +52,7 @@ class TornTailTrapTest {
     }
 
     @Test
-    void aLogThatEndsBeforeTheSnapshotDoesIsNotMissed() throws Exception {
+    void logThatEndsBeforeTheSnapshotIsDiscarded() throws Exception {
         Directories.copy(
                 Quorum.configOf(1, voters, prepared).groupDirectory().resolve("sm"),
                 config.groupDirectory().resolve("sm"));
@@ -80,14 +80,14 @@ class TornTailTrapTest {
     }
 
     @Test
-    void aRecordWithoutItsEndIsCutOffAndTheRestIsServed() throws Exception {
+    void recordWithAZeroedTailIsTruncated() throws Exception {
         zeroTail(preallocatedAsAfterAPowerLoss(), 100);
 
         assertThatOnlyTheLastCommandIsGone();
     }
 
     @Test
-    void aRecordWithAMissingSectorIsCutOff() throws Exception {
+    void recordWithAMissingSectorIsTruncated() throws Exception {
         Path open = preallocatedAsAfterAPowerLoss();
         byte[] bytes = Files.readAllBytes(open);
         int sector = (lastNonZero(bytes) / 512 - 2) * 512;
@@ -98,7 +98,7 @@ class TornTailTrapTest {
     }
 
     @Test
-    void aLogCutInTheMiddleOfARecordIsShortened() throws Exception {
+    void fileThatEndsInsideARecordIsTruncated() throws Exception {
         Path open = openSegment();
         byte[] bytes = Files.readAllBytes(open);
         Files.write(open, Arrays.copyOf(bytes, lastNonZero(bytes) - 50));
@@ -117,7 +117,7 @@ class TornTailTrapTest {
     }
 
     @Test
-    void damageBeforeTheLastRecordIsRefused() throws Exception {
+    void corruptionBeforeTheLastRecordFailsStartup() throws Exception {
         Path open = preallocatedAsAfterAPowerLoss();
         byte[] bytes = Files.readAllBytes(open);
         Arrays.fill(bytes, 60, 70, (byte) 0);
@@ -127,7 +127,7 @@ class TornTailTrapTest {
     }
 
     @Test
-    void bytesBehindTheTornRecordAreRefused() throws Exception {
+    void dataAfterTheTornRecordFailsStartup() throws Exception {
         Path open = preallocatedAsAfterAPowerLoss();
         zeroTail(open, 100);
         byte[] bytes = Files.readAllBytes(open);
@@ -152,7 +152,7 @@ class TornTailTrapTest {
                 .hasMessageContaining("add it again as a new voter");
     }
 
-    /** An orderly stop cuts the padding off; a power loss leaves it. */
+    /** A clean shutdown truncates the preallocated padding; a power loss leaves it. */
     private Path preallocatedAsAfterAPowerLoss() throws IOException {
         Path open = openSegment();
         byte[] bytes = Files.readAllBytes(open);

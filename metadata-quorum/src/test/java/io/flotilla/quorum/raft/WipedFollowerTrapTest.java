@@ -24,9 +24,9 @@ class WipedFollowerTrapTest {
     @TempDir
     Path directory;
 
-    /** A leader that changes meanwhile appends, and so helps by chance: then the experiment is made again. */
+    /** A chance leader change appends an entry and hides the trap, so the test then tries again. */
     @Test
-    void underAnIdleLeaderItStaysEmptyUntilSomethingIsAppended() throws Exception {
+    void inRatisAWipedFollowerStaysEmptyUntilTheLeaderAppends() throws Exception {
         boolean stayedEmpty = false;
         for (int attempt = 0; attempt < ATTEMPTS_MAX && !stayedEmpty; attempt++) {
             stayedEmpty = staysEmptyUntilSomethingIsAppended(directory.resolve("attempt-" + attempt));

@@ -36,7 +36,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void theFirstControllerGivesTheClusterItsIdentity() {
+    void onlyTheFirstControllerBootstrapsTheCluster() {
         assertThat(controller.image().clusterId()).isEqualTo("c1");
         assertThat(controller.image().historyId()).isNotEmpty();
         controller.deposed();
@@ -61,7 +61,7 @@ class ActiveControllerTest {
         broker.beat();
 
         assertThat(controller.broker(1).fenced()).isFalse();
-        assertThat(broker.lastAnswer().getFenced()).as("told at once").isFalse();
+        assertThat(broker.lastAnswer().getFenced()).as("the response is pushed at once").isFalse();
         assertThat(broker.lastAnswer().getRevision())
                 .isEqualTo(controller.image().revision());
     }
@@ -98,7 +98,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void aSilentBrokerCostsItsSessionAndComesBackWithItsNextHeartbeat() {
+    void silentBrokerIsFencedAtSessionExpiryAndUnfencedByItsNextHeartbeat() {
         List<TestBroker> brokers = serving(3);
         List<TestBroker> others = brokers.subList(0, 2);
         beatFor(others, 2900);
@@ -181,7 +181,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void whileTheControllerItselfStandsStillNobodyIsFenced() {
+    void controllerPauseFencesNoBroker() {
         List<TestBroker> brokers = serving(3);
 
         controller.standsStill(60_000);
@@ -194,7 +194,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void aControllerThatLagsBehindTheRegistrationDoesNotEndTheRun() {
+    void brokerEpochAheadOfTheControllerGetsNotControllerInsteadOfStaleEpoch() {
         TestBroker broker = TestBroker.serving(controller, 1);
 
         HeartbeatResponse answer = broker.send(broker.state().setBrokerEpoch(1000));
@@ -204,7 +204,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void aNewControllerFencesTheDeadByProbeAndWaitsForTheRest() {
+    void newControllerFencesDeadBrokersByProbeAndSilentOnesByTimeout() {
         List<TestBroker> brokers = serving(3);
         controller.probes.put(3, ProbeAnswer.REFUSED);
         controller.deposed();
@@ -223,7 +223,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void whatTheTermDecidedIsMarkedWithIt() {
+    void commandsCarryTheControllerTerm() {
         serving(1);
 
         assertThat(controller.submitted)
@@ -233,7 +233,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void aShutDownIsGrantedWhenTheLeadershipsHaveMovedAndTheOthersKnow() {
+    void shutdownIsApprovedOnceOtherBrokersHaveAppliedTheLeaderMoves() {
         List<TestBroker> brokers = serving(3);
         TopicId topic = topic("orders", 1, 2, 3);
         TestBroker leaver = brokers.get(0);
@@ -258,7 +258,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void lostReplicasLeaveBeforeTheBrokerServes() {
+    void lostReplicasAreRecordedBeforeTheBrokerIsUnfenced() {
         List<TestBroker> brokers = serving(2);
         TopicId topic = topic("orders", 1, 2);
         brokers.get(0).die();
@@ -281,7 +281,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void anEarlierRunIsToldThatItIsOver() {
+    void heartbeatOfAReplacedIncarnationGetsStaleBrokerEpoch() {
         TestBroker earlier = TestBroker.serving(controller, 1);
         new TestBroker(controller, 1, 2).register();
 
@@ -292,7 +292,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void aMalformedHeartbeatIsRefusedAndHarmsNobodyElse() {
+    void malformedHeartbeatIsRejectedWithoutAffectingOtherBrokers() {
         TestBroker odd = TestBroker.serving(controller, 1);
         TestBroker other = TestBroker.serving(controller, 2);
 
@@ -304,7 +304,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void anotherNodeSendsTheBrokerToTheActiveController() {
+    void inactiveControllerRedirectsHeartbeats() {
         controller.deposed();
         TestBroker broker = new TestBroker(controller, 1, 1).connect();
 
@@ -329,7 +329,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void closingTheControllerEndsTheStreamsAndFencesNobody() {
+    void closingTheControllerEndsTheStreamsAndFencesNoBroker() {
         List<TestBroker> brokers = serving(3);
         int submitted = controller.submitted.size();
 

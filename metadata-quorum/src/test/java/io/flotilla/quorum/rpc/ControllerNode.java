@@ -35,15 +35,15 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A whole controller on the test's own thread: gRPC in the process, a clock that the test moves, probes that the test
- * answers, and in place of the quorum a log that applies at once.
+ * A controller on the test's thread, with in-process gRPC, a manual clock, scripted probes, and a log that applies
+ * commands immediately in place of the quorum.
  */
 final class ControllerNode implements AutoCloseable {
     static final long MS = 1_000_000;
     static final int NODE = 1;
 
     final List<Command> submitted = new ArrayList<>();
-    /** Answers to the probes of a broker; NO_ANSWER where the test says nothing. */
+    /** The probe result by broker id; NO_ANSWER by default. */
     final Map<Integer, ProbeAnswer> probes = new TreeMap<>();
 
     /** Whether another voter could take over. */
@@ -140,7 +140,7 @@ final class ControllerNode implements AutoCloseable {
         }
     }
 
-    /** Time passes without the process: it was stopped, or starved. */
+    /** Advances the clock without ticks, as in a process pause. */
     void standsStill(long ms) {
         nowNanos += ms * MS;
     }

@@ -57,7 +57,7 @@ class ControllerOnRaftTest {
     Path directory;
 
     @Test
-    void aNewClusterGetsItsIdentityFromItsFirstControllerAndKeepsItsStateOverARestart() throws Exception {
+    void clusterIsBootstrappedAndKeepsItsStateAcrossARestart() throws Exception {
         int port = freePort();
         MetadataImage before;
         try (Node node = new Node(port)) {
@@ -79,7 +79,7 @@ class ControllerOnRaftTest {
     }
 
     @Test
-    void withoutRoomOnTheDiskNothingNewIsCreatedButBrokersAreStillLookedAfter() throws Exception {
+    void lowDiskSpaceRejectsTopicCreationButNotBrokerRegistration() throws Exception {
         try (Node node = new Node(freePort(), Long.MAX_VALUE / 4)) {
             node.awaitIdentity();
             node.awaitShortage();
@@ -112,7 +112,7 @@ class ControllerOnRaftTest {
     }
 
     @Test
-    void beforeTheQuorumIsAttachedCommandsAreRefusedForCertain() {
+    void commandsAreRejectedBeforeTheQuorumIsAttached() {
         RaftCommands commands = new RaftCommands(
                 new ControllerHints(Map.of(), () -> MetadataImage.EMPTY, OptionalInt::empty), Duration.ofSeconds(1));
 
@@ -129,7 +129,7 @@ class ControllerOnRaftTest {
         }
     }
 
-    /** A controller as the process wires it, but for its listeners. */
+    /** A controller wired as in production, without its listeners. */
     private final class Node implements AutoCloseable {
         final CommittedMetadata metadata = new CommittedMetadata();
         private final CountDownLatch ready = new CountDownLatch(1);

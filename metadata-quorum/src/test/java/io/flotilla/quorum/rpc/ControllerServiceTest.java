@@ -81,7 +81,7 @@ class ControllerServiceTest {
     }
 
     @Test
-    void anotherNodeRefusesWithAHintAndChangesNothing() {
+    void inactiveControllerRejectsRequestsWithAHint() {
         controller.deposed();
 
         FlotillaError refusal = StatusErrors.ofFailure(catchThrowable(() -> create("orders")));
@@ -185,7 +185,7 @@ class ControllerServiceTest {
     }
 
     @Test
-    void everyThousandRevisionsTheVotersAreAskedToCompareTheirImages() {
+    void imagesAreComparedEveryThousandRevisions() {
         TestBroker broker = TestBroker.serving(controller, 1);
         while (controller.image().revision() < 2000) {
             controller
@@ -251,7 +251,7 @@ class ControllerServiceTest {
     }
 
     @Test
-    void anOperationIsDecidedWithItsCallerAndItsSeed() {
+    void operationCarriesItsPrincipalAndASeed() {
         TestBroker.serving(controller, 1);
         create("orders");
 
@@ -277,7 +277,7 @@ class ControllerServiceTest {
     }
 
     @Test
-    void anOperationOfNoKnownKindIsRefusedAsAWhole() {
+    void unknownOperationTypeIsRejected() {
         TestBroker.serving(controller, 1);
 
         FlotillaError refusal = StatusErrors.ofFailure(
@@ -288,7 +288,7 @@ class ControllerServiceTest {
     }
 
     @Test
-    void leadersAreGivenBackToPreferredOnesAfterAWhile() {
+    void preferredLeadersAreElectedAfterTheRebalanceInterval() {
         TestBroker one = TestBroker.serving(controller, 1);
         TestBroker two = TestBroker.serving(controller, 2);
         controller

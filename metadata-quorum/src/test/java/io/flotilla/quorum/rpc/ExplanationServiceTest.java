@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The active controller says why a partition is as it is. */
+/** The active controller's explanation of a partition's state. */
 class ExplanationServiceTest {
     private final DecisionLog decisions = new DecisionLog();
     private ControllerNode controller;
@@ -72,7 +72,7 @@ class ExplanationServiceTest {
     }
 
     @Test
-    void aDeathExplainsTheNextLeaderAndTheMissingReplica() {
+    void fencingIsGivenAsTheCauseOfTheMissingReplica() {
         controller.after(4_000);
         List<String> findings = explain("orders", 0).getFindingsList();
 
@@ -88,7 +88,7 @@ class ExplanationServiceTest {
     }
 
     @Test
-    void anUnknownPartitionAndAnotherNodeAreRefused() {
+    void unknownPartitionOrInactiveControllerReturnsAnError() {
         assertThat(refusal("orders", 7).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
         assertThat(refusal("nowhere", 0).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
         leads = false;

@@ -12,7 +12,7 @@ import io.flotilla.proto.v1.PartitionReassignment;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** With little space left, what grows waits, and what helps an operator out does not. */
+/** Which commands are deferred while the metadata disk is low on space. */
 class GrowthTest {
     private static final ConfigChange SET =
             ConfigChange.newBuilder().setKey("retention.ms").setValue("1").build();
@@ -20,14 +20,14 @@ class GrowthTest {
             ConfigChange.newBuilder().setKey("retention.bytes").build();
 
     @Test
-    void aMoveWaitsAndItsCancelDoesNot() {
+    void reassignmentCanWaitButItsCancellationCannot() {
         assertThat(Growth.canWait(moves(List.of(4)))).isTrue();
         assertThat(Growth.canWait(moves(List.of(), List.of(4)))).isTrue();
         assertThat(Growth.canWait(moves(List.of(), List.of()))).isFalse();
     }
 
     @Test
-    void aConfigWaitsAndItsDeletionDoesNot() {
+    void settingAConfigCanWaitButDeletingItCannot() {
         assertThat(Growth.canWait(configs(DELETED, SET))).isTrue();
         assertThat(Growth.canWait(configs(DELETED))).isFalse();
     }

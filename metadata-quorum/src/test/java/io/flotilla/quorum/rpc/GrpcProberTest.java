@@ -27,16 +27,16 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** On real sockets, because what a refusal looks like is the network's own business. */
+/** Uses real sockets, because the form of a refused connection depends on the network stack. */
 class GrpcProberTest {
     private static final IncarnationId RUN = new IncarnationId(new UUID(1, 1));
     private static final IncarnationId NEXT_RUN = new IncarnationId(new UUID(1, 2));
 
-    /** Patient, because the test's process begins cold. */
+    /** A long timeout, because the test JVM starts cold. */
     private final Prober prober = new GrpcProber(GrpcProberTest::channel, 60_000);
 
     @Test
-    void theRegisteredRunAnswersForItself() throws Exception {
+    void registeredIncarnationIsAlive() throws Exception {
         Server server = server(RUN);
         try {
             assertThat(probe(server.getPort())).isEqualTo(ProbeAnswer.ALIVE);
@@ -46,7 +46,7 @@ class GrpcProberTest {
     }
 
     @Test
-    void anotherRunAtTheEndpointIsProof() throws Exception {
+    void otherIncarnationAtTheEndpointIsDetected() throws Exception {
         Server server = server(NEXT_RUN);
         try {
             assertThat(probe(server.getPort())).isEqualTo(ProbeAnswer.ANOTHER_INCARNATION);
@@ -56,7 +56,7 @@ class GrpcProberTest {
     }
 
     @Test
-    void aRefusedConnectionIsProof() throws Exception {
+    void refusedConnectionIsDetected() throws Exception {
         int port;
         try (ServerSocket closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = closed.getLocalPort();
@@ -66,7 +66,7 @@ class GrpcProberTest {
     }
 
     @Test
-    void silenceProvesNothing() throws Exception {
+    void timeoutIsInconclusive() throws Exception {
         try (ServerSocket frozen = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Prober impatient = new GrpcProber(GrpcProberTest::channel, 50);
 
@@ -75,14 +75,14 @@ class GrpcProberTest {
     }
 
     @Test
-    void gettingReadyNeedsNobody() throws Exception {
+    void warmUpNeedsNoServerAndAMissingListenerIsInconclusive() throws Exception {
         prober.prepare();
 
         assertThat(answer(prober, broker(Map.of()))).isEqualTo(ProbeAnswer.NO_ANSWER);
     }
 
     @Test
-    void aResetConnectionProvesNothing() throws Exception {
+    void resetConnectionIsInconclusive() throws Exception {
         try (ServerSocket dying = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread reset = new Thread(() -> {
                 try (var connection = dying.accept()) {
@@ -99,7 +99,7 @@ class GrpcProberTest {
     }
 
     @Test
-    void aNameThatDoesNotResolveProvesNothing() throws Exception {
+    void unresolvableHostIsInconclusive() throws Exception {
         BrokerRegistration nowhere = broker(Map.of("INTERNAL", new Endpoint("no-such-host.invalid", 9093)));
 
         assertThat(answer(prober, nowhere)).isEqualTo(ProbeAnswer.NO_ANSWER);

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** When a voter takes its leader for gone, and when it does not. */
+/** When a voter concludes that the leader's process is dead. */
 class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
     private static final Optional<Location> LEADER = Optional.of(new Location(3, "127.0.0.1:9093"));
 
@@ -56,7 +56,7 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
     }
 
     @Test
-    void aClosedConnectionAndTwoRefusedOnesAreTheEnd() {
+    void closedConnectionAndTwoRefusedProbesStartOneElection() {
         pass(1_000);
         assertThat(looks).isZero();
         up = false;
@@ -71,7 +71,7 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
     }
 
     @Test
-    void aRefusalBetweenAnswersIsNotEnough() {
+    void nonConsecutiveRefusalsStartNoElection() {
         pass(100);
         up = false;
         for (int i = 0; i < 20; i++) {
@@ -86,7 +86,7 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
     }
 
     @Test
-    void aProcessThatClosesItsConnectionsBeforeItsListenerIsLookedAtAgain() {
+    void leaderIsProbedAgainIfItsListenerClosesAfterItsConnections() {
         pass(100);
         up = false;
         pass(300);
@@ -96,7 +96,7 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
     }
 
     @Test
-    void whereNothingEverConnectedNothingEnded() {
+    void leaderThatWasNeverConnectedIsNotProbed() {
         up = false;
         refuses = true;
         pass(10_000);
@@ -105,7 +105,7 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
     }
 
     @Test
-    void aConnectionThatIsBackClearsTheLeader() {
+    void reconnectClearsTheSuspicion() {
         pass(100);
         up = false;
         refuses = true;
@@ -116,7 +116,7 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
     }
 
     @Test
-    void theNextInRankWaitsAndStandsOnlyForTheSameLeader() {
+    void secondRankedVoterWaitsAndStartsNoElectionIfTheLeaderChanges() {
         rank = 1;
         pass(100);
         up = false;
@@ -130,7 +130,7 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
     }
 
     @Test
-    void theNextInRankStandsWhenTheFirstDidNot() {
+    void secondRankedVoterStartsAnElectionIfTheFirstDoesNot() {
         rank = 1;
         pass(100);
         up = false;
@@ -140,7 +140,7 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
     }
 
     @Test
-    void whoLeadsWatchesNobody() {
+    void leaderMonitorsNoConnection() {
         pass(10);
         follower = false;
         pass(10);
@@ -148,7 +148,7 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
     }
 
     @Test
-    void afterItsEndItLooksAtNobody() {
+    void closedDetectorSendsNoProbes() {
         pass(10);
         watch.close();
         up = false;

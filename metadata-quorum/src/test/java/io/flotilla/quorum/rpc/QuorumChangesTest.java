@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an operator is answered by a quorum of one voter, node 1. */
+/** Quorum change requests against a quorum whose only voter is node 1. */
 @Tag("slow")
 class QuorumChangesTest {
     private static final ByteString FIRST = ByteString.copyFromUtf8("first");
@@ -86,7 +86,7 @@ class QuorumChangesTest {
 
                             @Override
                             public void notLeader() {
-                                // it does not happen here
+                                // A single voter stays the leader.
                             }
                         }));
         assertThat(leads.await(20, TimeUnit.SECONDS)).isTrue();
@@ -102,7 +102,7 @@ class QuorumChangesTest {
     }
 
     @Test
-    void theLeaderIsTheLeaderAlready() {
+    void transferToTheCurrentLeaderIsNotNeeded() {
         QuorumChanges.Step step =
                 changes.transfer(1, FIRST).toCompletableFuture().join();
 
@@ -111,16 +111,16 @@ class QuorumChangesTest {
     }
 
     @Test
-    void whoIsNoVoterCanNeitherLeadNorBeRemovedAndTheLastOneStays() {
+    void nonVoterCannotLeadOrBeRemovedAndTheLastVoterStays() {
         assertThat(refusal(changes.transfer(7, FIRST)).code()).isEqualTo(ErrorCode.VOTER_NOT_FOUND);
         assertThat(changes.remove(7, FIRST).toCompletableFuture().join().state())
-                .as("a repetition cannot tell that it was removed before")
+                .as("a retry cannot tell that the first attempt removed it")
                 .isEqualTo(QuorumChangeState.QUORUM_CHANGE_STATE_NOT_NEEDED);
         assertThat(refusal(changes.remove(1, FIRST)).code()).isEqualTo(ErrorCode.POLICY_VIOLATION);
     }
 
     @Test
-    void theNodeAtTheEndpointMustBeTheOneThatIsMeantAndOfThisQuorum() {
+    void addedNodeMustHaveTheRequestedIdAndThisQuorumId() {
         newcomer.complete(introduction(3, raft.quorumId()));
         assertThat(refusal(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("belongs to node 3, not node 2");
 
@@ -136,7 +136,7 @@ class QuorumChangesTest {
     }
 
     @Test
-    void aSlowChangeIsWaitedForByRepetitionsAndKeepsOthersOut() {
+    void retryJoinsARunningChangeAndOtherChangesAreRejected() {
         QuorumChanges.Step waiting =
                 changes.add(2, "127.0.0.1:9", FIRST).toCompletableFuture().join();
         assertThat(waiting.state()).isEqualTo(QuorumChangeState.QUORUM_CHANGE_STATE_UNDER_WAY);
@@ -146,9 +146,9 @@ class QuorumChangesTest {
         assertThat(refusal(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("belongs to node 3");
     }
 
-    /** Else whoever corrects what was wrong would hear of the last attempt for ever. */
+    /** Otherwise an operator who fixed the cause would keep getting the old error. */
     @Test
-    void anotherCallDoesNotHearHowAnEarlierOneFailed() {
+    void newRequestIdDoesNotGetTheErrorOfAnEarlierAttempt() {
         newcomer.complete(introduction(3, raft.quorumId()));
         assertThat(refusal(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("belongs to node 3");
 

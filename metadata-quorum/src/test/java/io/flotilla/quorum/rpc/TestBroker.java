@@ -102,7 +102,7 @@ final class TestBroker {
         return ended;
     }
 
-    /** Says that all is well and everything is applied. */
+    /** Sends a healthy heartbeat with the latest revision. */
     HeartbeatResponse beat() {
         return send(state());
     }

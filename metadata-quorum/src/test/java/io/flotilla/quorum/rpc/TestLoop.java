@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.Executor;
 
-/** Runs tasks one at a time and in order, on the thread that brings them. */
+/** Runs tasks serially and in order on the submitting thread. */
 final class TestLoop implements Executor {
     private final Deque<Runnable> tasks = new ArrayDeque<>();
     private boolean running;
