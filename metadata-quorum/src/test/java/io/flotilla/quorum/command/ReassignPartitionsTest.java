@@ -110,9 +110,7 @@ class ReassignPartitionsTest {
         cluster.shrinkOrExpand(topic, 1, 4);
 
         assertThat(Operations.reassigned(cluster, "orders")).isEmpty();
-        assertThat(state().isr())
-                .as("acknowledged records stay on two brokers")
-                .containsExactly(1, 4);
+        assertThat(state().isr()).as("acknowledged records stay on two brokers").containsExactly(1, 4);
 
         cluster.shrinkOrExpand(topic, 1, 2, 4);
         assertThat(state().replicaIds()).containsExactly(1, 2, 3);

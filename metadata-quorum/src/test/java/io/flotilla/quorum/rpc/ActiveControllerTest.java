@@ -61,7 +61,9 @@ class ActiveControllerTest {
         broker.beat();
 
         assertThat(controller.broker(1).fenced()).isFalse();
-        assertThat(broker.lastAnswer().getFenced()).as("the response is pushed at once").isFalse();
+        assertThat(broker.lastAnswer().getFenced())
+                .as("the response is pushed at once")
+                .isFalse();
         assertThat(broker.lastAnswer().getRevision())
                 .isEqualTo(controller.image().revision());
     }

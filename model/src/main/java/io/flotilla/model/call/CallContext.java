@@ -1,14 +1,13 @@
 package io.flotilla.model.call;
 
 /**
- * Who calls, through what, and until when.
+ * The caller, listener and deadline of a request.
  *
  * @param principal the authenticated caller, "anonymous" without authentication
- * @param clientId the caller's own name for itself; may be empty
+ * @param clientId chosen by the client; may be empty
  * @param host the caller's IP address; empty if unknown
- * @param listener name of the listener that took the call
- * @param deadlineNanos when the caller stops waiting, on the clock of {@link io.flotilla.model.time.Clock#nanos()};
- *     Long.MAX_VALUE without a deadline
+ * @param listener name of the listener that received the request
+ * @param deadlineNanos on the clock of {@link io.flotilla.model.time.Clock#nanos()}; Long.MAX_VALUE for none
  * @param traceId the caller's trace; may be empty
  */
 public record CallContext(

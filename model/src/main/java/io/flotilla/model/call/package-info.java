@@ -1,4 +1,4 @@
-/** Who calls, through what, and until when. Travels with every request into decisions and commands. */
+/** The caller, listener and deadline that accompany every request into decisions and commands. */
 @NullMarked
 package io.flotilla.model.call;
 

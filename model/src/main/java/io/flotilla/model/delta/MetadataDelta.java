@@ -4,10 +4,10 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.List;
 
 /**
- * One revision: all its records apply together.
+ * One revision: its records apply atomically.
  *
  * @param previousRevision revision of the image that it applies to
- * @param revision revision of the image that it makes; previousRevision + 1 but for a new history
+ * @param revision revision of the resulting image; previousRevision + 1, except at the start of a new history
  */
 public record MetadataDelta(long previousRevision, long revision, List<MetadataRecord> records) {
     public MetadataDelta {
@@ -20,7 +20,7 @@ public record MetadataDelta(long previousRevision, long revision, List<MetadataR
     /**
      * The image after this change.
      *
-     * @throws IllegalArgumentException when the image is not the one that this change follows
+     * @throws IllegalArgumentException if the image is not at {@code previousRevision}
      */
     public MetadataImage applyTo(MetadataImage image) {
         if (image.revision() != previousRevision) {

@@ -11,18 +11,18 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 
-/** One change of the metadata: a fact that was decided. Applying records in order is the only way an image changes. */
+/** One decided change to the metadata. An image changes only by applying records in order. */
 public sealed interface MetadataRecord {
-    /** The cluster got its identity, or after recovery a new history. */
+    /** Sets the cluster id at bootstrap, or a new history id after a recovery. */
     record ClusterNamed(String clusterId, String historyId) implements MetadataRecord {}
 
-    /** Behaviour is that of this feature level from here on. */
+    /** The cluster's feature level changed. */
     record FeatureLevelSet(int level) implements MetadataRecord {}
 
     /** A broker registered, or its registration changed. */
     record BrokerSet(BrokerRegistration broker) implements MetadataRecord {}
 
-    /** A broker's config was set while the cluster runs, or unset when there is no value. */
+    /** A dynamic broker config was set, or deleted if the value is empty. */
     record BrokerConfigSet(int brokerId, String key, Optional<String> value) implements MetadataRecord {}
 
     /** A broker is no longer part of the cluster. */
@@ -31,7 +31,7 @@ public sealed interface MetadataRecord {
     /** A topic exists; its configs and partitions follow. */
     record TopicCreated(String name, TopicId id) implements MetadataRecord {}
 
-    /** A topic is gone with all that it held. */
+    /** A topic was deleted, with its configs and partitions. */
     record TopicRemoved(TopicId id) implements MetadataRecord {}
 
     /** A topic's config was set, or unset when there is no value. */
@@ -49,9 +49,9 @@ public sealed interface MetadataRecord {
     /** A quota was set, or removed when there is no value. */
     record QuotaSet(QuotaKey key, OptionalLong value) implements MetadataRecord {}
 
-    /** Producer ids below {@code next} are given away. */
+    /** Producer ids below {@code next} have been allocated. */
     record ProducerIdsReserved(long next) implements MetadataRecord {}
 
-    /** An administrative request was answered. */
+    /** Caches the response to an administrative request, for retries. */
     record RequestAnswered(UUID requestId, byte[] answer) implements MetadataRecord {}
 }

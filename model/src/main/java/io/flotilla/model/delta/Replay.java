@@ -25,10 +25,10 @@ public final class Replay {
     private Replay() {}
 
     /**
-     * The image after all records, in order; its revision is not touched. A topic gets its place in the image once for
-     * all records in a row that speak of it, however many partitions they set.
+     * Applies the records in order, leaving the revision unchanged. Consecutive records of one topic update the image's
+     * maps only once.
      *
-     * @throws IllegalArgumentException when a record speaks of a topic that the image does not have then
+     * @throws IllegalArgumentException if a record refers to an unknown topic
      */
     public static MetadataImage all(MetadataImage image, List<MetadataRecord> records) {
         MetadataImage current = image;
@@ -48,7 +48,7 @@ public final class Replay {
         return topic == null ? current : with(current, topic);
     }
 
-    /** The topic that a record changes in place; empty for one that does anything else. */
+    /** The existing topic that a record modifies; empty for other records. */
     private static Optional<TopicId> topicChangedBy(MetadataRecord record) {
         if (record instanceof PartitionSet set) {
             return Optional.of(set.topic());
@@ -57,9 +57,9 @@ public final class Replay {
     }
 
     /**
-     * The image after one record; its revision is not touched.
+     * Applies one record, leaving the revision unchanged.
      *
-     * @throws IllegalArgumentException when the record speaks of a topic that the image does not have
+     * @throws IllegalArgumentException if the record refers to an unknown topic
      */
     public static MetadataImage one(MetadataImage image, MetadataRecord record) {
         Optional<TopicId> topic = topicChangedBy(record);

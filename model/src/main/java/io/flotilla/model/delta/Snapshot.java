@@ -22,7 +22,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** An image as records: replaying them on the empty image gives it back, but for the revision. */
+/** Converts an image to records. Replaying them on the empty image restores it, except for the revision. */
 public final class Snapshot {
     private Snapshot() {}
 

@@ -1,4 +1,4 @@
-/** Changes of the metadata: records as facts, and how they turn one image into the next. Knows no storage format. */
+/** Metadata records and deltas, and how they are applied to an image. Knows no storage format. */
 @NullMarked
 package io.flotilla.model.delta;
 

@@ -3,16 +3,15 @@ package io.flotilla.model.disk;
 import java.util.List;
 
 /**
- * One log directory's storage. Paths are relative to it, with {@code /} between names; {@code ""} is the directory
- * itself. Any thread may call it; every failure is a {@link DiskException}. What is not synced may be gone, torn or
- * undone after a power loss: bytes until {@link DiskFile#sync}, creations, renames and deletions until
- * {@link #syncDirectory} of the directory that they changed.
+ * One log directory's storage. Paths are relative to it and separated by {@code /}; {@code ""} is the directory itself.
+ * Thread-safe; every failure is a {@link DiskException}. A power loss may lose or tear data until
+ * {@link DiskFile#sync}, and undo creations, renames and deletions until {@link #syncDirectory} of their parent.
  */
 public interface Disk {
     /** The alignment of direct I/O. */
     int BLOCK_BYTES = 4096;
 
-    /** How messages call the directory, normally its absolute path. */
+    /** The directory's name in messages, normally its absolute path. */
     String name();
 
     /** Names of files and directories in {@code directory}, sorted. */
@@ -23,7 +22,7 @@ public interface Disk {
     /** True when the path is a directory; false for files and for what does not exist. */
     boolean isDirectory(String path);
 
-    /** Creates one directory; does nothing when it is there. */
+    /** Creates one directory, unless it exists. */
     void createDirectory(String path);
 
     /** Opens a file that exists, else {@link DiskException.Kind#NOT_FOUND}. The caller closes it. */
@@ -40,13 +39,13 @@ public interface Disk {
     /** Creates an empty file, else {@link DiskException.Kind#ALREADY_EXISTS}. The caller closes it. */
     DiskFile create(String path);
 
-    /** Moves a file over {@code to}, or a directory to a name that is free, atomically. */
+    /** Atomically renames a file, replacing {@code to}, or a directory to an unused name. */
     void rename(String from, String to);
 
     /** Removes a file or an empty directory. An open file stays readable until it is closed. */
     void delete(String path);
 
-    /** The same, where it exists, of which the answer tells. */
+    /** Like {@link #delete}, but returns false if the path does not exist. */
     default boolean deleteIfExists(String path) {
         try {
             delete(path);
@@ -73,8 +72,8 @@ public interface Disk {
     }
 
     /**
-     * Takes the file as a lock against other processes and other users of this process, creating it where need be, else
-     * {@link DiskException.Kind#LOCKED}. Closing the lock releases it; so does the end of the process.
+     * Locks the file, creating it if needed; fails with {@link DiskException.Kind#LOCKED} if this or another process
+     * holds it. The lock is released when it is closed or the process exits.
      */
     DiskLock lock(String path);
 }

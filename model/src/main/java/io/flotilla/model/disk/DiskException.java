@@ -2,11 +2,11 @@ package io.flotilla.model.disk;
 
 import org.jspecify.annotations.Nullable;
 
-/** A failure of the storage. Caught where it can be contained: the log directory goes offline, the process goes on. */
+/** A storage failure. It takes the log directory offline, and the process keeps running. */
 public final class DiskException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** What failed, as far as a caller may care. */
+    /** The failures that callers distinguish. */
     public enum Kind {
         NOT_FOUND,
         ALREADY_EXISTS,
@@ -38,7 +38,7 @@ public final class DiskException extends RuntimeException {
         return kind;
     }
 
-    /** Whether there was only no space: the disk is well, and the same may succeed later. */
+    /** Whether the disk is merely out of space, so that a retry may succeed later. */
     public boolean isFull() {
         return kind == Kind.FULL;
     }

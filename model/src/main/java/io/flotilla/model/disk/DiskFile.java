@@ -3,8 +3,8 @@ package io.flotilla.model.disk;
 import java.nio.ByteBuffer;
 
 /**
- * An open file that grows at its end. One thread appends and truncates; any thread may read and sync meanwhile. Threads
- * that use it must never be interrupted: that would close it for all.
+ * An open file. One thread appends and truncates; any thread may read and sync concurrently. Never interrupt a thread
+ * that uses it: that closes the file for all threads.
  */
 public interface DiskFile extends AutoCloseable {
     /** Whether the next operation has to reopen the file, which may wait for the disk. Does not block. */
@@ -12,18 +12,16 @@ public interface DiskFile extends AutoCloseable {
         return false;
     }
 
-    /** Bytes of the file. */
+    /** The size in bytes. */
     long size();
 
     /**
-     * Fills {@code target} from byte {@code position} on, up to its limit or to the end of the file, and answers how
-     * many bytes came; 0 at or past the end.
+     * Reads from {@code position} until {@code target} is full or the file ends. Returns the number of bytes read; 0 at
+     * or past the end.
      */
     int read(long position, ByteBuffer target);
 
-    /**
-     * Writes all bytes of all buffers, in order, at the end of the file. After a failure any part of them may be there.
-     */
+    /** Appends all buffers in order. After a failure, any part of them may have been written. */
     void append(ByteBuffer... buffers);
 
     /**
@@ -35,7 +33,7 @@ public interface DiskFile extends AutoCloseable {
     /** Makes what was written, and the size, survive a power loss. Never retry after a failure. */
     void sync();
 
-    /** Cuts the file to {@code size} bytes, which must not exceed its size. */
+    /** Truncates the file to {@code size} bytes, which must not exceed its size. */
     void truncate(long size);
 
     @Override

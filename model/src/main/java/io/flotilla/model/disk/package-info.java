@@ -1,6 +1,6 @@
 /**
- * The port through which logs reach their storage. Knows no file system API and no log format; the real implementation
- * lives in the broker, the simulated one beside this package.
+ * The storage interface of logs. Knows no file system API and no log format; the real implementation is in the broker,
+ * and the simulated one in the simulated-disk module.
  */
 @NullMarked
 package io.flotilla.model.disk;

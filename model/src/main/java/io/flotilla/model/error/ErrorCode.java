@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What can go wrong, by Kafka's names and numbers; numbers from 10001 are Flotilla's own.
+ * Error codes with Kafka's names and numbers; numbers from 10001 are Flotilla's own.
  *
  * <p>Source: org.apache.kafka.common.protocol.Errors, which a test compares this with.
  */
@@ -134,7 +134,7 @@ public enum ErrorCode {
         return retriable;
     }
 
-    /** Whether trying again makes sense: of a failure that nobody can name, it may be the server's or the way's. */
+    /** Whether a retry may succeed: the error is retriable, or unknown and so possibly transient. */
     public boolean mayPass() {
         return retriable || this == UNKNOWN_SERVER_ERROR;
     }

@@ -3,23 +3,23 @@ package io.flotilla.model.error;
 import java.util.Optional;
 
 /**
- * An expected refusal or failure, as a value.
+ * An expected rejection or failure, as a value.
  *
  * @param code what went wrong
- * @param message for people: the offending value, the limit, and what to do
+ * @param message human-readable: the offending value, the limit, and the remedy
  * @param outcome whether the request may have had an effect
- * @param leader where to go instead, where that is known
- * @param retryAfterMs how long to wait before another attempt, milliseconds; 0 where waiting does not help
+ * @param leader the node to retry on, if known
+ * @param retryAfterMs how long to wait before a retry; 0 if waiting does not help
  */
 public record FlotillaError(
         ErrorCode code, String message, Outcome outcome, Optional<LeaderHint> leader, long retryAfterMs) {
 
-    /** A refusal that for certain changed nothing. */
+    /** A rejection that certainly had no effect. */
     public static FlotillaError notApplied(ErrorCode code, String message) {
         return new FlotillaError(code, message, Outcome.NOT_APPLIED, Optional.empty(), 0);
     }
 
-    /** A failure after which nobody can say whether the request had an effect. */
+    /** A failure after which the request may or may not have had an effect. */
     public static FlotillaError unknown(ErrorCode code, String message) {
         return new FlotillaError(code, message, Outcome.UNKNOWN, Optional.empty(), 0);
     }

@@ -21,7 +21,7 @@ public class FlotillaException extends RuntimeException {
         this.error = error;
     }
 
-    /** One that only carries an answer to a peer, who may ask thousands of times a second: it has no stack trace. */
+    /** Creates an exception without a stack trace, for error responses that may be sent thousands of times a second. */
     public static FlotillaException answer(FlotillaError error) {
         return new FlotillaException(error, false);
     }

@@ -15,7 +15,7 @@ public final class Invariant {
         }
     }
 
-    /** A bug in Flotilla. Nothing catches it but the process's last resort, which halts. */
+    /** A bug in Flotilla. Only the process's fatal error handler catches it, and halts. */
     public static final class InvariantBroken extends IllegalStateException {
         private static final long serialVersionUID = 1L;
 

@@ -1,7 +1,7 @@
 package io.flotilla.model.error;
 
 /**
- * Where to go instead.
+ * The leader on which to retry a request.
  *
  * @param brokerId the leader's id
  * @param endpoint its client listener as "host:port"; empty where unknown

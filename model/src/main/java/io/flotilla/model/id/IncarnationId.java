@@ -2,7 +2,7 @@ package io.flotilla.model.id;
 
 import java.util.UUID;
 
-/** Identity of one run of a broker process. */
+/** Identifies one broker process; every start gets a new one. */
 public record IncarnationId(UUID value) implements Comparable<IncarnationId> {
     /** The id in 16 bytes, most significant first. */
     public byte[] bytes() {

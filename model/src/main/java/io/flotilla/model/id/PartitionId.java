@@ -2,9 +2,9 @@ package io.flotilla.model.id;
 
 import org.jspecify.annotations.Nullable;
 
-/** One partition of one life of a topic. */
+/** A partition, identified by topic id rather than by name. */
 public record PartitionId(TopicId topic, int partition) implements Comparable<PartitionId> {
-    // All by hand: maps of ten thousands of partitions live by them, and a record's own are slow at first.
+    // Handwritten because this is a hot map key, and a record's generated methods are slow until they are compiled.
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof PartitionId that && partition == that.partition && topic.equals(that.topic);

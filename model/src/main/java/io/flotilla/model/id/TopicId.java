@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Identity of one life of a topic; a re-created topic of the same name has another. */
+/** A topic's unique id; a topic that is recreated under the same name gets a new one. */
 public record TopicId(UUID value) implements Comparable<TopicId> {
     /** The id in 16 bytes, most significant first. */
     public byte[] bytes() {
@@ -22,7 +22,7 @@ public record TopicId(UUID value) implements Comparable<TopicId> {
     }
 
     @Override
-    public boolean equals(@Nullable Object other) { // by hand, as PartitionId's
+    public boolean equals(@Nullable Object other) { // handwritten for speed, as in PartitionId
         return other instanceof TopicId that && value.equals(that.value);
     }
 

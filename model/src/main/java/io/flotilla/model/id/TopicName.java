@@ -9,7 +9,7 @@ public final class TopicName {
 
     private TopicName() {}
 
-    /** What is wrong with a name, in words for people; empty when it is legal. */
+    /** Returns an error message if the name is illegal. */
     public static Optional<String> defect(String name) {
         if (name.isEmpty()) {
             return Optional.of("a topic name must not be empty");

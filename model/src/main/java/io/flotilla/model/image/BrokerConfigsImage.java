@@ -6,7 +6,7 @@ import org.pcollections.TreePMap;
 
 /** Dynamic broker configs by broker id, and the layers that they fall back to under negative ids. */
 public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
-    /** Stands for every broker that does not have a value of its own. */
+    /** The layer of cluster-wide dynamic defaults. */
     public static final int ALL = -1;
 
     /**
@@ -23,13 +23,15 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
 
     public static final BrokerConfigsImage EMPTY = new BrokerConfigsImage(TreePMap.empty());
 
-    /** What was set for this broker alone, or with {@link #ALL} for all. */
+    /** The configs set in one layer: for a broker id, or for {@link #ALL}. */
     public PMap<String, String> of(int broker) {
         PMap<String, String> configs = byBroker.get(broker);
         return configs == null ? TreePMap.empty() : configs;
     }
 
-    /** The effective value for a broker: its own, else that of all, else the static one, else the default. */
+    /**
+     * The effective value for a broker: its own, else the cluster default, else the static one, else the built-in one.
+     */
     public String value(int broker, BrokerConfigKey key) {
         for (int layer : new int[] {broker, ALL, STATIC_LOCAL, STATIC_CONTROLLER}) {
             String value = of(layer).get(key.key());
@@ -63,7 +65,7 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
         return BrokerConfigKey.ALL_DIRECTORIES.equals(value(broker, BrokerConfigKey.CORDONED_LOG_DIRS));
     }
 
-    /** Sets a value, or takes it away when there is none. */
+    /** Sets the value, or deletes it if empty. */
     public BrokerConfigsImage with(int broker, String key, Optional<String> value) {
         PMap<String, String> known = of(broker);
         PMap<String, String> now = value.map(v -> known.plus(key, v)).orElseGet(() -> known.minus(key));

@@ -10,21 +10,21 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * One run of a broker as the controller knows it.
+ * The registration of one broker incarnation.
  *
  * @param brokerId the node's id, at least 0
  * @param incarnation identity of the process
  * @param epoch revision of this registration; rises with every incarnation
  * @param rack failure domain for placement
  * @param listeners endpoints by listener name, in the order of the names
- * @param features feature levels that the process understands
+ * @param features feature levels that the process supports
  * @param logDirs its log directories
- * @param earlierRuns incarnations of runs before this one, the newest {@link #EARLIER_RUNS_MAX}, oldest first: what
- *     they still ask for comes late
+ * @param earlierRuns the last {@link #EARLIER_RUNS_MAX} previous incarnations, oldest first; their delayed requests are
+ *     rejected
  * @param fenced a fenced broker leads nothing and is in no ISR
- * @param shuttingDown the broker drains: it gets no new leadership and joins no ISR
- * @param directoryMissing a log directory of an earlier run is missing, and this one has not served yet: an assigned
- *     replica without a log has lost it, where it else would be a new one
+ * @param shuttingDown the broker is in controlled shutdown: it gets no new leadership and joins no ISR
+ * @param directoryMissing a log directory of a previous incarnation is missing, and this one has not served yet; an
+ *     assigned replica without a log then counts as lost instead of new
  */
 public record BrokerRegistration(
         int brokerId,
@@ -42,7 +42,7 @@ public record BrokerRegistration(
     public static final String CLIENT_LISTENER = "CLIENT";
     /** Name of the listener for brokers and controllers. */
     public static final String INTERNAL_LISTENER = "INTERNAL";
-    /** No request is on its way while a broker starts so often. */
+    /** No request stays in flight across this many restarts. */
     public static final int EARLIER_RUNS_MAX = 16;
 
     public BrokerRegistration {
@@ -60,7 +60,7 @@ public record BrokerRegistration(
         return Optional.ofNullable(listeners.get(name));
     }
 
-    /** A broker that serves has reported every log that it lost. */
+    /** Unfencing clears {@code directoryMissing}, because the broker has reported its lost logs by then. */
     public BrokerRegistration withFenced(boolean now) {
         return in(now, shuttingDown, directoryMissing && now);
     }
@@ -69,7 +69,6 @@ public record BrokerRegistration(
         return in(fenced, now, directoryMissing);
     }
 
-    /** The same run in another state. */
     private BrokerRegistration in(boolean nowFenced, boolean nowShuttingDown, boolean nowDirectoryMissing) {
         return new BrokerRegistration(
                 brokerId,

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Which old records a log gives up: the oldest, by age and size, or those whose key has a newer one, or both.
+ * Whether a log deletes old segments by age and size, compacts by key, or both.
  *
  * @param deletes retention applies
- * @param compacts of each key the last record stays
+ * @param compacts only the latest record of each key is kept
  */
 public record CleanupPolicy(boolean deletes, boolean compacts) {
     private static final String DELETES = "delete";

@@ -6,13 +6,13 @@ import java.util.OptionalDouble;
 import java.util.OptionalLong;
 
 /**
- * What a topic says about the compaction of its logs. What it leaves open, the file of each broker decides.
+ * A topic's compaction overrides; empty values fall back to each broker's configuration.
  *
- * @param policy whether old records go by age and size, by key, or both
- * @param dirtyRatioMin share of new bytes from which on a log is cleaned, 0 to 1
- * @param lagMsMin a record stays at least for so long
- * @param lagMsMax after so long a log is cleaned however few bytes are new
- * @param deleteRetentionMs a tombstone stays for so long after a cleaning
+ * @param policy whether the log is deleted by age and size, compacted, or both
+ * @param dirtyRatioMin the share of uncompacted bytes, 0 to 1, at which a log is compacted
+ * @param lagMsMin how long a record stays uncompacted at least
+ * @param lagMsMax after this long, a log is compacted whatever its dirty ratio
+ * @param deleteRetentionMs how long a tombstone is retained after compaction
  */
 public record CompactionSettings(
         Optional<CleanupPolicy> policy,
@@ -34,8 +34,8 @@ public record CompactionSettings(
     }
 
     /**
-     * What in a topic's configs contradicts itself, in words for people; empty when nothing does. Each value by itself
-     * is checked by {@link TopicConfigKey}, and what does not even read is left to that.
+     * Returns an error message if the compaction lags contradict each other. Unparsable values are ignored here;
+     * {@link TopicConfigKey} validates each value on its own.
      */
     public static Optional<String> conflict(Map<String, String> configs) {
         var least = lag(configs, TopicConfigKey.MIN_COMPACTION_LAG_MS);

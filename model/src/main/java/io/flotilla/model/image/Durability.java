@@ -3,11 +3,11 @@ package io.flotilla.model.image;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What an acknowledgement of a topic survives. */
+/** Which failures an acknowledged record survives. */
 public enum Durability {
-    /** Every in-sync replica has it on disk: the power loss of all nodes at once. */
+    /** Fsynced on every in-sync replica: survives a simultaneous power loss of all nodes. */
     SYNCED,
-    /** Every in-sync replica has it in memory: the loss of min.insync.replicas - 1 of them at once. */
+    /** In memory on every in-sync replica: survives the simultaneous loss of min.insync.replicas - 1 of them. */
     REPLICATED;
 
     /** The value of the config {@code durability}. */

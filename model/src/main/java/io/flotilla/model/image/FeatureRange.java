@@ -1,11 +1,11 @@
 package io.flotilla.model.image;
 
-/** Feature levels that a process understands, both ends included. */
+/** The feature levels that a process supports, inclusive. */
 public record FeatureRange(int min, int max) {
-    /** What this version understands. */
+    /** The levels that this version supports. */
     public static final FeatureRange CURRENT = new FeatureRange(1, 9);
 
-    /** From this level on: planned changes of partitions, and configs of brokers that change while they run. */
+    /** From this level on: reassignments, planned leader changes and dynamic broker configs. */
     public static final int OPERATIONS = 2;
 
     /**

@@ -5,16 +5,15 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * What a topic says about how its logs are cut into files and how long its records are kept. What it leaves open, the
- * file of each broker decides.
+ * A topic's segment, retention and timestamp overrides; empty values fall back to each broker's configuration.
  *
- * @param segmentBytes a file is closed before it would grow past this
- * @param segmentMs a file is closed once its records span more time than this
- * @param retentionMs records older than this go, -1 for none
- * @param retentionBytes a partition that is larger than this loses its oldest records, -1 for any size
- * @param fileDeleteDelayMs what a log gave up stays on the disk for this long, under another name
- * @param compaction whether and when of each key only the last record is kept
- * @param appendTimes records get the time at which their leader appended them, instead of their producer's
+ * @param segmentBytes a segment is rolled before it would exceed this size
+ * @param segmentMs a segment is rolled once its records span more than this time
+ * @param retentionMs older records are deleted; -1 for no limit
+ * @param retentionBytes a larger partition loses its oldest records; -1 for no limit
+ * @param fileDeleteDelayMs how long the renamed files of a deleted segment stay on disk
+ * @param compaction the cleanup policy and compaction settings
+ * @param appendTimes whether timestamps are LogAppendTime instead of CreateTime
  * @param timestampBeforeMaxMs how far a record's timestamp may lie before the leader's clock
  * @param timestampAfterMaxMs how far it may lie after it
  */
@@ -31,7 +30,7 @@ public record LogSettings(
     /** Largest segment: 1 GiB, well below what protobuf parsers read. */
     public static final int SEGMENT_BYTES_MAX = 1 << 30;
 
-    /** All is left to the brokers. */
+    /** No overrides. */
     public static final LogSettings NONE = of(Map.of());
 
     /** Reads configs that {@link TopicConfigKey} has checked. Kafka's ranges are wider than what a log supports. */

@@ -5,15 +5,15 @@ import java.util.List;
 import org.pcollections.TreePMap;
 
 /**
- * The cluster's metadata at one revision. Immutable; a change makes another image that shares what did not change.
+ * The cluster's metadata at one revision. Immutable; a change creates a new image that shares the unchanged parts.
  *
  * @param clusterId identity of the cluster; empty before bootstrap
- * @param historyId identity of the line of revisions; changes only on recovery from a lost majority; empty before
+ * @param historyId identifies the sequence of revisions; changes only on recovery from a lost majority; empty before
  *     bootstrap
  * @param revision dense count of changes, from 0 for the empty image
  * @param featureLevel gates changed behaviour, also on replay; 0 before bootstrap
- * @param brokerConfigs configs of brokers that were set while the cluster runs
- * @param nextProducerId first producer id that no block contains
+ * @param brokerConfigs the dynamic broker configs
+ * @param nextProducerId the first unallocated producer id
  */
 public record MetadataImage(
         String clusterId,
@@ -28,7 +28,7 @@ public record MetadataImage(
         SecurityImage security) {
     private static final int DEFAULT_REPLICATION_FACTOR_MAX = 3;
 
-    /** Nothing is known. */
+    /** The image before bootstrap. */
     public static final MetadataImage EMPTY = new MetadataImage(
             "",
             "",
@@ -41,18 +41,17 @@ public record MetadataImage(
             RequestsImage.EMPTY,
             SecurityImage.EMPTY);
 
-    /** So many revisions are skipped by a recovery from a lost majority, and fewer are ever made between two. */
+    /** The revisions that a recovery from a lost majority skips; more than are ever used between two recoveries. */
     public static final long REVISIONS_OF_A_RECOVERY = 1L << 32;
 
     /** Leader and partition epochs that a recovery skips; 2,000 recoveries fit into an int. */
     public static final int EPOCHS_OF_A_RECOVERY = 1 << 20;
 
-    /** How many recoveries from a lost majority came before a revision; -1 for none, -1. */
+    /** The number of recoveries from a lost majority before a revision; -1 for revision -1. */
     public static long recoveriesBefore(long revision) {
         return Math.floorDiv(revision, REVISIONS_OF_A_RECOVERY);
     }
 
-    /** Whether the cluster has its identity. */
     public boolean bootstrapped() {
         return !clusterId.isEmpty();
     }

@@ -3,12 +3,11 @@ package io.flotilla.model.image;
 import java.util.List;
 
 /**
- * What is being done to a partition on purpose, step by step, besides what failures do to it.
+ * A partition's pending reassignment and planned leader change.
  *
- * @param target the replicas to have in the end, in order of preference; empty while they stay as they are
- * @param adding the replicas that came with the reassignment under way, also those that its target has dropped since
- * @param nextLeader who leads next, once the leader has drained (R14); {@link PartitionState#NO_LEADER} while nobody is
- *     to take over
+ * @param target the final replicas, in order of preference; empty without a reassignment
+ * @param adding the replicas that the current reassignment added, including those since dropped from its target
+ * @param nextLeader the broker that leads once the leader has drained (R14), or {@link PartitionState#NO_LEADER}
  */
 public record PartitionPlan(List<Integer> target, List<Integer> adding, int nextLeader) {
     /** Nothing is planned. */
@@ -19,12 +18,12 @@ public record PartitionPlan(List<Integer> target, List<Integer> adding, int next
         adding = List.copyOf(adding);
     }
 
-    /** Whether a reassignment is under way. */
+    /** Whether a reassignment is in progress. */
     public boolean reassigns() {
         return !target.isEmpty();
     }
 
-    /** Whether the leader is to give way. */
+    /** Whether a leader change is planned. */
     public boolean movesLeader() {
         return nextLeader != PartitionState.NO_LEADER;
     }

@@ -4,16 +4,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The controller's decision on one partition.
+ * A partition's state as the controller decided it.
  *
  * @param replicas in order of preference for leadership
- * @param isr in-sync replicas; empty only while nobody may lead
+ * @param isr in-sync replicas; empty only while there is no leader
  * @param elr replicas outside the ISR that hold every committed record (KIP-966)
  * @param leader broker id, or {@link #NO_LEADER}
  * @param leaderEpoch rises with every new leadership
  * @param partitionEpoch rises with every change
  * @param lastKnownLeader last leader while there is none, or {@link #NO_LEADER} when it must not be used
- * @param plan what is being done to it on purpose
+ * @param plan the pending reassignment and planned leader change
  */
 public record PartitionState(
         List<Replica> replicas,
@@ -24,7 +24,6 @@ public record PartitionState(
         int partitionEpoch,
         int lastKnownLeader,
         PartitionPlan plan) {
-    /** Stands for "nobody". */
     public static final int NO_LEADER = -1;
 
     public PartitionState {
@@ -46,8 +45,7 @@ public record PartitionState(
     }
 
     public Optional<Replica> replica(int brokerId) {
-        for (Replica replica :
-                replicas) { // without a stream: asked for every partition whenever a broker comes or goes
+        for (Replica replica : replicas) { // no stream: called for every partition when a broker is fenced or unfenced
             if (replica.brokerId() == brokerId) {
                 return Optional.of(replica);
             }
@@ -61,19 +59,19 @@ public record PartitionState(
         return rest.isEmpty() ? elr : rest;
     }
 
-    /** Whether a loss of this log of the broker is news: a later one is not counted on yet (R8, R19). */
+    /** Whether a log of this revision is the broker's current one, so that its loss is not recorded yet (R8, R19). */
     public boolean countsOnLog(int brokerId, long logRevision) {
         return replica(brokerId)
                 .filter(replica -> replica.logRevision() <= logRevision)
                 .isPresent();
     }
 
-    /** The replicas from before the reassignment under way; all of them when there is none. */
+    /** The replicas from before the current reassignment; all replicas if there is none. */
     public List<Integer> origin() {
         return replicaIds().stream().filter(id -> !plan.adding().contains(id)).toList();
     }
 
-    /** The replicas that go when the reassignment under way ends. */
+    /** The replicas that are removed when the current reassignment completes. */
     public List<Integer> removing() {
         return plan.reassigns()
                 ? replicaIds().stream()
@@ -83,8 +81,8 @@ public record PartitionState(
     }
 
     /**
-     * How many replicas the partition counts on: those from before the reassignment under way, until its end. New ones
-     * are no reason to ask for more in-sync replicas yet, nor are fewer ones to come a reason to ask for less.
+     * The number of replicas, which during a reassignment is the original number. So min ISR, which it caps, neither
+     * rises nor falls before the reassignment completes.
      */
     public int replicationFactor() {
         int counted = 0;

@@ -1,12 +1,12 @@
 package io.flotilla.model.image;
 
 /**
- * A broker's place among the replicas of a partition, and the log that it has there.
+ * One replica of a partition, and the state of its log.
  *
  * @param assignmentRevision revision at which it was assigned; removing and adding again gives another (R8)
- * @param logRevision revision from which on its log counts: that of the assignment, or the one in which an earlier log
- *     was found lost. Nothing that was reported of an earlier log means anything
- * @param lost whether its log was lost, or it came to a partition that had records, and it has not been in sync since
+ * @param logRevision the revision from which its current log is valid: that of the assignment, or of the last recorded
+ *     loss. Reports about an earlier log are ignored
+ * @param lost whether its log was lost or it was added to an existing partition, and it has not been in sync since
  */
 public record Replica(int brokerId, long assignmentRevision, long logRevision, boolean lost) {
     /** A replica of a new partition. */
@@ -14,7 +14,7 @@ public record Replica(int brokerId, long assignmentRevision, long logRevision, b
         this(brokerId, assignmentRevision, assignmentRevision, false);
     }
 
-    /** A replica that comes to a partition, and has yet to fetch what that holds. */
+    /** A replica added to an existing partition, which still has to fetch the log. */
     public static Replica empty(int brokerId, long assignmentRevision) {
         return new Replica(brokerId, assignmentRevision, assignmentRevision, true);
     }

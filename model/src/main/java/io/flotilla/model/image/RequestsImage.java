@@ -7,9 +7,8 @@ import org.pcollections.PVector;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePVector;
 
-/** Answers of the latest administrative requests, so that a retry with the same request id gets the same answer. */
+/** Cached responses to the latest administrative requests, so that a retry with the same id gets the same response. */
 public record RequestsImage(PVector<UUID> oldestFirst, PMap<UUID, byte[]> answers) {
-    /** How many answers are remembered. */
     public static final int COUNT_MAX = 1000;
 
     public static final RequestsImage EMPTY = new RequestsImage(TreePVector.empty(), TreePMap.empty());
@@ -18,7 +17,7 @@ public record RequestsImage(PVector<UUID> oldestFirst, PMap<UUID, byte[]> answer
         return Optional.ofNullable(answers.get(requestId));
     }
 
-    /** Remembers an answer, and forgets the oldest one when there are too many. */
+    /** Caches a response, and evicts the oldest when the cache is full. */
     public RequestsImage with(UUID requestId, byte[] answer) {
         if (answers.containsKey(requestId)) {
             return this;

@@ -9,7 +9,7 @@ import java.util.Map;
  * @param minInsyncReplicas acks=all needs at least this many in-sync replicas; before capping by the replication factor
  * @param maxMessageBytes largest batch accepted, bytes
  * @param uncleanLeaderElection whether a replica that may lack committed records may be elected
- * @param log what the topic itself says about its logs
+ * @param log the topic's segment, retention and timestamp overrides
  */
 public record TopicSettings(
         Durability durability,
@@ -17,7 +17,7 @@ public record TopicSettings(
         int maxMessageBytes,
         boolean uncleanLeaderElection,
         LogSettings log) {
-    /** Of a topic that says nothing, as most do. */
+    /** Shared by the topics that have no configs. */
     private static final TopicSettings DEFAULTS = read(Map.of());
 
     /** Reads configs that {@link TopicConfigKey} has checked. */
@@ -35,12 +35,12 @@ public record TopicSettings(
                 LogSettings.of(configs));
     }
 
-    /** The number of in-sync replicas below which nothing commits: never more than there are replicas. */
+    /** The effective min ISR: the config, capped by the replication factor. */
     public int minInsyncReplicas(int replicationFactor) {
         return Math.min(minInsyncReplicas, replicationFactor);
     }
 
-    /** The same, with unclean elections allowed: for a command that asks for one. */
+    /** A copy that allows unclean elections, for an operator's request. */
     public TopicSettings allowingUncleanElection() {
         return new TopicSettings(durability, minInsyncReplicas, maxMessageBytes, true, log);
     }

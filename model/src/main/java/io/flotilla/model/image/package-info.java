@@ -1,4 +1,4 @@
-/** The cluster's metadata as one immutable value on persistent maps. Knows not how it is stored, nor how it changes. */
+/** The cluster's metadata as one immutable value on persistent maps. Knows nothing of how it is stored or changed. */
 @NullMarked
 package io.flotilla.model.image;
 

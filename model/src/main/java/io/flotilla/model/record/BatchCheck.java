@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether bytes are a batch, without trusting any of them: no answer throws, and nothing is allocated but the
- * description of a defect. Every method answers null when all is well.
+ * Validates untrusted bytes as batches. Every method returns null for valid input, never throws, and allocates only to
+ * describe a defect.
  */
 public final class BatchCheck {
     private BatchCheck() {}
@@ -66,9 +66,9 @@ public final class BatchCheck {
     }
 
     /**
-     * Checks the form of one entry by its bytes before the payload, all that need lie in {@code [position, limit)}.
-     * {@code available} says how many bytes there are from {@code position} on in all, for example up to the end of the
-     * file. After null, {@link BatchView} may read the fields.
+     * Checks the form of one entry up to its payload; only that part must lie in {@code [position, limit)}.
+     * {@code available} is the total number of bytes from {@code position}, for example to the end of the file. If this
+     * returns null, {@link BatchView} may read the fields.
      */
     public static @Nullable BatchDefect prefix(ByteBuffer buffer, int position, int limit, long available) {
         if (position >= limit) {
@@ -101,7 +101,8 @@ public final class BatchCheck {
     }
 
     /**
-     * Checks tags and payload length of a body of {@code length} bytes, of which those before {@code limit} are there.
+     * Checks the tags and payload length of a body of {@code length} bytes, of which those before {@code limit} are
+     * read.
      */
     private static @Nullable BatchDefect body(ByteBuffer buffer, int body, int limit, int length) {
         if (limit - body < BatchLayout.PAYLOAD_LENGTH + 1) {
@@ -166,7 +167,7 @@ public final class BatchCheck {
                 field + " is 0x" + Integer.toHexString(value) + ", which does not match " + covered);
     }
 
-    /** True when every byte from {@code position} to {@code limit} asks for another one. */
+    /** Whether every byte from {@code position} to {@code limit} has the varint continuation bit. */
     private static boolean runsIntoLimit(ByteBuffer buffer, int position, int limit) {
         for (int at = position; at < limit; at++) {
             if (buffer.get(at) >= 0) {

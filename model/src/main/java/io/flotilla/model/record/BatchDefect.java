@@ -1,8 +1,7 @@
 package io.flotilla.model.record;
 
-/** What is wrong with the bytes of a batch; the message names the value, the limit and the place. */
+/** Why a batch is invalid; the message names the value, the limit and the position. */
 public record BatchDefect(Kind kind, String message) {
-    /** Sorts defects by what the reader of a message can do about them. */
     public enum Kind {
         /** The bytes end before the batch does: a torn write, or a region cut inside a batch. */
         TRUNCATED,
@@ -12,13 +11,13 @@ public record BatchDefect(Kind kind, String message) {
         MALFORMED,
         /** Larger than a limit. */
         TOO_LARGE,
-        /** A field's value makes no sense by itself or beside another one's. */
+        /** A field's value is invalid, or inconsistent with another field. */
         BAD_FIELD,
         /** The codec is not one of {@link Codec}. */
         UNKNOWN_CODEC,
         /** A checksum does not match: the bytes changed after they were written. */
         BAD_CRC,
-        /** The payload does not decompress, or is not the records that the fields announce. */
+        /** The payload does not decompress, or its records do not match the header. */
         BAD_RECORDS
     }
 

@@ -2,7 +2,7 @@ package io.flotilla.model.record;
 
 import java.nio.ByteBuffer;
 
-/** The values of fields 6 to 14, and how they are laid around a payload that is already in place. */
+/** The values of fields 6 to 14, written in front of a payload that is already in place. */
 final class BatchFields {
     private int attributes;
     private int lastOffsetDelta;

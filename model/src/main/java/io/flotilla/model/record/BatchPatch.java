@@ -27,7 +27,7 @@ public final class BatchPatch {
                 buffer, body + BatchLayout.HEADER_CRC, Crc32c.of(buffer, body, body + BatchLayout.HEADER_CRC_END));
     }
 
-    /** Assigns batches that are appended together: the first gets the offset, each other follows the one before. */
+    /** Assigns consecutive offsets, from {@code baseOffset}, to batches that are appended together. */
     public static void assign(BatchRegion batches, long baseOffset, int leaderEpoch, long appendTimeMs) {
         long offset = baseOffset;
         for (var batch : batches) {
@@ -37,8 +37,8 @@ public final class BatchPatch {
     }
 
     /**
-     * Makes every record's timestamp the leader's: sets the attribute and the largest timestamp, and recomputes
-     * {@code crc}, which the caller has checked before.
+     * Switches the batch to LogAppendTime: sets the attribute and the max timestamp, and recomputes {@code crc}, which
+     * the caller has already checked.
      */
     public static void stampAppendTime(BatchView batch, long appendTimeMs) {
         var buffer = batch.buffer();
@@ -53,8 +53,8 @@ public final class BatchPatch {
     }
 
     /**
-     * Gives a batch that was built before another identity of its idempotent producer, and recomputes {@code crc}; for
-     * the producer, which alone may decide that the batch is not in any log under the old one.
+     * Rewrites the producer id, epoch and sequence, and recomputes {@code crc}. Only the producer may do this, once it
+     * knows that the batch was not appended with the old values.
      */
     public static void producer(BatchView batch, long producerId, int producerEpoch, int baseSequence) {
         var buffer = batch.buffer();
@@ -65,7 +65,7 @@ public final class BatchPatch {
         sign(batch);
     }
 
-    /** Lets a batch without records begin later, as one does that is appended behind a part of its offsets. */
+    /** Raises the base offset of an empty batch, for a log that already holds its first offsets. */
     public static void beginAt(BatchView emptied, long baseOffset) {
         int delta = (int) (emptied.lastOffset() - baseOffset);
         assign(emptied, baseOffset, emptied.leaderEpoch(), emptied.appendTimeMs());

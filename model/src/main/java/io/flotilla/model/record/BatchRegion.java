@@ -5,8 +5,8 @@ import java.util.Iterator;
 import java.util.NoSuchElementException;
 
 /**
- * Whole batches that lie one after the other in a buffer, between its position and its limit when the region was made:
- * a piece of a segment, or the batches of a request. Only for bytes that {@link BatchCheck} has passed.
+ * Consecutive whole batches in a buffer, such as a part of a segment or the batches of a request. The bounds are the
+ * buffer's position and limit at creation. Only for bytes that {@link BatchCheck} has passed.
  */
 public final class BatchRegion implements Iterable<BatchView> {
     private final ByteBuffer buffer;

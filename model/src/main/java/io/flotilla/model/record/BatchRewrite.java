@@ -15,12 +15,12 @@ public final class BatchRewrite {
     /** {@code max_timestamp_ms} of a batch without records. */
     public static final long NO_TIMESTAMP = -1;
 
-    /** For batches without tombstones, and those whose tombstones may not go yet, whenever that will be. */
+    /** For batches without tombstones, or whose tombstones have no deletion time yet. */
     public static final long NO_HORIZON = -1;
 
     private BatchRewrite() {}
 
-    /** The batch without its records; what a log knows of its producer stays. */
+    /** The batch without its records; it keeps the producer state. */
     public static ByteBuffer emptied(BatchView batch) {
         var fields = new BatchFields()
                 .attributes(flags(batch))
@@ -31,9 +31,9 @@ public final class BatchRewrite {
     }
 
     /**
-     * Offsets that hold nothing, of the same epoch as {@code like}, whose first offset is the first.
+     * An empty batch with the base offset and epoch of {@code like}, to fill an offset gap.
      *
-     * @param lastOffset at most {@link Integer#MAX_VALUE} behind the first
+     * @param lastOffset at most {@link Integer#MAX_VALUE} after the base offset
      */
     public static ByteBuffer filler(BatchView like, long lastOffset) {
         var fields = new BatchFields()
@@ -43,12 +43,12 @@ public final class BatchRewrite {
     }
 
     /**
-     * The batch with some of its records, at least one, with its codec where that makes the payload smaller.
+     * The batch with a non-empty subset of its records, compressed with its codec if that makes the payload smaller.
      *
-     * @param kept by a record's position in the batch
-     * @param deleteHorizonMs when tombstones among them may go, or {@link #NO_HORIZON}; KIP-534: it takes the place of
-     *     the batch's base timestamp, to which the records' own are then relative
-     * @return null when that would be larger than a batch may be
+     * @param kept indexed by a record's position in the batch
+     * @param deleteHorizonMs when its tombstones may be deleted, or {@link #NO_HORIZON}; as in KIP-534, it replaces the
+     *     base timestamp, and the records' deltas are adjusted
+     * @return null if the result would exceed the batch size limit
      */
     public static @Nullable ByteBuffer keeping(BatchView batch, BitSet kept, long deleteHorizonMs) {
         boolean horizon = deleteHorizonMs != NO_HORIZON;
@@ -130,7 +130,7 @@ public final class BatchRewrite {
         return entry(fields, payload.bytes(), payload.end());
     }
 
-    /** What says how the batch came into the log, and not what is in it. */
+    /** The attributes that a rewrite keeps: all but the codec, delete horizon and encoding. */
     private static int flags(BatchView batch) {
         return batch.attributes() & ~(BatchLayout.CODEC_MASK | BatchLayout.DELETE_HORIZON | BatchLayout.KAFKA_ENCODING);
     }
@@ -148,7 +148,7 @@ public final class BatchRewrite {
         return entry;
     }
 
-    /** Records behind room for a batch's fields. */
+    /** A growing buffer of records, with room in front for the batch header. */
     private static final class Target {
         private static final byte RECORD_TAG = 0x0A;
         private static final byte TIMESTAMP_DELTA_TAG = ProtobufRecordReader.TIMESTAMP_DELTA_TAG;

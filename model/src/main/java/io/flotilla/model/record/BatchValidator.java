@@ -7,15 +7,15 @@ import org.jspecify.annotations.Nullable;
 import org.xerial.snappy.SnappyError;
 
 /**
- * The leader's validation of the batches of a produce request: what it accepts, every client can read. It corrects
- * {@code max_timestamp_ms} in place and re-encodes payloads that only some libraries decompress. Holds one decompressed
- * batch at a time.
+ * The leader's validation of the batches of a produce request, so that every client can read the stored batches. It
+ * corrects {@code max_timestamp_ms} in place and re-encodes payloads that only some libraries decompress. Holds one
+ * decompressed batch at a time.
  */
 public final class BatchValidator {
     /** Most bytes that the batches of one request may decompress to. */
     public static final long REQUEST_UNCOMPRESSED_BYTES_MAX = 256L << 20;
 
-    /** What a compressed batch counts at least in {@link Cost}: setting up a codec is not free. */
+    /** The minimum {@link Cost} of a compressed batch, which accounts for setting up the codec. */
     private static final int COMPRESSED_BATCH_COST_MIN = 16 << 10;
 
     private final int batchBytesMax;
@@ -40,7 +40,7 @@ public final class BatchValidator {
     public sealed interface Result {}
 
     /**
-     * Batches that may be appended, and what the topic's own rules need to know of their records.
+     * Batches that may be appended, with the record properties that the topic's own checks need.
      *
      * @param batches the given buffer, unless a batch was re-encoded
      * @param minTimestampMs the smallest timestamp other than -1; Long.MAX_VALUE if there is none

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the fields of one canonical batch where it lies in a buffer; copies nothing. Only for entries that
- * {@link BatchCheck} has passed: on others the answers mean nothing. Follows what {@link BatchPatch} writes.
+ * Reads the fields of one canonical batch in place, without copying. Only for entries that {@link BatchCheck} has
+ * passed. It reflects changes made by {@link BatchPatch}.
  */
 public final class BatchView {
     private final ByteBuffer buffer;
@@ -149,12 +149,12 @@ public final class BatchView {
         return (attributes() & BatchLayout.APPEND_TIMESTAMPS) != 0;
     }
 
-    /** True for offsets without records and without a producer: what compaction leaves where all else was removed. */
+    /** True for a batch without records or producer, with which compaction fills a removed offset range. */
     public boolean isFiller() {
         return recordCount() == 0 && !isIdempotent() && !isControl();
     }
 
-    /** When tombstones in the batch may go, milliseconds since the Unix epoch; -1 while nobody has decided that. */
+    /** When the batch's tombstones may be deleted, milliseconds since the Unix epoch; -1 if not set. */
     public long deleteHorizonMs() {
         return (attributes() & BatchLayout.DELETE_HORIZON) == 0 ? -1 : baseTimestampMs();
     }

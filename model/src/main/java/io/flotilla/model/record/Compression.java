@@ -11,7 +11,7 @@ import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 import org.xerial.snappy.Snappy;
 
-/** Records to payloads, with room left before the payload so that the batch's fields need no copy of it. */
+/** Compresses records into payloads, leaving room in front so that the batch header can be added without a copy. */
 final class Compression {
     private static final int ZSTD_LEVEL = 3;
     private static final int CHUNK_BYTES = 256 << 10;
@@ -29,7 +29,7 @@ final class Compression {
         }
     }
 
-    /** Compresses {@code records}, which lie as a payload does. */
+    /** Compresses {@code records}, an uncompressed payload. */
     static Payload compress(Codec codec, Payload records) {
         try {
             return switch (codec) {
@@ -113,7 +113,7 @@ final class Compression {
         return new Payload(output, start + Math.toIntExact(length));
     }
 
-    /** Collects a payload behind the room for the prefix. */
+    /** Collects a payload, leaving room in front for the batch header. */
     private static final class PrefixedOutput extends ByteArrayOutputStream {
         PrefixedOutput(int expectedBytes) {
             super(BatchLayout.MAX_PREFIX_BYTES + Math.max(64, expectedBytes / 2));

@@ -1,6 +1,6 @@
 package io.flotilla.model.record;
 
-/** Thrown while reading records whose batch passed the checks of its outside but not of its inside. */
+/** The records of a batch are invalid, although its header and checksums may be valid. */
 public final class CorruptBatchException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

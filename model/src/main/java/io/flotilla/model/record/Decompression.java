@@ -14,8 +14,8 @@ import java.util.zip.Inflater;
 import org.xerial.snappy.Snappy;
 
 /**
- * Payloads back to records. The output is allocated once, with the announced size, after that was checked against
- * {@link BatchLayout#MAX_UNCOMPRESSED_BYTES}; a payload that yields more or less is refused.
+ * Decompresses payloads. The output is allocated once with the declared size, after checking that against
+ * {@link BatchLayout#MAX_UNCOMPRESSED_BYTES}; a payload of any other size is rejected.
  */
 final class Decompression {
     static final int ZSTD_MAGIC = 0xFD2FB528;

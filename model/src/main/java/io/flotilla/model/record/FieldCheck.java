@@ -2,14 +2,14 @@ package io.flotilla.model.record;
 
 import org.jspecify.annotations.Nullable;
 
-/** The values of a batch's fields: which make sense alone and beside the others. */
+/** Validates the values of a batch's header fields, individually and against each other. */
 final class FieldCheck {
     /** A record in a payload takes a tag and a length at least. */
     private static final int MIN_RECORD_BYTES = 2;
 
     private FieldCheck() {}
 
-    /** What holds for every batch. */
+    /** The checks that apply to every batch. */
     static @Nullable BatchDefect common(BatchView batch) {
         int attributes = batch.attributes();
         if ((attributes & ~BatchLayout.KNOWN_ATTRIBUTES) != 0) {
@@ -33,7 +33,7 @@ final class FieldCheck {
         return defect == null ? producer(batch) : defect;
     }
 
-    /** Compaction leaves offsets without records in a log; producers send none. */
+    /** Checks a batch without records, which only compaction creates. */
     private static @Nullable BatchDefect emptied(BatchView batch, Codec codec) {
         int payload = batch.end() - batch.payloadPosition();
         return payload == 0 && batch.uncompressedSize() == 0 && codec == Codec.NONE
@@ -94,7 +94,7 @@ final class FieldCheck {
         return null;
     }
 
-    /** What the broker assigned. */
+    /** Checks the fields that the broker assigns. */
     static @Nullable BatchDefect assigned(BatchView batch) {
         if (batch.baseOffset() < 0 || batch.baseOffset() > Long.MAX_VALUE - Integer.MAX_VALUE - 1L) {
             return bad("base_offset is " + batch.baseOffset() + ", it must be between 0 and "
@@ -107,7 +107,7 @@ final class FieldCheck {
         return null;
     }
 
-    /** What a client may not send although a log may hold it. */
+    /** Rejects batches that a log may hold but a producer may not send. */
     static @Nullable BatchDefect fromProducer(BatchView batch) {
         int attributes = batch.attributes();
         if (batch.isKafkaEncoded()) {

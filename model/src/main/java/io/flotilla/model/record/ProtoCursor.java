@@ -34,7 +34,7 @@ final class ProtoCursor {
         return position < limit;
     }
 
-    /** Goes on at {@code position}, bounded by {@code limit}. */
+    /** Moves to {@code newPosition}, bounded by {@code newLimit}. */
     void move(int newPosition, int newLimit) {
         position = newPosition;
         limit = newLimit;
@@ -95,7 +95,7 @@ final class ProtoCursor {
         return LittleEndian.readLong(buffer, at);
     }
 
-    /** Passes over {@code count} bytes and answers where they start. */
+    /** Skips {@code count} bytes and returns their start position. */
     int advance(int count) {
         if (count > limit - position) {
             throw malformed("a field of " + count + " bytes does not fit the remaining " + (limit - position));
@@ -105,7 +105,7 @@ final class ProtoCursor {
         return at;
     }
 
-    /** Passes over the value of a field that the reader does not know. */
+    /** Skips the value of an unknown field. */
     void skip(int tag) {
         switch (tag & 7) {
             case WIRE_VARINT -> readVarint();

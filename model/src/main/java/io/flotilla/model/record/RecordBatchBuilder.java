@@ -7,9 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns records into one canonical entry, byte for byte what a generated stub would serialise. Records are encoded as
- * they come, behind room for the batch's fields, so that an uncompressed batch is never copied. Owned by one thread;
- * {@link #build} may be called once.
+ * Encodes records into one canonical entry, byte for byte as a generated stub would. It reserves room in front for the
+ * batch header, so that an uncompressed batch is never copied. Owned by one thread; {@link #build} may be called once.
  */
 public final class RecordBatchBuilder {
     private static final byte RECORD_TAG = 0x0A;

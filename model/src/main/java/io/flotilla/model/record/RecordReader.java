@@ -45,8 +45,7 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
     }
 
     /**
-     * Opens a batch that {@link BatchCheck} has passed; decompresses it where need be, never into more than the
-     * {@code uncompressed_size} that it announces.
+     * Opens a batch that {@link BatchCheck} has passed, decompressing it into at most its {@code uncompressed_size}.
      */
     public static RecordReader of(BatchView batch) {
         return batch.isKafkaEncoded() ? new KafkaRecordReader(batch) : new ProtobufRecordReader(batch);

@@ -2,9 +2,9 @@ package io.flotilla.model.record;
 
 import java.nio.ByteBuffer;
 
-/** Protobuf variable-length integers in buffers, without allocation. A read answers value and width in one long. */
+/** Protobuf variable-length integers in buffers, without allocation. A read returns value and width in one long. */
 final class Varint {
-    /** No varint ends within the bytes looked at, or it does not fit, or it is longer than it need be. */
+    /** The varint is truncated, too large, or not minimal. */
     static final long MALFORMED = -1;
 
     /** Most bytes of a value below 2^31. */
@@ -13,8 +13,8 @@ final class Varint {
     private Varint() {}
 
     /**
-     * Reads an unsigned value below 2^31 in its shortest form at {@code position}, not looking at or past
-     * {@code limit}. Answers {@link #MALFORMED} or a long to ask {@link #value} and {@link #width}.
+     * Reads a minimal unsigned varint below 2^31 at {@code position}, without reading at or past {@code limit}. Returns
+     * {@link #MALFORMED}, or a long to unpack with {@link #value} and {@link #width}.
      */
     static long readMinimal(ByteBuffer buffer, int position, int limit) {
         long value = 0;
@@ -42,7 +42,7 @@ final class Varint {
         return (63 - Long.numberOfLeadingZeros(value | 1)) / 7 + 1;
     }
 
-    /** Writes {@code value} as unsigned 64 bits and answers the position after it. */
+    /** Writes {@code value} as unsigned 64 bits and returns the position after it. */
     static int write(byte[] target, int position, long value) {
         int at = position;
         long rest = value;

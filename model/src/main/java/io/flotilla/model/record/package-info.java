@@ -1,6 +1,6 @@
 /**
- * The record batch: its exact byte layout, which is disk, wire and schema at once, and how to build, check, read and
- * patch it. Pure: knows buffers only, no files, threads, clocks or generated protobuf types.
+ * The record batch: its byte layout, which is the same on disk and on the wire, and how to build, check, read and patch
+ * it. Pure: uses only buffers, and no files, threads, clocks or generated protobuf types.
  */
 @NullMarked
 package io.flotilla.model.record;

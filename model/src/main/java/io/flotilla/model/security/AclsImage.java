@@ -65,7 +65,7 @@ public record AclsImage(PSortedMap<String, PMap<String, PSet<Acl>>> index, int s
         for (String name : List.of(resource.name(), ResourcePattern.WILDCARD)) {
             Optional.ofNullable(index.get(key(resource.type(), false, name))).ifPresent(found::add);
         }
-        // A prefix of the key sorts at or before it. Each step shortens the key to what it shares with the one before.
+        // A prefix of the key sorts at or before it. Each step cuts the key to its common prefix with the floor entry.
         String key = key(resource.type(), true, resource.name());
         while (key.length() > KEY_TAG_CHARS) {
             var floor = index.floorEntry(key);

@@ -3,7 +3,7 @@ package io.flotilla.model.text;
 import java.util.Collection;
 import java.util.Optional;
 
-/** The known name that a mistyped one probably meant. */
+/** Suggests the intended name for a mistyped one. */
 public final class Suggestion {
     private Suggestion() {}
 

@@ -1,4 +1,4 @@
-/** Words for people: what a mistyped name may have meant. Knows no other package. */
+/** Suggestions for mistyped names in error messages. Knows no other package. */
 @NullMarked
 package io.flotilla.model.text;
 

@@ -1,6 +1,6 @@
 package io.flotilla.model.time;
 
-/** Time as a port, so that a simulator can own it. Safe for any thread. */
+/** The source of time, which the simulator replaces. Thread-safe. */
 public interface Clock {
     /** Nanoseconds since an arbitrary moment; never goes back; for durations. */
     long nanos();

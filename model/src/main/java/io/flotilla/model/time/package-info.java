@@ -1,4 +1,4 @@
-/** The clock port. The only place that asks the machine for the time. */
+/** The clock interface, and the only code that reads the system time. */
 @NullMarked
 package io.flotilla.model.time;
 

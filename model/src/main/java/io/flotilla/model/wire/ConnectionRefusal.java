@@ -4,11 +4,11 @@ import java.net.ConnectException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a refused connection, which proves that nobody listens, from failures that prove nothing. */
+/** Distinguishes a refused connection, which proves that no process is listening, from inconclusive failures. */
 public final class ConnectionRefusal {
     private ConnectionRefusal() {}
 
-    /** Netty words a refusal as the JDK does, in an exception of its own that extends the JDK's. */
+    /** Whether a cause is a refused connection. Netty throws a subclass of the JDK's exception, with the same text. */
     public static boolean isBehind(Throwable failure) {
         for (@Nullable Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException) {

@@ -8,7 +8,7 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.proto.v1.Error;
 import java.util.Optional;
 
-/** Errors to and from the message that answers carry. */
+/** Converts errors to and from the message that responses carry. */
 public final class Errors {
     private static final int MS_PER_SECOND = 1000;
     private static final int NANOS_PER_MS = 1_000_000;

@@ -51,7 +51,7 @@ public final class MessageBytes {
         return message instanceof Buffered buffered && buffered.isUnread();
     }
 
-    /** All that the stream still holds; the caller owns the array. The transport bounds its size. */
+    /** Reads the rest of the stream into an array that the caller owns. The transport bounds its size. */
     public static byte[] owned(InputStream message) throws IOException {
         if (isOnHeap(message)) {
             return ((Buffered) message).take();

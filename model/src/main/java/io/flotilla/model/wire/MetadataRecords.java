@@ -178,7 +178,7 @@ public final class MetadataRecords {
     }
 
     private static PartitionSet partition(PartitionRecord message) {
-        Replica[] replicas = new Replica[message.getReplicasCount()]; // without a stream: a topic may have thousands
+        Replica[] replicas = new Replica[message.getReplicasCount()]; // no stream: this is a hot path
         for (int i = 0; i < replicas.length; i++) {
             replicas[i] = replica(message.getReplicas(i));
         }

@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Stored batches that an outgoing message ends with. Belongs to the message that carries it: whoever drops the message
- * closes it. Used by one thread at a time.
+ * The stored batches at the end of an outgoing message. The message owns the region, and closing or discarding the
+ * message must close it. Used by one thread at a time.
  */
 public interface RegionBytes extends AutoCloseable {
     /** Stands for "no batches". */
@@ -35,11 +35,11 @@ public interface RegionBytes extends AutoCloseable {
      */
     int read(int position, ByteBuffer target) throws IOException;
 
-    /** Lets go of what holds the bytes, for example a segment; a second call does nothing. */
+    /** Releases the underlying resource, such as a segment. Idempotent. */
     @Override
     void close();
 
-    /** Writes the region from {@code position} on through the chunk; answers how many bytes. */
+    /** Writes the region from {@code position}, using {@code chunk} as a buffer, and returns the number of bytes. */
     default int writeTo(OutputStream out, int position, byte[] chunk) throws IOException {
         int at = position;
         while (at < sizeBytes()) {

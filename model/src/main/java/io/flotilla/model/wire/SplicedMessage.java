@@ -22,7 +22,7 @@ public final class SplicedMessage extends InputStream implements Drainable, Know
 
     private final byte[] fields;
     private final RegionBytes region;
-    /** Bytes that have gone out. */
+    /** The number of bytes read so far. */
     private int position;
 
     /** @param region closed with this stream */

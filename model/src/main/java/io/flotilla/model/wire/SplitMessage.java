@@ -9,9 +9,9 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message whose field 1 is {@code repeated RecordBatch batches}, split into the raw bytes of the batches and a
- * message of its other fields; no batch is parsed. Both parts are views of the message where their bytes lie side by
- * side, as every serialiser writes them, else copies. The other fields are few and left to the generated parser.
+ * Splits a message whose field 1 is {@code repeated RecordBatch batches} into the raw batches and its other fields,
+ * without parsing any batch. Each part is a view if its bytes are contiguous, as every serialiser writes them, and
+ * otherwise a copy. The generated parser reads the other fields.
  *
  * @param batches entries of {@code 0A}, the shortest length, the body; unchecked
  * @param fields everything else as it came, unknown fields included
@@ -28,7 +28,7 @@ public record SplitMessage(ByteBuffer batches, ByteBuffer fields) {
     /**
      * Splits a message that starts at position 0; the parts share its memory.
      *
-     * @throws InvalidProtocolBufferException when the bytes are no message
+     * @throws InvalidProtocolBufferException if the bytes are not a valid message
      */
     public static SplitMessage of(ByteBuffer message) throws InvalidProtocolBufferException {
         try {
@@ -41,11 +41,11 @@ public record SplitMessage(ByteBuffer batches, ByteBuffer fields) {
     }
 
     /**
-     * As {@link #of}; but where the message begins with its other fields, as ours do, everything from the first batch
-     * on is taken for batches, so that bytes that went bad among them spoil nothing else, and whoever checks them finds
-     * them.
+     * Like {@link #of}, but if the message starts with its other fields, as the broker's do, everything from the first
+     * batch on counts as batches. Corruption there is then found by the batch checks instead of failing the whole
+     * message.
      *
-     * @throws InvalidProtocolBufferException when the bytes before the batches are no message
+     * @throws InvalidProtocolBufferException if the bytes before the batches are not a valid message
      */
     public static SplitMessage ofStored(ByteBuffer message) throws InvalidProtocolBufferException {
         CodedInputStream in = decoder(message);
@@ -115,7 +115,7 @@ public record SplitMessage(ByteBuffer batches, ByteBuffer fields) {
         batches.add(body, body + length);
     }
 
-    /** Pieces of the message, one after the other: a view while they lie side by side, a copy from then on. */
+    /** Concatenates ranges of the message: a view while they are adjacent, otherwise a copy. */
     private static final class Part {
         private final ByteBuffer message;
         private int start;

@@ -59,8 +59,8 @@ public final class StatusErrors {
     }
 
     /**
-     * The error behind a failed call. A status without our details is the transport's own: an unreachable peer that
-     * certainly never saw the request still counts as UNKNOWN here, because gRPC does not say.
+     * Extracts the error of a failed call. A status without Flotilla's details is a transport failure. Its outcome is
+     * UNKNOWN even for an unreachable peer, because gRPC does not report whether the request was sent.
      */
     public static FlotillaError ofFailure(Throwable failure) {
         if (failure instanceof FlotillaException known) {

@@ -1,4 +1,4 @@
-/** The edge between the model and its generated messages and gRPC statuses. Translates, never decides. */
+/** Converts between the model and the generated messages and gRPC statuses. Makes no decisions. */
 @NullMarked
 package io.flotilla.model.wire;
 

@@ -25,7 +25,7 @@ class ReplayTest {
     private static final int TOPICS = 3;
 
     @Test
-    void manyRecordsAtOnceMakeTheImageThatTheyMakeOneByOne() {
+    void bulkReplayEqualsReplayOfSingleRecords() {
         for (int seed = 0; seed < SEEDS; seed++) {
             List<MetadataRecord> records = records(new Random(seed));
             MetadataImage oneByOne = MetadataImage.EMPTY;
@@ -40,7 +40,7 @@ class ReplayTest {
     }
 
     @Test
-    void aTopicThatIsGoneTakesNoMoreRecords() {
+    void recordForADeletedTopicIsRejected() {
         List<MetadataRecord> records = List.of(
                 new TopicCreated("topic-1", id(1)),
                 new PartitionSet(id(1), 0, state(1)),
@@ -52,7 +52,7 @@ class ReplayTest {
                 .hasMessageContaining("there is no topic with id");
     }
 
-    /** Runs of records of one topic, broken by others, by removals and by topics that begin anew. */
+    /** Runs of records for one topic, interleaved with other topics, deletions and re-creations. */
     private static List<MetadataRecord> records(Random random) {
         List<MetadataRecord> records = new ArrayList<>();
         int[] partitions = {-1, -1, -1}; // no topic yet

@@ -81,7 +81,7 @@ class SnapshotTest {
     }
 
     @Test
-    void everyRecordSurvivesItsMessage() {
+    void everyRecordRoundTripsThroughItsMessage() {
         assertThat(HISTORY)
                 .allSatisfy(record -> assertThat(MetadataRecords.ofMessage(MetadataRecords.toMessage(record)))
                         .usingRecursiveComparison()
@@ -113,7 +113,7 @@ class SnapshotTest {
                 PartitionPlan.NONE);
     }
 
-    /** On its way from brokers 1 and 2 to 2 and 5, with 2 to lead next. */
+    /** A reassignment from brokers 1 and 2 to 2 and 5, with 2 as the next leader. */
     private static PartitionState moving() {
         return new PartitionState(
                 List.of(new Replica(1, 4), new Replica(2, 4), new Replica(5, 9)),

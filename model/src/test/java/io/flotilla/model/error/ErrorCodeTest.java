@@ -11,7 +11,7 @@ class ErrorCodeTest {
 
     @ParameterizedTest
     @EnumSource(ErrorCode.class)
-    void everyNumberIsKafkasOwn(ErrorCode code) {
+    void errorNumbersMatchKafka(ErrorCode code) {
         if (code.number() >= FIRST_OF_OUR_OWN) {
             assertThat(Errors.values()).extracting(Enum::name).doesNotContain(code.name());
         } else {
@@ -21,7 +21,7 @@ class ErrorCodeTest {
 
     @ParameterizedTest
     @EnumSource(ErrorCode.class)
-    void aNumberNamesItsCode(ErrorCode code) {
+    void codeIsFoundByItsNumber(ErrorCode code) {
         assertThat(ErrorCode.ofNumber(code.number())).isEqualTo(code);
     }
 }

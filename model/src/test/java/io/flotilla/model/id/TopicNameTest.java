@@ -9,13 +9,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TopicNameTest {
     @ParameterizedTest
     @ValueSource(strings = {"orders", "a", "A.b_c-9", "...", "__consumer_offsets"})
-    void kafkasNamesAreLegal(String name) {
+    void kafkaTopicNamesAreLegal(String name) {
         assertThat(TopicName.defect(name)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", ".", "..", "a b", "a/b", "ü", "a\u0000", "../etc"})
-    void whatCouldHurtIsRefusedByName(String name) {
+    void emptyReservedOrUnsafeNamesAreRejected(String name) {
         assertThat(TopicName.defect(name)).isPresent();
     }
 

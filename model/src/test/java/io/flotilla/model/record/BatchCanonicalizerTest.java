@@ -54,7 +54,7 @@ class BatchCanonicalizerTest {
     }
 
     @Test
-    void aStubThatSetsOnlyItsOwnFieldsIsUnderstood() {
+    void batchWithoutBrokerAssignedFieldsIsAccepted() {
         assertThat(accepted(fromAStub().build().toByteArray())).isEqualTo(canonical);
         assertThat(accepted(fromAStub().clearCrc().build().toByteArray())).isEqualTo(canonical);
     }
@@ -146,7 +146,7 @@ class BatchCanonicalizerTest {
     }
 
     @Test
-    void everyCutAndEveryFlippedBitEitherIsRefusedOrFailsTheCheck() {
+    void everyTruncationAndBitFlipIsRejectedOrFailsTheCheck() {
         var body = fromAStub().build().toByteArray();
         for (int length = 0; length < body.length; length++) {
             var cut = ByteString.copyFrom(body, 0, length).toByteArray();

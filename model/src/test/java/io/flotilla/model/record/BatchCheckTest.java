@@ -24,7 +24,7 @@ class BatchCheckTest {
         return BatchCheck.produced(entry, 0, entry.limit());
     }
 
-    /** What {@code produced} says after a field was changed and crc made right again. */
+    /** The result of {@code produced} after changing a field and recomputing the crc. */
     private BatchDefect producedWith(Consumer<ByteBuffer> change) {
         change.accept(entry);
         var view = BatchView.at(entry, 0);
@@ -48,13 +48,13 @@ class BatchCheckTest {
     }
 
     @Test
-    void aSoundBatchPasses() {
+    void validBatchPasses() {
         assertThat(produced()).isNull();
         assertThat(BatchCheck.stored(entry, 0, entry.limit())).isNull();
     }
 
     @Test
-    void everyCutIsNoticed() {
+    void everyTruncationIsDetected() {
         for (int length = 0; length < entry.limit(); length++) {
             var defect = BatchCheck.stored(entry, 0, length);
             assertThat(defect).as("cut to %d", length).isNotNull();
@@ -63,7 +63,7 @@ class BatchCheckTest {
     }
 
     @Test
-    void everyFlippedBitIsNoticed() {
+    void everyBitFlipIsDetected() {
         for (int bit = 0; bit < entry.limit() * 8; bit++) {
             var copy = ByteBuffer.allocate(entry.limit()).put(entry.duplicate()).flip();
             copy.put(bit / 8, (byte) (copy.get(bit / 8) ^ 1 << bit % 8));
@@ -136,7 +136,7 @@ class BatchCheckTest {
     }
 
     @Test
-    void aHugeLengthIsRefusedWithoutLookingFurther() {
+    void hugeLengthIsRejectedWithoutReadingTheBody() {
         var huge = ByteBuffer.wrap(new byte[] {0x0A, (byte) 0xFF, (byte) 0xFF, (byte) 0xFF, (byte) 0xFF, 0x07, 9});
         assertDefect(BatchCheck.stored(huge, 0, huge.limit()), Kind.TOO_LARGE, "2147483653", "16777216");
         var endless = ByteBuffer.wrap(new byte[] {0x0A, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1});
@@ -162,7 +162,7 @@ class BatchCheckTest {
     }
 
     @Test
-    void fieldsThatMakeNoSenseAreNamedWithValueAndLimit() {
+    void invalidFieldsAreReportedWithValueAndLimit() {
         assertDefect(producedWith(int32(BatchLayout.ATTRIBUTES, 0x100)), Kind.BAD_FIELD, "0x100", "bits 0 to 7");
         assertDefect(producedWith(int32(BatchLayout.ATTRIBUTES, 0x80)), Kind.BAD_FIELD, "bit 7");
         assertDefect(producedWith(int32(BatchLayout.ATTRIBUTES, 5)), Kind.UNKNOWN_CODEC, "codec 5");
@@ -187,13 +187,13 @@ class BatchCheckTest {
     }
 
     @Test
-    void recordsThatCannotFitAreRefusedBeforeAnyoneReadsThem() {
+    void recordCountThatCannotFitThePayloadIsRejected() {
         producedWith(int32(BatchLayout.LAST_OFFSET_DELTA, 999_999));
         assertDefect(producedWith(int32(BatchLayout.RECORD_COUNT, 1_000_000)), Kind.BAD_FIELD, "at most 7 records");
     }
 
     @Test
-    void producerFieldsBelongTogether() {
+    void producerFieldsMustBeConsistent() {
         assertDefect(producedWith(int64(BatchLayout.PRODUCER_ID, -2)), Kind.BAD_FIELD, "producer_id is -2");
         assertDefect(producedWith(int64(BatchLayout.PRODUCER_ID, -1)), Kind.BAD_FIELD, "must be -1", "1 and 5");
         producedWith(int64(BatchLayout.PRODUCER_ID, 0));
@@ -204,7 +204,7 @@ class BatchCheckTest {
     }
 
     @Test
-    void onlyALogChecksWhatTheBrokerAssigned() {
+    void brokerAssignedFieldsAreCheckedOnlyInStoredBatches() {
         BatchPatch.assign(BatchView.at(entry, 0), -1, 0, 0);
         assertThat(produced()).isNull();
         assertDefect(BatchCheck.stored(entry, 0, entry.limit()), Kind.BAD_FIELD, "base_offset is -1");
@@ -237,7 +237,7 @@ class BatchCheckTest {
     }
 
     @Test
-    void thePrefixAloneTellsTheForm() {
+    void prefixCheckNeedsNoPayload() {
         var big = new RecordBatchBuilder(Codec.NONE, 0)
                 .add(0, null, new byte[5000])
                 .build();

@@ -14,13 +14,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Batches that compaction has written again: fewer records, everything else as it was. */
+/** Batches that compaction rewrites with fewer records keep all their other properties. */
 class BatchRewriteTest {
     private static final long TIME_MS = 1_700_000_000_000L;
 
     @ParameterizedTest
     @EnumSource(Codec.class)
-    void someRecordsStayWithTheirOffsetsTimesHeadersAndCodec(Codec codec) {
+    void retainedRecordsKeepOffsetsTimestampsHeadersAndCodec(Codec codec) {
         var batch = stored(codec, 40);
         var kept = new BitSet();
         IntStream.of(3, 17, 18, 38).forEach(kept::set);
@@ -39,7 +39,7 @@ class BatchRewriteTest {
 
     @ParameterizedTest
     @EnumSource(Codec.class)
-    void aDeleteHorizonMovesTheBaseAndNoTimestamp(Codec codec) {
+    void deleteHorizonReplacesTheBaseTimestampWithoutChangingRecordTimestamps(Codec codec) {
         var batch = stored(codec, 40);
         var kept = new BitSet();
         kept.set(0, 40);
@@ -55,7 +55,7 @@ class BatchRewriteTest {
     }
 
     @Test
-    void anEmptiedBatchStillSpeaksForItsProducer() {
+    void emptiedBatchKeepsItsProducerState() {
         var batch = stored(Codec.ZSTD, 40);
         var emptied = view(BatchRewrite.emptied(batch));
         assertSound(emptied);
@@ -68,7 +68,7 @@ class BatchRewriteTest {
     }
 
     @Test
-    void aFillerCanGrowAndBeginLater() {
+    void fillerOffsetRangeCanBeChangedAtBothEnds() {
         var filler = view(BatchRewrite.filler(stored(Codec.NONE, 40), 2_000_000));
         assertSound(filler);
         assertThat(filler.isFiller()).isTrue();
@@ -81,7 +81,7 @@ class BatchRewriteTest {
     }
 
     @Test
-    void producersSendNoEmptyBatches() {
+    void emptyBatchFromAProducerIsRejected() {
         var filler = BatchRewrite.filler(stored(Codec.NONE, 1), 1_000);
         var defect = Objects.requireNonNull(BatchCheck.produced(filler, 0, filler.limit()));
         assertThat(defect.message()).contains("record_count is 0");

@@ -133,7 +133,7 @@ class RecordBatchBuilderTest {
 
     @ParameterizedTest
     @EnumSource(Codec.class)
-    void everyCodecGivesTheRecordsBack(Codec codec) {
+    void recordsRoundTripInEveryCodec(Codec codec) {
         var builder = new RecordBatchBuilder(codec, 0).producer(1, 0, 0);
         for (int i = 0; i < 1000; i++) {
             builder.add(1000 + i, bytes("key-" + i % 10), bytes("the same value again and again " + i));
@@ -159,7 +159,7 @@ class RecordBatchBuilderTest {
 
     @ParameterizedTest
     @EnumSource(Codec.class)
-    void whatDoesNotShrinkStaysUncompressed(Codec codec) {
+    void incompressiblePayloadStaysUncompressed(Codec codec) {
         var entry = new RecordBatchBuilder(codec, 0).add(0, null, bytes("x")).build();
         assertThat(BatchView.at(entry, 0).codec()).isEqualTo(Codec.NONE);
         assertThat(BatchCheck.produced(entry, 0, entry.limit())).isNull();

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class RecordReaderTest {
-    /** A batch around a payload, whatever is in it. */
+    /** Wraps an arbitrary payload in a batch. */
     private static BatchView batch(byte[] payload, int records, Codec codec, int uncompressedSize) {
         var bytes = new byte[BatchLayout.MAX_PREFIX_BYTES + payload.length];
         System.arraycopy(payload, 0, bytes, BatchLayout.MAX_PREFIX_BYTES, payload.length);
@@ -39,7 +39,7 @@ class RecordReaderTest {
     }
 
     @Test
-    void nullEmptyAndHeadersAreToldApart() {
+    void nullAndEmptyKeysValuesAndHeadersAreDistinguished() {
         var entry = new RecordBatchBuilder(Codec.NONE, 0)
                 .add(1, null, new byte[0])
                 .add(

@@ -9,14 +9,14 @@ class SuggestionTest {
     private static final List<String> KNOWN = List.of("log.dirs", "node.id", "listeners");
 
     @Test
-    void aTypingErrorFindsItsName() {
+    void typoGetsASuggestion() {
         assertThat(Suggestion.nearest("log.dir", KNOWN)).hasValue("log.dirs");
         assertThat(Suggestion.nearest("listner", KNOWN)).hasValue("listeners");
         assertThat(Suggestion.nearest("nodeid", KNOWN)).hasValue("node.id");
     }
 
     @Test
-    void somethingElseFindsNothing() {
+    void unrelatedNameGetsNoSuggestion() {
         assertThat(Suggestion.nearest("compression", KNOWN)).isEmpty();
     }
 }

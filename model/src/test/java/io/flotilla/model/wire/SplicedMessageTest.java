@@ -37,7 +37,7 @@ class SplicedMessageTest {
     }
 
     @Test
-    void whoeverReadsItAsAStreamGetsTheSameBytes() throws Exception {
+    void readingAsAStreamGivesTheSameBytes() throws Exception {
         assertThat(FetchResponse.parseFrom((InputStream) new SplicedMessage(FIELDS.toByteArray(), region)))
                 .isEqualTo(WHOLE);
         SplicedMessage byByte = new SplicedMessage(FIELDS.toByteArray(), RegionBytes.NONE);
@@ -55,7 +55,7 @@ class SplicedMessageTest {
     }
 
     @Test
-    void closingItLetsGoOfTheRegion() {
+    void closeReleasesTheRegion() {
         new SplicedMessage(new byte[0], region).close();
         assertThat(region.closed).isTrue();
     }

@@ -18,7 +18,7 @@ class SplitMessageTest {
     private static final RecordBatch SECOND = batch("second");
 
     @Test
-    void theRegionOfAStubsMessageIsAViewOfIt() throws Exception {
+    void splitOfAContiguousMessageDoesNotCopy() throws Exception {
         ProduceRequest request = ProduceRequest.newBuilder()
                 .addBatches(FIRST)
                 .addBatches(SECOND)
@@ -42,7 +42,7 @@ class SplitMessageTest {
     }
 
     @Test
-    void behindTheFieldsOfAStoredAnswerEverythingIsBatchesHoweverDamaged() throws Exception {
+    void ofStoredTreatsEverythingAfterTheFieldsAsBatchesEvenIfCorrupt() throws Exception {
         byte[] batches = region(FIRST, SECOND);
         for (int at = 1; at < batches.length; at++) {
             byte[] damaged = batches.clone();
@@ -54,7 +54,7 @@ class SplitMessageTest {
     }
 
     @Test
-    void aStoredAnswerOfAnotherSerialiserIsSplitAsAnyMessage() throws Exception {
+    void ofStoredSplitsAMessageWithLeadingBatchesNormally() throws Exception {
         SplitMessage split = SplitMessage.ofStored(direct(concat(region(FIRST), hex("10072003"))));
         assertThat(bytes(split.batches())).isEqualTo(region(FIRST));
         assertThat(bytes(split.fields())).isEqualTo(hex("10072003"));

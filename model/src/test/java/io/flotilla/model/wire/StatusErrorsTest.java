@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class StatusErrorsTest {
     @ParameterizedTest
     @EnumSource(ErrorCode.class)
-    void anErrorSurvivesItsStatusAndItsMessage(ErrorCode code) {
+    void errorRoundTripsThroughStatusAndMessage(ErrorCode code) {
         FlotillaError error = new FlotillaError(
                 code, "partition 7 moved", Outcome.NOT_APPLIED, Optional.of(new LeaderHint(2, "b:9092", 5)), 1250);
 
