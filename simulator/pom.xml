@@ -12,7 +12,7 @@
   <description>Deterministic simulation of a cluster, and the mutants that it must catch.</description>
 
   <properties>
-    <!-- The simulator computes for long enough to be worth the second compiler. -->
+    <!-- Keeps the C2 compiler on: simulator tests run long enough to benefit. -->
     <test.jvm.arguments>-Xmx1g</test.jvm.arguments>
   </properties>
 

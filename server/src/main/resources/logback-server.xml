@@ -9,7 +9,7 @@
     </encoder>
   </appender>
   <logger name="io.flotilla" level="${FLOTILLA_LOG_LEVEL:-INFO}"/>
-  <!-- Ratis tells every step of every election; what an operator needs to know of them, quorum.raft says. -->
+  <!-- Ratis logs every step of an election; quorum.raft logs what an operator needs. -->
   <logger name="org.apache.ratis" level="${FLOTILLA_RATIS_LOG_LEVEL:-ERROR}"/>
   <root level="WARN">
     <appender-ref ref="STDOUT"/>

@@ -10,8 +10,8 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.function.Supplier;
 
 /**
- * The applied metadata for parts that are built before the follower of the metadata: its last listener, so that nobody
- * sees here what the replicas were not told. Any thread reads.
+ * The applied metadata image, for components that are built before the metadata follower. It is notified after the
+ * replica manager, so it never shows a change that the replicas have not received. Thread-safe.
  */
 final class AppliedImage implements MetadataListener, Supplier<MetadataImage>, Eligibility, BrokerEndpoints {
     private volatile MetadataImage image = MetadataImage.EMPTY;

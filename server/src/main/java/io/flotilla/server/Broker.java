@@ -172,7 +172,7 @@ public final class Broker {
         return base.image.get();
     }
 
-    /** Metadata without this process's registration may be from before it started. */
+    /** Empty until the image contains this incarnation's registration; an earlier image may predate this process. */
     private Optional<MetadataImage> currentImage() {
         return Optional.of(applied.image())
                 .filter(image -> image.brokers()

@@ -58,7 +58,7 @@ public final class BrokerContext {
         return budget;
     }
 
-    /** The quorum's nodes as this broker reaches them, the one in this process first. */
+    /** The controllers' endpoints, with the one in this process first. */
     List<Endpoint> controllers() {
         List<Endpoint> nodes = new ArrayList<>(config.quorum().controllers());
         Endpoint own = config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER);

@@ -20,13 +20,13 @@ final class BrokerIncarnation implements LastContactTimes, MetadataListener {
         streams = made;
     }
 
-    /** Epoch of the registration, -1 before. */
+    /** The broker epoch, or -1 before registration. */
     long epoch() {
         BrokerLifecycle made = lifecycle;
         return made == null ? -1 : made.brokerEpoch();
     }
 
-    /** A log directory failed: tells the controller at once. */
+    /** Reports a failed log directory to the controller immediately. */
     void onLogsLost() {
         BrokerLifecycle made = lifecycle;
         if (made != null) {

@@ -56,8 +56,8 @@ final class BrokerRole implements AutoCloseable {
     private final long stopMsMax;
 
     /**
-     * Opens the log directories and begins to recover their logs, see {@link #awaitLogs}; throws StartupException when
-     * one cannot be used.
+     * Opens the log directories and starts log recovery; see {@link #awaitLogs}. Throws StartupException if a directory
+     * is unusable.
      */
     static BrokerRole open(
             NodeConfig config, Clock clock, NodeThreads threads, FatalFaultHandler faultHandler, NodeSecurity security)
@@ -134,7 +134,7 @@ final class BrokerRole implements AutoCloseable {
                         TimeUnit.MILLISECONDS);
     }
 
-    /** Logs that are being opened, until it is done. */
+    /** The logs, and a future that completes when their recovery ends. */
     private record Recovery(LogManager logs, CompletableFuture<Void> done) {
         void end() {
             logs.abortRecovery();
@@ -197,7 +197,6 @@ final class BrokerRole implements AutoCloseable {
                 base.budget);
     }
 
-    /** What is measured of it. */
     List<MetricGroup> metrics() {
         return List.of(
                 base.traffic,
@@ -210,7 +209,7 @@ final class BrokerRole implements AutoCloseable {
                 new GroupLagMetrics(broker.groups.lags()));
     }
 
-    /** Ready once the controller lets it serve, unless a disk is stalled. */
+    /** Ready once the broker is registered and unfenced, unless a disk is stalled. */
     Health.Role health() {
         long epoch = broker.lifecycle().brokerEpoch();
         String lacking = epoch < 0
@@ -232,7 +231,7 @@ final class BrokerRole implements AutoCloseable {
         return Math.max(logs.previousBrokerEpoch(), logs.metadataPosition().revision());
     }
 
-    /** Has {@link #awaitLogs} return soon, whatever is not recovered yet; then it must not be started. Any thread. */
+    /** Makes {@link #awaitLogs} return early, after which the broker must not be started. Thread-safe. */
     void abortRecovery() {
         recovery.logs().abortRecovery();
     }
@@ -243,12 +242,12 @@ final class BrokerRole implements AutoCloseable {
         directories.scrub(base.config.storage().scrub(), base.copies, base.clock, threads);
     }
 
-    /** Follows the metadata and registers; serves as soon as the controller agrees. After {@link #awaitLogs}. */
+    /** Starts following the metadata and registers with the controller. Call after {@link #awaitLogs}. */
     void start() {
         broker.start();
     }
 
-    /** Hands the leaderships over, if the controller can be reached and somebody can take them. */
+    /** Runs a controlled shutdown, which moves leaderships to other in-sync replicas if the controller is reachable. */
     void leave() {
         boolean agreed = false;
         if (base.config.replication().controlledShutdown()) {

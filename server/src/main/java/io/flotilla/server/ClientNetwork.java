@@ -78,7 +78,7 @@ final class ClientNetwork implements AutoCloseable {
                 transport::resetStalledStreams, STREAM_CHECK_SECONDS, STREAM_CHECK_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Refuses a budget that this JVM cannot honour. */
+    /** Rejects a memory budget that is too large for this JVM. */
     static void checkFits(NetworkConfig config) throws StartupException {
         long max = NetworkConfig.jvmMemoryBytes() / 2;
         if (config.memoryBytes() > max) {

@@ -6,9 +6,8 @@ import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
 
 /**
- * Keeps one thing out of the log: Ratis reports as an error, with its stack, that another voter speaks to this one
- * while it closes. A graceful stop does that every time, and Ratis closes its port last, so that no order of ours
- * avoids it. Named in logback-server.xml.
+ * Drops the error that Ratis logs when another voter calls this one while it is closing. That happens on every graceful
+ * shutdown, because Ratis closes its port last. Named in logback-server.xml.
  */
 public final class ClosingRaft extends Filter<ILoggingEvent> {
     private static final String NOT_READY = "org.apache.ratis.protocol.exceptions.ServerNotReadyException";

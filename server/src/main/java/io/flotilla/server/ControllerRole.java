@@ -87,7 +87,7 @@ final class ControllerRole implements AutoCloseable {
     private final List<MetricGroup> metrics;
     private final CommittedMetadata metadata;
 
-    /** What operators see of this role. */
+    /** The state behind the controller's metrics. */
     private record MetricSources(CommittedMetadata metadata, ElectionCounts elections) {
         List<MetricGroup> metrics(MetadataRaft raft, ActiveController active) {
             ClusterMetrics cluster = new ClusterMetrics(
@@ -116,10 +116,10 @@ final class ControllerRole implements AutoCloseable {
     }
 
     /**
-     * Loads what this node has of the metadata, and joins the quorum.
+     * Loads this node's stored metadata and joins the quorum.
      *
-     * @param clearance says when it may join
-     * @throws IOException when the storage or the Raft port cannot be used
+     * @param clearance blocks until the node may join
+     * @throws IOException if the storage or the Raft port is unusable
      */
     static ControllerRole start(
             NodeConfig config,
@@ -188,13 +188,13 @@ final class ControllerRole implements AutoCloseable {
         return ready(raft) ? hints.active() : Optional.empty();
     }
 
-    /** On a thread of its own: to stand for election waits for a disk. */
+    /** Uses a dedicated thread, because starting an election blocks on the disk. */
     private static void schedule(LeaderWatch watch, NodeThreads threads) {
         threads.single("leader-watch")
                 .scheduleWithFixedDelay(() -> checkLeader(watch), TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
     }
 
-    /** The watch gives a head start and nothing else: where it fails, the election timeout decides, as ever. */
+    /** The watch only speeds up failover. If it fails, the election timeout still triggers an election. */
     private static void checkLeader(LeaderWatch watch) {
         try {
             watch.tick();
@@ -259,7 +259,7 @@ final class ControllerRole implements AutoCloseable {
         }
     }
 
-    /** This node as one that may stand for election. */
+    /** Lets the leader watch start an election on this node. */
     private record LocalCandidate(MetadataRaft member) implements LeaderWatch.Candidate {
         @Override
         public boolean isFollower() {
@@ -277,7 +277,7 @@ final class ControllerRole implements AutoCloseable {
         }
     }
 
-    /** Tells watchers of the feed, too, when the leadership of the quorum changes. */
+    /** Notifies the active controller and the feed's subscribers when the quorum's leadership changes. */
     private record LeadershipNotifier(ActiveController active, MetadataFeed feed, BooleanSupplier mayLead)
             implements LeadershipListener {
         @Override
@@ -296,8 +296,8 @@ final class ControllerRole implements AutoCloseable {
     }
 
     /**
-     * INTERNAL listeners of the controllers by node id, as far as they are certain: the own one, and that of a voter
-     * whose host runs no other controller. A wrong hint would send brokers in circles, a missing one costs them a try.
+     * The controllers' INTERNAL listeners by node id, where unambiguous: this node's, and that of each voter whose host
+     * runs no other controller. A wrong hint could redirect brokers in a loop; a missing one costs one retry.
      */
     private static Map<Integer, Endpoint> knownControllers(NodeConfig config) {
         Map<Integer, Endpoint> known = new TreeMap<>();
@@ -370,22 +370,21 @@ final class ControllerRole implements AutoCloseable {
                         quorum.freeBytesMin()));
     }
 
-    /** Empty until this voter has applied what is committed. */
+    /** Empty until this voter has applied all committed entries. */
     Optional<MetadataImage> currentImage() {
         return raft.isReady() ? Optional.of(metadata.image()) : Optional.empty();
     }
 
-    /** What the INTERNAL listener serves for this role. */
+    /** The services for the INTERNAL listener. */
     List<BindableService> services() {
         return services;
     }
 
-    /** What is measured of it. */
     List<MetricGroup> metrics() {
         return metrics;
     }
 
-    /** Ready once it knows a leader and has applied what is committed, unless its disk hangs. */
+    /** Ready once this voter knows a leader and has applied all committed entries, unless its disk is stalled. */
     Health.Role health() {
         QuorumStatus status = raft.status();
         String lacking = raft.isReady()
@@ -406,7 +405,7 @@ final class ControllerRole implements AutoCloseable {
         return new Health.Role("controller", lacking, facts);
     }
 
-    /** Gives up the active controller's seat, so that nobody has to notice our end. */
+    /** Transfers quorum leadership to the most caught-up voter, so that shutdown causes no election timeout. */
     void stepDown() {
         if (!raft.isLeader()) {
             return;

@@ -45,7 +45,7 @@ final class FatalFaultHandler implements FatalStop, Thread.UncaughtExceptionHand
         halt.stop(reason, cause);
     }
 
-    /** As {@link #stop(String, Throwable)}, where nothing was thrown. */
+    /** As {@link #stop(String, Throwable)}, for a fault without an exception. */
     void stop(String reason) {
         LOG.error(FATAL, "halting this node: {}", reason);
         halt.stop(reason, new IllegalStateException(reason));

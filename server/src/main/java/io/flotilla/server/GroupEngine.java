@@ -27,9 +27,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Consumer groups: the loop that owns what this broker coordinates, and its services. Stopped before the partitions.
- */
+/** This broker's group coordinator, with its event loop and services. Stopped before the partitions. */
 final class GroupEngine {
     private final BrokerContext base;
     final OffsetsPartitions places;
@@ -74,7 +72,7 @@ final class GroupEngine {
                 groups.classic());
     }
 
-    /** Must hear of the metadata before those who look up coordinators in it. */
+    /** Must be notified of a metadata change before the listeners that look up coordinators. */
     MetadataListener listener() {
         return shards;
     }
@@ -90,7 +88,7 @@ final class GroupEngine {
         return new GroupQuotaMetrics(quota);
     }
 
-    /** How far the groups are behind that are coordinated here. */
+    /** Collects the lag of the groups that this broker coordinates. */
     GroupLagCollector lags() {
         return new GroupLagCollector(shards, new PartitionLagClient(base.peers, base.image));
     }
@@ -107,12 +105,12 @@ final class GroupEngine {
         return new GroupApi(shards, queries, topic, places, base.image, base.security.authorizer());
     }
 
-    /** What other brokers call. */
+    /** The service that other brokers call. */
     ServerServiceDefinition internal(ReplicaAdmission admission) {
         return new CoordinationService(shards, admission).bindService();
     }
 
-    /** Tells members that this broker coordinates nothing any more, and ends the loop. */
+    /** Tells members that this broker is no longer their coordinator, then closes the loop. */
     void stop() {
         shards.stop(loop::close);
     }

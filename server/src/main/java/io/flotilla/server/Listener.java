@@ -47,7 +47,7 @@ final class Listener implements AutoCloseable {
         }
     }
 
-    /** Takes no new calls, lets those that run end within a moment, then cuts them. */
+    /** Rejects new calls, waits briefly for calls in flight, then cancels them. */
     @Override
     public void close() {
         server.shutdown();

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The node's log.dirs: locked and checked when opened, closed with a mark that the stop was clean. */
+/** The node's log.dirs. Opening locks and validates them; closing writes the clean shutdown marker. */
 final class LogDirectories implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogDirectories.class);
     private static final int CHECKPOINT_SECONDS = 5;
@@ -53,10 +53,10 @@ final class LogDirectories implements AutoCloseable {
     private static final int SCRUB_TICK_MS = 200;
     private static final int END_SECONDS_MAX = 10;
 
-    /** In the order of log.dirs, each with the threads that recover and sync its logs. */
+    /** In the order of log.dirs, each with the executor that recovers and fsyncs its logs. */
     private final Map<LogDirectory, Executor> directories = new LinkedHashMap<>();
 
-    /** Threads that use the directories by themselves; ended before the directories are closed. */
+    /** Background executors that use the directories; shut down before the directories are closed. */
     private final List<ExecutorService> writers = new ArrayList<>();
 
     private final DiskProbes probes;
@@ -67,7 +67,7 @@ final class LogDirectories implements AutoCloseable {
     /** Moves logs from one directory to another. */
     private final ScheduledExecutorService mover;
 
-    /** Null before the logs are compacted. */
+    /** Null until the log cleaners start. */
     private @Nullable SharedCleanerThrottle pace;
 
     private LogDirectories(SyncWatch syncs, OpenFileCache openFiles, NodeThreads threads) {
@@ -87,9 +87,9 @@ final class LogDirectories implements AutoCloseable {
     }
 
     /**
-     * Opens all of them; throws StartupException when one is not ours, is in use, or cannot be written.
+     * Opens every directory. Throws StartupException if one belongs to another node, is locked or is not writable.
      *
-     * @param base whose run hears when a directory has failed
+     * @param base its broker incarnation is notified when a directory fails
      */
     static LogDirectories open(BrokerContext base, NodeThreads threads, FatalFaultHandler faultHandler)
             throws StartupException {
@@ -137,9 +137,9 @@ final class LogDirectories implements AutoCloseable {
     }
 
     /**
-     * Begins to read the logs again, in passes, until these are closed.
+     * Starts the periodic scrubbing of each directory.
      *
-     * @param copies what other replicas hold of them
+     * @param copies compares a log with its other replicas
      */
     void scrub(NodeConfig.Scrub scrub, ReplicaComparator copies, Clock clock, NodeThreads threads) {
         if (scrub.bytesPerSecond() == 0) {
@@ -218,7 +218,7 @@ final class LogDirectories implements AutoCloseable {
                 logs.timestamps());
     }
 
-    /** A failed directory's replicas fail over; without any directory left, this node is of no use. */
+    /** A failed directory's replicas fail over. The node halts once every directory has failed. */
     private void onFailure(Path path, DiskException cause, FatalFaultHandler faultHandler, Runnable onLost) {
         LOG.error("log directory {} failed and is offline until this node is restarted; check the disk", path, cause);
         if (all().stream().allMatch(directory -> directory.health().isOffline())) {
@@ -237,7 +237,6 @@ final class LogDirectories implements AutoCloseable {
         }
     }
 
-    /** The directories as operators watch them. */
     MetricGroup metrics() {
         List<MetricGroup> groups =
                 List.of(new DirectoryMetrics(all()), new DiskProbeMetrics(probes()), new OpenFileMetrics(openFiles));
@@ -252,7 +251,7 @@ final class LogDirectories implements AutoCloseable {
         return List.copyOf(directories.keySet());
     }
 
-    /** The thread that moves logs between them; it ends before they are closed. */
+    /** The executor that moves logs between directories; shut down before they are closed. */
     ScheduledExecutorService mover() {
         return mover;
     }
@@ -262,7 +261,7 @@ final class LogDirectories implements AutoCloseable {
         return Objects.requireNonNull(directories.get(directory), "a directory that is not in log.dirs");
     }
 
-    /** Only once nothing uses a log any more. */
+    /** Call only after every user of the logs has stopped. */
     @Override
     public void close() {
         probes.close();
@@ -276,7 +275,7 @@ final class LogDirectories implements AutoCloseable {
         }
     }
 
-    /** Waits for a checkpoint or a sync under way: it writes the files that closing writes, too. */
+    /** Waits for any checkpoint or fsync in progress, because closing writes the same files. */
     private boolean writersEnded() {
         try {
             for (ExecutorService writer : writers) {

@@ -21,14 +21,14 @@ public final class MetadataRecovery {
     private MetadataRecovery() {}
 
     /**
-     * What was found, and done.
+     * The result of an inspection or recovery.
      *
-     * @param voters of the quorum, as "id@host:port"
-     * @param term of the last entry in the log
-     * @param index of the last entry in the log
-     * @param writtenAtMs when anything was last written to the log, milliseconds since the Unix epoch
-     * @param revision of the metadata as found
-     * @param backup where the storage of before is; empty where nothing was changed
+     * @param voters the quorum's voters, as "id@host:port"
+     * @param term of the last log entry
+     * @param index of the last log entry
+     * @param writtenAtMs time of the last write to the log, in milliseconds since the Unix epoch
+     * @param revision of the stored metadata
+     * @param backup the copy of the previous storage; empty if nothing was changed
      */
     public record Report(
             int nodeId,
@@ -45,9 +45,9 @@ public final class MetadataRecovery {
             Optional<Path> backup) {}
 
     /**
-     * Looks at what the survivor has.
+     * Reads the survivor's state without changing it.
      *
-     * @throws IOException when the directory is in use, is none of a voter, or is damaged; the message says what to do
+     * @throws IOException if the directory is locked, corrupt or not a voter's; the message says what to do
      */
     public static Report inspect(Path directory) throws IOException {
         try (LostMajority lost = LostMajority.open(directory)) {
@@ -88,16 +88,16 @@ public final class MetadataRecovery {
                 backup);
     }
 
-    /** Nobody follows the metadata while it is recovered. */
+    /** Recovery needs no notifications: the report reads the final image. */
     private static final class NoOpListener implements DeltaListener {
         @Override
         public void applied(AppliedDelta applied) {
-            // The report reads the image at the end.
+            // Ignored.
         }
 
         @Override
         public void loaded(MetadataImage image) {
-            // As above.
+            // Ignored.
         }
     }
 }

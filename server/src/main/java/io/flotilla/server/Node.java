@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 final class Node implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
-    /** A slow client holds one for some seconds. */
+    /** A slow client occupies a thread for several seconds. */
     private static final int HTTP_THREADS_MAX = 8;
 
     /** Each holds one body or response that is being converted, outside the memory budget. */
@@ -49,7 +49,7 @@ final class Node implements AutoCloseable {
     private @Nullable ControllerRole controller;
     private volatile @Nullable BrokerRole broker;
 
-    /** Others may count on the node, so that it must stop in good order. */
+    /** Set once other nodes can reach this one; from then on it must shut down gracefully. */
     private volatile boolean counts;
 
     private volatile boolean stopping;
@@ -59,7 +59,7 @@ final class Node implements AutoCloseable {
         this.pages = new StatusPages(config);
     }
 
-    /** Starts the node; throws StartupException, with nothing left running, when it cannot. Once. */
+    /** Starts the node; call once. Throws StartupException, with nothing left running, on failure. */
     void start(FatalFaultHandler faultHandler) throws StartupException {
         try {
             open(faultHandler);
@@ -194,12 +194,14 @@ final class Node implements AutoCloseable {
         return part;
     }
 
-    /** Hands over what this node leads, then stops; a start that still recovers logs is given up. Any thread. */
+    /**
+     * Transfers this node's leaderships, then stops it. Aborts a startup that is still recovering logs. Thread-safe.
+     */
     @Override
     public void close() {
         stopping = true;
         if (!counts) {
-            return; // whatever it is about to open, nobody has seen it
+            return; // no other node has seen this one yet
         }
         pages.stopping();
         BrokerRole holder = broker;
@@ -208,7 +210,7 @@ final class Node implements AutoCloseable {
         }
         awaitStarted();
         if (opened.isEmpty()) {
-            return; // the start failed, or was given up, and has ended what it began
+            return; // startup failed or was aborted, and has closed what it opened
         }
         LOG.info("node {} is shutting down", config.nodeId());
         if (holder != null) {

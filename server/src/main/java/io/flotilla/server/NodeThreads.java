@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All threads of the process that are not a library's own: made here, named, ended here. What a task lets through goes
- * to the last resort, whichever way the task came to its thread. Any thread may ask for more of them.
+ * Creates, names and stops the node's threads, except those that libraries own. An exception that escapes any task goes
+ * to the fault handler. Thread-safe.
  */
 final class NodeThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
@@ -34,22 +34,21 @@ final class NodeThreads implements AutoCloseable {
         this.faultHandler = faultHandler;
     }
 
-    /** One thread with timers; tasks run one at a time, in order. */
+    /** A single-threaded scheduler; tasks run in order. */
     ScheduledExecutorService single(String name) {
         return ending(new FaultReportingScheduler(named(name)));
     }
 
-    /** As many threads as are needed, for work that may block. */
+    /** An unbounded pool, for tasks that may block. */
     ExecutorService pool(String name) {
         return ending(Executors.newCachedThreadPool(named(name)));
     }
 
-    /** A fixed number of threads. */
     ExecutorService fixed(String name, int count) {
         return ending(Executors.newFixedThreadPool(count, named(name)));
     }
 
-    /** So many threads at most, for work that comes now and then; they end when there is none. */
+    /** A bounded pool for occasional work; idle threads exit. */
     ExecutorService onDemand(String name, int countMax) {
         ThreadPoolExecutor executor = new ThreadPoolExecutor(
                 countMax, countMax, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named(name));
@@ -60,12 +59,12 @@ final class NodeThreads implements AutoCloseable {
     private synchronized <T extends ExecutorService> T ending(T executor) {
         executors.push(executor);
         if (ending) {
-            executor.shutdown(); // nobody else will
+            executor.shutdown(); // close() has already run
         }
         return executor;
     }
 
-    /** A thread that runs one task until the task ends. */
+    /** Starts a dedicated thread for one task. */
     Thread thread(String name, Runnable task) {
         Thread thread = named(name).newThread(task);
         synchronized (this) {
@@ -86,8 +85,8 @@ final class NodeThreads implements AutoCloseable {
     }
 
     /**
-     * While the threads end, one may outlive another that it hands work to, and one that takes too long is interrupted:
-     * neither is a bug.
+     * Failures during shutdown are expected: a thread may submit to an executor that has already stopped, and a slow
+     * task is interrupted.
      */
     private void failed(Thread thread, Throwable failure) {
         if (!ending) {
@@ -99,7 +98,7 @@ final class NodeThreads implements AutoCloseable {
         }
     }
 
-    /** Ends the executors, last made first, and waits a little for what they still do. */
+    /** Shuts down the executors in reverse order of creation, and waits briefly for running tasks. */
     @Override
     public void close() {
         ending = true;

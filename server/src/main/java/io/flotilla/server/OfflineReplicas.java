@@ -8,16 +8,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicas whose log failed in this run: tells operators, and the controller, which lets others lead (R19). Where a
- * disk failed they stay offline until the broker is restarted, which recovers what can be recovered; where bytes were
- * found damaged they are fetched anew. Any thread.
+ * Logs replica failures and reports them to the controller, which elects other leaders (R19). After a disk failure a
+ * replica stays offline until the broker restarts; a corrupt replica is fetched again. Thread-safe.
  */
 final class OfflineReplicas implements PartitionListener {
     private static final Logger LOG = LoggerFactory.getLogger(OfflineReplicas.class);
 
     private final Runnable onLost;
 
-    /** @param onLost tells the controller at once; must hand off */
+    /** @param onLost notifies the controller immediately; must not block */
     OfflineReplicas(Runnable onLost) {
         this.onLost = onLost;
     }

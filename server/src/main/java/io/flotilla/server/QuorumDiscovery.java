@@ -41,7 +41,7 @@ final class QuorumDiscovery {
     private static final int SILENCE_SECONDS_MAX = 10;
     private static final int JOIN_SECONDS_MAX = 60;
 
-    /** Fewer than a recovery from a lost majority adds, and more than a quorum decides. */
+    /** Less than a recovery from a lost majority adds to the revision, and more than a quorum ever commits. */
     private static final long REVISIONS_OF_A_RECOVERY = 1L << 31;
 
     private final NodeConfig config;
@@ -55,9 +55,9 @@ final class QuorumDiscovery {
     }
 
     /**
-     * The quorum to start in, where the storage does not know better.
+     * The id of the quorum to start in; an id in the node's storage takes precedence.
      *
-     * @throws IOException when this node must not start as it is configured; the message says why and what to do
+     * @throws IOException if this node must not start with its configuration; the message says why and what to do
      */
     UUID quorum() throws IOException {
         UUID founding = NodeIdentity.foundingQuorum(config.clusterId());
@@ -75,7 +75,7 @@ final class QuorumDiscovery {
             }
             boolean patient = clock.nanos() - beganNanos < TimeUnit.SECONDS.toNanos(SILENCE_SECONDS_MAX);
             if (!others.complete() && patient) {
-                pause(); // on a busy host the first call of a process takes long, and silence proves nothing
+                pause(); // a process's first call is slow on a busy host, so a timeout proves nothing
                 continue;
             }
             if (others.foundedOrEmpty()) {
@@ -137,7 +137,7 @@ final class QuorumDiscovery {
                 + " an initial voter");
     }
 
-    /** Of several quorums the one that was recovered last: the others were given up. */
+    /** Keeps the responses from the most recently recovered quorum, which supersedes the others. */
     private static List<IntroduceResponse> latest(List<IntroduceResponse> quorums) {
         long revision =
                 quorums.stream().mapToLong(IntroduceResponse::getRevision).max().orElse(0);
@@ -166,9 +166,9 @@ final class QuorumDiscovery {
     }
 
     /**
-     * Whether the quorum was recovered from a lost majority without this node, and goes on as another one.
+     * Checks whether the quorum was recovered from a lost majority without this node.
      *
-     * @return what to tell the operator
+     * @return if so, a message for the operator
      */
     Optional<String> checkSuperseded(UUID quorum, long revision) throws IOException {
         List<IntroduceResponse> rivals = queryControllers().answers().stream()
@@ -202,19 +202,19 @@ final class QuorumDiscovery {
     }
 
     /**
-     * What the other controllers say.
+     * The other controllers' responses.
      *
-     * @param complete whether those that did not answer are certainly not there
+     * @param complete whether every controller either responded or refused the connection
      */
     private record Responses(List<IntroduceResponse> answers, boolean complete) {
-        /** Whether someone knows the metadata, or nobody has any. */
+        /** Whether some controller knows the metadata, or none has stored state. */
         boolean foundedOrEmpty() {
             return answers.stream().anyMatch(IntroduceResponse::getFounded)
                     || answers.stream().noneMatch(IntroduceResponse::getRemembering);
         }
     }
 
-    /** Waits a few seconds at most; one of another cluster is an error. */
+    /** Blocks for a few seconds at most. Throws if a controller belongs to another cluster. */
     private Responses queryControllers() throws IOException {
         IntroduceRequest self = IntroduceRequest.newBuilder()
                 .setClusterId(config.clusterId())
@@ -248,7 +248,7 @@ final class QuorumDiscovery {
         }
     }
 
-    /** Whether certainly nobody listens there. */
+    /** Whether the connection was refused, which proves that no controller listens there. */
     private static boolean isRefusal(Throwable failure) throws IOException {
         FlotillaError error = StatusErrors.ofFailure(failure);
         if (error.code() == ErrorCode.INCONSISTENT_CLUSTER_ID) {

@@ -50,7 +50,7 @@ final class QuorumStartup {
         try {
             return MetadataRaft.hasPast(config.quorum().metadataDir());
         } catch (IOException e) {
-            return false; // its start will say so
+            return false; // ControllerRole.start reports the failure
         }
     }
 
@@ -67,14 +67,14 @@ final class QuorumStartup {
     }
 
     /**
-     * Joins, and returns once the node is a member; throws StartupException when it cannot be.
+     * Returns once the node has joined the quorum; throws StartupException if it cannot.
      *
      * @param logsRevision the metadata revision that this node's logs depend on, or 0
      */
     ControllerRole join(long logsRevision) throws StartupException {
         staleCheck.localLogsAreAt(logsRevision);
         decided.countDown();
-        task.run(); // does nothing where it was begun
+        task.run(); // a no-op if begin() already started the task
         try {
             return task.get();
         } catch (ExecutionException e) {
@@ -92,7 +92,7 @@ final class QuorumStartup {
         }
     }
 
-    /** Lets go of what was loaded: the node cannot start. */
+    /** Releases the loaded state when the node's startup fails. */
     void abort() {
         abandoned = true;
         decided.countDown();

@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
-/** The loops, the partitions on them, and the streams between replicas. Closed before the log directories. */
+/** The partition loops, their partitions and the replication streams. Closed before the log directories. */
 final class ReplicaEngine {
     private static final long MS = 1_000_000L;
 
@@ -45,7 +45,7 @@ final class ReplicaEngine {
     private final ReplicaManager replicas;
     private final LogDirMover moves;
 
-    /** @param mover copies logs that move; it ends before the log directories are closed */
+    /** @param mover copies logs between directories; shut down before the directories are closed */
     ReplicaEngine(BrokerContext base, LogManager logs, Executor mover, StreamLimits rpc) {
         this.logs = logs;
         this.registry = base.registry;
@@ -142,17 +142,16 @@ final class ReplicaEngine {
         return List.copyOf(loops);
     }
 
-    /** Tasks that wait for the loops. */
+    /** The number of tasks queued on the partition loops. */
     int queued() {
         return loops.stream().mapToInt(PartitionLoop::queued).sum();
     }
 
-    /** Logs on their way from one directory to another. */
     LogDirMover moves() {
         return moves;
     }
 
-    /** How the log directories are; asks the disks. */
+    /** The state of each log directory. Blocks on the disks. */
     List<LogDirState> directories() {
         return logs.describeLogDirs();
     }

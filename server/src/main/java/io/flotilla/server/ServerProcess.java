@@ -9,26 +9,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
-/** Runs one node until the process is told to end. */
+/** Runs one node until the process is asked to shut down. */
 public final class ServerProcess {
     private static final Logger LOG = LoggerFactory.getLogger(ServerProcess.class);
 
-    /** Netty's setting of how many event loops all connections share; two for each core by default. */
+    /** Netty's property for the number of shared event loops; two per core by default. */
     private static final String EVENT_LOOPS = "io.netty.eventLoopThreads";
 
     private static final int EVENT_LOOPS_MIN = 16;
 
     private ServerProcess() {}
 
-    /** Sends what libraries log through java.util.logging to the one log of the process. */
+    /** Redirects java.util.logging, which libraries use, to the process's log. */
     public static void bridgeLogs() {
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
     }
 
     /**
-     * On a small machine a heartbeat else shares its loop with what thousands of replicas say, and waits behind it
-     * until its session is over; a thread of its own gets its turn. To be called before the first connection.
+     * On a small machine, heartbeats would otherwise share an event loop with the traffic of thousands of replicas, and
+     * could queue behind it until the session expires. Call before the first connection.
      */
     private static void spreadConnections() {
         if (System.getProperty(EVENT_LOOPS) == null) {
@@ -40,8 +40,8 @@ public final class ServerProcess {
     /**
      * Starts the node and returns when it has stopped.
      *
-     * @param overrides of the file, from the command line
-     * @param environment overrides of both, such as FLOTILLA_LOG_DIRS
+     * @param from the command line; take precedence over the file
+     * @param environment variables such as FLOTILLA_LOG_DIRS, which take precedence over both
      * @return exit code: 0 after a clean stop, 1 when the node could not start
      */
     public static int run(Path file, Map<String, String> overrides, Map<String, String> environment) {

@@ -11,14 +11,14 @@ import java.util.concurrent.TimeUnit;
  */
 final class SharedCleanerThrottle implements CleanerThrottler {
     private static final double SECOND_NANOS = 1e9;
-    /** What was not used for longer is lost, so that no cleaner bursts after a rest. */
+    /** Unused quota accumulates for at most this long, so that an idle cleaner cannot burst. */
     private static final long CREDIT_NANOS_MAX = 100_000_000L;
 
     private final double bytesPerSecond;
     private final Clock clock;
     private final CountDownLatch stop = new CountDownLatch(1);
 
-    /** Guarded by this: until then all is paid that was asked for. */
+    /** The time up to which quota has been reserved. Guarded by this. */
     private double paidUntilNanos;
 
     SharedCleanerThrottle(double bytesPerSecond, Clock clock) {
@@ -44,7 +44,7 @@ final class SharedCleanerThrottle implements CleanerThrottler {
         return (long) (paidUntilNanos - nowNanos);
     }
 
-    /** Lets nobody wait, nor go on, any more. */
+    /** Wakes all waiting cleaners; {@link #acquire} returns false from now on. */
     void stop() {
         stop.countDown();
     }

@@ -38,7 +38,7 @@ final class StaticConfigs implements MetadataListener {
         }
     }
 
-    /** What this node publishes while it is the active controller. */
+    /** The values that this node publishes while it is the active controller. */
     Map<String, String> forController() {
         return new TreeMap<>(configs);
     }

@@ -12,11 +12,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 
-/** What a node shows over HTTP, from before its roles begin until after they have ended. Any thread. */
+/** A node's metrics and health pages, available from before its roles start until after they stop. Thread-safe. */
 final class StatusPages {
     private final MetricsPage metrics = new MetricsPage();
     private final Health health;
-    /** By name. */
+    /** By role name. */
     private final Map<String, Supplier<Health.Role>> roles = new ConcurrentSkipListMap<>();
 
     private volatile boolean stopping;
@@ -39,7 +39,7 @@ final class StatusPages {
         roles.put(role, () -> new Health.Role(role, lacking, Map.of()));
     }
 
-    /** The role has begun. */
+    /** Replaces the role's startup status with its own health and metrics. */
     void began(String role, Supplier<Health.Role> how, List<MetricGroup> measured) {
         roles.put(role, how);
         metrics.add(measured);
@@ -49,7 +49,7 @@ final class StatusPages {
         metrics.add(List.of(group));
     }
 
-    /** From now on nobody should count on this node. */
+    /** Makes the node report that it is not ready. */
     void stopping() {
         stopping = true;
     }

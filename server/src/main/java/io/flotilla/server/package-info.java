@@ -1,5 +1,6 @@
 /**
- * The process: threads, listeners and roles, built in dependency order and closed in reverse. Decides nothing itself.
+ * The server process: threads, listeners and roles, built in dependency order and closed in reverse. Contains no
+ * protocol logic.
  */
 @NullMarked
 package io.flotilla.server;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a broker leaves on its disks when it stops. */
+/** The clean shutdown marker that a broker writes when it stops. */
 class BrokerRoleTest {
     private static final String CLEAN_STOP = ".clean-stop";
     private static final long PATIENT_MS = 10_000;
@@ -32,7 +32,7 @@ class BrokerRoleTest {
     }
 
     @Test
-    void aBrokerThatStoppedInGoodOrderLeavesItsDirectoriesMarkedClean() throws Exception {
+    void cleanShutdownWritesTheMarker() throws Exception {
         BrokerRole broker = BrokerRole.open(base(), threads, faultHandler, PATIENT_MS);
         assertThat(directory.resolve(CLEAN_STOP)).doesNotExist();
 
@@ -42,7 +42,7 @@ class BrokerRoleTest {
     }
 
     @Test
-    void oneWhosePartitionsDidNotStopInTimeLeavesThemAsAfterACrash() throws Exception {
+    void partitionStopTimeoutSkipsTheCleanShutdownMarker() throws Exception {
         BrokerContext base = base();
         BrokerRole broker = BrokerRole.open(base, threads, faultHandler, IMPATIENT_MS);
         CountDownLatch stuck = new CountDownLatch(1);

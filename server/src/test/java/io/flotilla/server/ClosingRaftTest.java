@@ -12,7 +12,7 @@ class ClosingRaftTest {
     private static final String NOT_READY = "org.apache.ratis.protocol.exceptions.ServerNotReadyException";
 
     @Test
-    void thatAVoterSpokeToOneThatClosesIsNoNews() throws Exception {
+    void errorForCallToClosingVoterIsDropped() throws Exception {
         assertThat(decision(notReady("3@group-1 is not in [STARTING, RUNNING]: current state is CLOSING")))
                 .isEqualTo(FilterReply.DENY);
         assertThat(decision(notReady("3@group-1 is not in [STARTING, RUNNING]: current state is CLOSED")))
@@ -20,7 +20,7 @@ class ClosingRaftTest {
     }
 
     @Test
-    void whateverElseRatisFailsWithIs() throws Exception {
+    void otherRatisErrorsAreLogged() throws Exception {
         assertThat(decision(notReady("3@group-1 is not in [RUNNING]: current state is EXCEPTION")))
                 .isEqualTo(FilterReply.NEUTRAL);
         assertThat(decision(new IllegalStateException("current state is CLOSING")))
@@ -28,7 +28,7 @@ class ClosingRaftTest {
         assertThat(decision(null)).isEqualTo(FilterReply.NEUTRAL);
     }
 
-    /** By its name, as the filter knows it: Ratis's own class, so that a later version that renames it is noticed. */
+    /** Instantiates Ratis's own class by name, so that the test fails if a later version renames it. */
     private static Throwable notReady(String message) throws Exception {
         return (Throwable) Class.forName(NOT_READY).getConstructor(String.class).newInstance(message);
     }

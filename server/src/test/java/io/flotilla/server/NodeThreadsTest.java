@@ -27,21 +27,21 @@ class NodeThreadsTest {
     }
 
     @Test
-    void whatAPeriodicTaskThrowsReachesTheLastResort() throws Exception {
+    void periodicTaskExceptionReachesTheFaultHandler() throws Exception {
         threads.single("checkpoint").scheduleWithFixedDelay(this::fail, 0, 1, TimeUnit.MILLISECONDS);
 
         assertThat(reported()).isSameAs(bug);
     }
 
     @Test
-    void whatATimerThrowsReachesTheLastResort() throws Exception {
+    void delayedTaskExceptionReachesTheFaultHandler() throws Exception {
         threads.single("timer").schedule(this::fail, 1, TimeUnit.MILLISECONDS);
 
         assertThat(reported()).isSameAs(bug);
     }
 
     @Test
-    void whatATaskThrowsReachesTheLastResortOnEveryKindOfThread() throws Exception {
+    void taskExceptionReachesTheFaultHandlerFromEveryExecutor() throws Exception {
         threads.single("single").execute(this::fail);
         assertThat(reported()).isSameAs(bug);
         threads.single("submitted").submit(this::fail);
@@ -54,11 +54,9 @@ class NodeThreadsTest {
         assertThat(reported()).isSameAs(bug);
     }
 
-    /**
-     * A timer that cancels itself while it runs, as one does that gives a stream up: its future forgets what it throws.
-     */
+    /** The future of a task that cancels itself while running, as a stream timeout does, drops the exception. */
     @Test
-    void aTaskThatCancelledItselfIsStillHeard() throws Exception {
+    void exceptionOfSelfCancelledTaskIsReported() throws Exception {
         ScheduledExecutorService single = threads.single("single");
         AtomicReference<Future<?>> self = new AtomicReference<>();
         CountDownLatch known = new CountDownLatch(1);
@@ -76,7 +74,7 @@ class NodeThreadsTest {
     }
 
     @Test
-    void aCancelledTaskIsNoFailure() throws Exception {
+    void cancelledTaskIsNotReported() throws Exception {
         ScheduledExecutorService single = threads.single("single");
         CountDownLatch held = new CountDownLatch(1);
         single.execute(() -> await(held));
@@ -90,7 +88,7 @@ class NodeThreadsTest {
     }
 
     @Test
-    void aTaskThatFindsAnotherThreadEndedMeanwhileIsNoFailure() throws Exception {
+    void rejectedExecutionDuringShutdownIsNotReported() throws Exception {
         ScheduledExecutorService first = threads.single("first");
         ExecutorService second = threads.fixed("second", 1);
         CountDownLatch running = new CountDownLatch(2);
@@ -113,7 +111,7 @@ class NodeThreadsTest {
     }
 
     @Test
-    void aRejectionWhileNothingEndsIsABugLikeAnyOther() throws Exception {
+    void rejectedExecutionBeforeShutdownIsReported() throws Exception {
         RejectedExecutionException full = new RejectedExecutionException("full");
         threads.single("single").execute(() -> {
             throw full;

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 class SharedCleanerThrottleTest {
     private static final int RATE = 1_000_000;
     private static final long MS = 1_000_000;
-    /** What takes so long that whoever waits for it would be noticed. */
+    /** Half an hour of quota, so that a caller that waits for it would time the test out. */
     private static final int HALF_AN_HOUR = 1_800 * RATE;
 
     private final StoppedClock clock = new StoppedClock();
@@ -40,14 +40,14 @@ class SharedCleanerThrottleTest {
     }
 
     @Test
-    void askingForNothingCostsNothing() {
+    void acquiringZeroBytesSucceeds() {
         var pace = new SharedCleanerThrottle(RATE, clock);
         assertThat(pace.acquire(0)).isTrue();
         assertThat(pace.acquire(0)).isTrue();
     }
 
     @Test
-    void whatTimeHasPaidForIsFree() {
+    void accumulatedQuotaIsGranted() {
         var pace = new SharedCleanerThrottle(RATE, clock);
         clock.nanos += 50 * MS;
         assertThat(pace.acquire(RATE / 20)).isTrue();
@@ -56,7 +56,7 @@ class SharedCleanerThrottleTest {
     }
 
     @Test
-    void aRestIsWorthNoMoreThanATenthOfASecond() throws Exception {
+    void idleTimeDoesNotAccumulateUnlimitedQuota() throws Exception {
         var pace = new SharedCleanerThrottle(RATE, clock);
         clock.nanos += 3_600_000 * MS;
         assertThat(pace.acquire(RATE / 10)).isTrue();
@@ -66,7 +66,7 @@ class SharedCleanerThrottleTest {
     }
 
     @Test
-    void whoeverHasToWaitWaitsForAllThatWasAskedForBefore() throws Exception {
+    void acquireBeyondTheQuotaBlocksUntilStopped() throws Exception {
         var pace = new SharedCleanerThrottle(RATE, clock);
         var first = payment(pace, HALF_AN_HOUR);
         assertThat(waits(first)).isTrue();
@@ -76,7 +76,7 @@ class SharedCleanerThrottleTest {
     }
 
     @Test
-    void aDebtIsPaidOffByTheRate() {
+    void quotaRefillsAtTheConfiguredRate() {
         var pace = new SharedCleanerThrottle(RATE, clock);
         assertThat(pace.acquire(RATE / 100)).isTrue(); // waits for 10 ms of real time
         clock.nanos += 10 * MS;
@@ -84,7 +84,7 @@ class SharedCleanerThrottleTest {
     }
 
     @Test
-    void nobodyGoesOnAfterTheEnd() {
+    void acquireFailsAfterStop() {
         var pace = new SharedCleanerThrottle(RATE, clock);
         clock.nanos += 50 * MS;
         pace.stop();
@@ -93,7 +93,7 @@ class SharedCleanerThrottleTest {
     }
 
     @Test
-    void anInterruptEndsTheCleaningAndIsPassedOn() throws Exception {
+    void interruptFailsAcquireAndKeepsTheInterruptFlag() throws Exception {
         var pace = new SharedCleanerThrottle(RATE, clock);
         var answer = new CompletableFuture<Boolean>();
         var interrupted = new CompletableFuture<Boolean>();

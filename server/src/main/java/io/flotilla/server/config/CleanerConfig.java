@@ -1,12 +1,12 @@
 package io.flotilla.server.config;
 
 /**
- * Who compacts this node's logs.
+ * The settings of this node's log cleaners.
  *
  * @param threads each compacts one log at a time
- * @param bytesPerSecond what all of them together may read and write
- * @param keyBytes memory for keys of all of them together
- * @param backoffMs how long they rest when no log needs them, milliseconds
+ * @param bytesPerSecond read and write limit, shared by all threads
+ * @param keyBytes memory for the offset maps, shared by all threads
+ * @param backoffMs how long a thread sleeps when no log needs compaction
  */
 public record CleanerConfig(int threads, double bytesPerSecond, long keyBytes, int backoffMs) {
     static CleanerConfig of(ServerProperties properties) {

@@ -3,7 +3,7 @@ package io.flotilla.server.config;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A configuration that cannot be used; says everything that is wrong with it at once. */
+/** An invalid configuration. The message lists all of its problems. */
 public final class ConfigException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -79,7 +79,7 @@ public final class ConfigMigration {
         notes.add("log.dirs must be empty directories: Flotilla does not read Kafka's logs");
     }
 
-    /** The keys that preceded listeners count only without them. */
+    /** Kafka's legacy host and port keys apply only if listeners is not set. */
     private void replaceHostAndPort() {
         String port = take("port", "9092");
         String host = take("host.name", "");

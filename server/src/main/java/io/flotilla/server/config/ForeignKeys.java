@@ -21,7 +21,7 @@ final class ForeignKeys {
             + "|listener\\.name|password\\.encoder)\\..*|super\\.users|allow\\.everyone\\.if\\.no\\.acl\\.found"
             + "|.*\\.policy\\.class\\.name");
 
-    /** Without effect, by the reason. */
+    /** Ignored keys, grouped by the reason. */
     private static final Map<String, String> IGNORED = Map.of(
             "Flotilla sizes its own threads, queues and socket buffers",
             """
@@ -71,7 +71,7 @@ final class ForeignKeys {
                 .findFirst();
     }
 
-    /** What to do about a refused key; empty if Kafka does not have it either. */
+    /** Advice for a rejected key; empty if Kafka does not have it either. */
     static Optional<String> advice(String key) {
         if (SECURITY.matcher(key).matches()) {
             return Optional.of("Flotilla does not have it, and never ignores a security setting;"

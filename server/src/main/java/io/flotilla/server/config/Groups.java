@@ -5,10 +5,10 @@ import io.flotilla.broker.group.classic.ClassicSettings;
 import java.util.List;
 
 /**
- * How this node coordinates consumer groups, where groups leave it open.
+ * The settings of this node's group coordinator.
  *
- * @param initialRebalanceDelayMs how long a group that was empty waits for more members
- * @param membersMax of one group
+ * @param initialRebalanceDelayMs how long a previously empty group waits for more members
+ * @param membersMax per group
  */
 public record Groups(
         Offsets offsets,
@@ -23,13 +23,13 @@ public record Groups(
     public record Quota(int groupsMax, long memberBytesMax, long offsetBytesMax) {}
 
     /**
-     * How committed offsets are kept.
+     * The storage of committed offsets.
      *
-     * @param partitions of the topic that keeps them, when it is made
-     * @param replicationFactor of the topic, likewise; 0 means min(3, brokers)
-     * @param retentionMinutes for a group without members
-     * @param retentionCheckIntervalMs how often that is looked at
-     * @param metadataBytesMax longest text of a commit, characters
+     * @param partitions of the offsets topic, at its creation
+     * @param replicationFactor of the offsets topic, at its creation; 0 means min(3, brokers)
+     * @param retentionMinutes how long the offsets of an empty group are kept
+     * @param retentionCheckIntervalMs how often expired offsets are removed
+     * @param metadataBytesMax longest metadata string of a commit, in characters
      */
     public record Offsets(
             int partitions,
@@ -38,7 +38,7 @@ public record Groups(
             int retentionCheckIntervalMs,
             int metadataBytesMax) {}
 
-    /** When a silent member is one no more, and how often members speak, milliseconds. */
+    /** The session timeouts and heartbeat interval of group members. */
     public record Sessions(int timeoutMs, int kafkaTimeoutMs, int timeoutMsMin, int timeoutMsMax, int heartbeatMs) {}
 
     static Groups of(ServerProperties properties) {
@@ -81,7 +81,7 @@ public record Groups(
         return bytes > 0 ? bytes : Runtime.getRuntime().maxMemory() / DEFAULT_HEAP_DIVISOR;
     }
 
-    /** What does not fit together, in words for people. */
+    /** Adds a problem for each inconsistent combination of group settings. */
     static void check(ServerProperties properties, List<String> problems) {
         Groups groups = of(properties);
         Sessions sessions = groups.sessions();

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Text of http.listener: host:port, or none; without any, the node's other listeners say where. */
+/** Parses http.listener: host:port, or none. If it is unset, the address is derived from the INTERNAL listener. */
 final class HttpAddress {
     private static final String NONE = "none";
-    /** 9095 beside INTERNAL's 9093; the port between them is by custom Raft's. */
+    /** Gives 9095 for INTERNAL's 9093; by convention Raft uses the port between them. */
     private static final int PORTS_ABOVE_INTERNAL = 2;
 
     private static final int PORT_MAX = 65535;
@@ -29,9 +29,9 @@ final class HttpAddress {
     }
 
     /**
-     * Where to listen; empty for nowhere.
+     * The endpoint to bind; empty if HTTP is disabled.
      *
-     * @param others listeners of the same node by name, which must have other ports
+     * @param others the node's other listeners by name, which must use different ports
      */
     static Optional<Endpoint> of(String text, Map<String, Endpoint> others, List<String> problems) {
         Endpoint internal = others.get(BrokerRegistration.INTERNAL_LISTENER);

@@ -30,7 +30,7 @@ final class KraftFile {
 
     static final String PROTOCOL_MAP = "listener.security.protocol.map";
 
-    /** What only Kafka has, or writes in a syntax of its own. */
+    /** Keys that only Kafka has, or whose syntax differs in Kafka. */
     static final List<String> KEYS = List.of(
             CONTROLLER_LISTENER_NAMES,
             PROTOCOL_MAP,
@@ -59,7 +59,7 @@ final class KraftFile {
     private final Map<String, Endpoint> advertised = new LinkedHashMap<>();
     private final Map<Integer, Endpoint> voters;
 
-    /** Kafka's name of it; empty on a controller. */
+    /** Kafka's name of the client listener; empty on a controller. */
     private String clientListener = "";
 
     private KraftFile(Map<String, String> entries) {
@@ -295,7 +295,7 @@ final class KraftFile {
         }
     }
 
-    /** What Kafka advertises for a listener without a host. */
+    /** The host name that Kafka advertises for a listener without a host. */
     static String hostName() {
         try {
             return InetAddress.getLocalHost().getCanonicalHostName();

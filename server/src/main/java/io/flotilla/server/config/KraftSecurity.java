@@ -26,7 +26,7 @@ final class KraftSecurity {
     private static final String NODES_USE_CERTIFICATES = "nodes always authenticate each other with certificates";
     private static final String OAUTH = "org\\.apache\\.kafka\\.common\\.security\\.oauthbearer\\.(secured\\.)?";
 
-    /** What follows a listener's prefix: a mechanism, for some SASL keys, and the key. */
+    /** The part after a listener's prefix: a mechanism, for some SASL keys, and the key. */
     private static final Pattern LISTENER_KEY = Pattern.compile(
             "(?:(scram-sha-256|scram-sha-512|plain|oauthbearer)\\.(?!ssl\\.))?((?:ssl|sasl|principal)\\..*|" + REAUTH
                     + ")");
@@ -119,7 +119,10 @@ final class KraftSecurity {
         return notes;
     }
 
-    /** On Kafka's SASL_SSL listeners a certificate is no login, and only a prefixed key asks for one (KIP-684). */
+    /**
+     * On Kafka's SASL_SSL listeners a certificate does not authenticate, and only a prefixed key requests one
+     * (KIP-684).
+     */
     private void requireSasl() {
         if (entries.putIfAbsent(CERTIFICATE_LOGIN, "false") == null) {
             notes.add("derived " + CERTIFICATE_LOGIN + "=false: as in Kafka, every client needs a password or a token");
@@ -182,7 +185,7 @@ final class KraftSecurity {
         }
     }
 
-    /** One limit serves all mechanisms, and 0 is none. An invalid value is returned, to be reported. */
+    /** One limit applies to all mechanisms; 0 means no limit. An invalid value is returned, to be reported. */
     private String shortestReauth(String value) {
         String other = entries.getOrDefault(REAUTH, "0").trim();
         boolean comparable = value.matches("\\d{1,18}") && other.matches("[1-9]\\d{0,17}");
@@ -219,7 +222,7 @@ final class KraftSecurity {
         return PREFIX + listener.toLowerCase(Locale.ROOT) + ".";
     }
 
-    /** Whether only {@link #translate} makes sense of a key. */
+    /** Whether a key is valid only in a KRaft file, where {@link #translate} handles it. */
     static boolean isKafkas(String name) {
         return name.startsWith(PREFIX) || REDUNDANT.stream().anyMatch(rule -> name.matches(rule.keyPattern()));
     }

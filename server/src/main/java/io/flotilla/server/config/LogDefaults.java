@@ -11,17 +11,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * How this node's logs are cut into files and how long records are kept, where their topics say nothing.
+ * This node's segment, retention and compaction settings, for topics that do not override them.
  *
- * @param segmentBytes size at which a segment file is closed and the next begins
- * @param segmentMs time that the records of a segment file span at most, milliseconds
- * @param retentionMs age beyond which records go, milliseconds; -1 for never
- * @param retentionBytes size of a partition beyond which its oldest records go; -1 for no limit
- * @param deleteDelayMs how long a file stays after it was given up, milliseconds
- * @param checkIntervalMs how often a leader looks for what is to go, milliseconds
- * @param compaction whether and when of each key only the last record is kept
+ * @param segmentBytes size at which a segment is rolled
+ * @param segmentMs longest time span of the records in a segment
+ * @param retentionMs age at which records are deleted; -1 for no limit
+ * @param retentionBytes partition size above which the oldest records are deleted; -1 for no limit
+ * @param deleteDelayMs how long the files of a deleted segment stay on disk
+ * @param checkIntervalMs how often a leader checks retention
  * @param timestamps which record timestamps a leader accepts
- * @param ofTopics the same under the names of the topics' configs
+ * @param ofTopics the same settings under their topic config names
  */
 public record LogDefaults(
         int segmentBytes,
@@ -108,7 +107,7 @@ public record LogDefaults(
                 properties.longNumber(ServerKey.LOG_CLEANER_DELETE_RETENTION_MS));
     }
 
-    /** The finest unit that is given counts, as in Kafka. */
+    /** The key with the finest unit takes precedence, as in Kafka. */
     private static long retentionMs(ServerProperties properties) {
         if (!properties.text(ServerKey.LOG_RETENTION_MS).isEmpty()) {
             return properties.longNumber(ServerKey.LOG_RETENTION_MS);

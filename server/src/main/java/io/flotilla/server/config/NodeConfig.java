@@ -16,14 +16,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one node is to do, checked as a whole.
+ * One node's validated configuration.
  *
- * @param nodeId this node
- * @param clusterId the cluster that it belongs to
- * @param broker whether it holds partitions
+ * @param broker whether the node hosts partitions
  * @param controller whether it votes in the metadata quorum
- * @param settings every key with the value that holds
- * @param remarks settings that are legal but probably unintended, one sentence each
+ * @param settings every key with its effective value
+ * @param remarks warnings about settings that are legal but probably unintended, one sentence each
  */
 public record NodeConfig(
         int nodeId,
@@ -45,17 +43,17 @@ public record NodeConfig(
         Groups groups,
         List<Setting> settings,
         List<String> remarks) {
-    /** Name of the listener for the other voters, on a node that is not among those that found the quorum. */
+    /** The name of the Raft listener, which a controller that joins an existing quorum must configure. */
     public static final String RAFT_LISTENER = "RAFT";
 
     private static final String METADATA_FOLDER = "__metadata";
 
     /**
-     * Where the node listens, and what it tells others.
+     * The node's bound and advertised endpoints.
      *
      * @param bound by listener name
-     * @param advertised by listener name, every bound listener included
-     * @param http for those who watch the node; empty where nobody may
+     * @param advertised by listener name; includes every bound listener
+     * @param http empty if the HTTP listener is disabled
      */
     public record Listeners(Map<String, Endpoint> bound, Map<String, Endpoint> advertised, Optional<Endpoint> http) {
         public Endpoint bound(String name) {
@@ -64,13 +62,13 @@ public record NodeConfig(
     }
 
     /**
-     * The metadata quorum.
+     * The settings of the metadata quorum.
      *
-     * @param voters Raft endpoints by node id, of those that found the quorum; empty on one that joins it
-     * @param controllers INTERNAL listeners of the controllers
-     * @param electionTimeoutMs shortest silence after which a voter stands for election
-     * @param metadataDir where this node keeps the quorum's log, if it votes
-     * @param freeBytesMin with fewer bytes free there, nothing new is created
+     * @param voters the initial voters' Raft endpoints by node id; empty on a controller that joins an existing quorum
+     * @param controllers the controllers' INTERNAL listeners
+     * @param electionTimeoutMs minimum time without a leader's heartbeat before a voter starts an election
+     * @param metadataDir where a voter stores the metadata log
+     * @param freeBytesMin with less free space in metadataDir, requests that create metadata are rejected
      */
     public record Quorum(
             Map<Integer, Endpoint> voters,
@@ -78,20 +76,19 @@ public record NodeConfig(
             int electionTimeoutMs,
             Path metadataDir,
             long freeBytesMin) {
-        /** Raft endpoint of a voter; throws NoSuchElementException for a node that is none. */
+        /** The Raft endpoint of a voter; throws NoSuchElementException for any other node. */
         public Endpoint voter(int nodeId) {
             return Optional.ofNullable(voters.get(nodeId)).orElseThrow();
         }
     }
 
     /**
-     * Where partition logs live, and how many threads own them.
+     * The settings of the partition logs and their threads.
      *
-     * @param logs how they are cut into files, and how long records are kept
-     * @param producerExpirationMs a producer that wrote this lately is not forgotten, milliseconds
-     * @param recoveryThreads per directory, for recovery at a start and syncs at a stop
-     * @param freeBytesMin with less free space, a directory takes no new records; 0 never minds
-     * @param openFilesMax files kept open in all directories together; 0 derives it from the descriptor limit
+     * @param producerExpirationMs how long the state of an idle producer is kept
+     * @param recoveryThreads per directory, for recovery at startup and fsyncs at shutdown
+     * @param freeBytesMin with less free space, a directory rejects new records; 0 disables the check
+     * @param openFilesMax open files across all directories; 0 derives it from the descriptor limit
      */
     public record Storage(
             List<Path> logDirs,
@@ -105,14 +102,14 @@ public record NodeConfig(
             CleanerConfig cleaner) {}
 
     /**
-     * How the logs of each directory are read again.
+     * The scrubbing of each log directory.
      *
-     * @param bytesPerSecond 0 for not at all
-     * @param intervalMs between the end of one reading and the next
+     * @param bytesPerSecond 0 disables scrubbing
+     * @param intervalMs between the end of one pass and the start of the next
      */
     public record Scrub(int bytesPerSecond, int intervalMs) {}
 
-    /** Timing of liveness and replication, milliseconds. */
+    /** The timing of broker liveness and replication. */
     public record Replication(
             int replicaLagTimeMaxMs, int sessionTimeoutMs, int heartbeatIntervalMs, boolean controlledShutdown) {}
 
@@ -123,15 +120,15 @@ public record NodeConfig(
      */
     public record Setting(String key, String value, boolean given) {}
 
-    /** When the active controller gives leaderships back to preferred leaders. */
+    /** When the active controller moves leaderships back to the preferred leaders. */
     public record Balancing(boolean enabled, int intervalSeconds, int imbalancePercentMax) {}
 
-    /** What a topic gets that names nothing else; replicationFactor 0 means min(3, brokers). */
+    /** The defaults for a new topic; replicationFactor 0 means min(3, brokers). */
     public record TopicDefaults(int partitions, int replicationFactor, Map<String, String> configs) {}
 
     /**
-     * Where this voter's Raft port listens: on all addresses when the INTERNAL listener does, since a host may know its
-     * own name as a loopback address; else on the address under which the others know it.
+     * The endpoint that Raft binds. It is a wildcard if the INTERNAL listener is, because a host may resolve its own
+     * name to a loopback address; otherwise it is the address that the other voters use.
      */
     public Endpoint raftListener() {
         Endpoint named = listeners.bound().get(RAFT_LISTENER);
@@ -142,7 +139,7 @@ public record NodeConfig(
         return ListenerPorts.defaultRaftListener(internal, quorum.voter(nodeId));
     }
 
-    /** Whether it waits to be added to a quorum instead of founding one. */
+    /** Whether this controller waits to be added to an existing quorum instead of bootstrapping one. */
     public boolean joinsQuorum() {
         return controller && quorum.voters().isEmpty();
     }
@@ -154,7 +151,7 @@ public record NodeConfig(
                 : quorum.voter(nodeId);
     }
 
-    /** Reads a node's configuration; throws ConfigException with everything that is wrong with it. */
+    /** Reads a node's configuration; throws ConfigException with all of its problems. */
     public static NodeConfig load(Path file, Map<String, String> environment) throws ConfigException {
         return load(file, Map.of(), environment);
     }
@@ -165,7 +162,7 @@ public record NodeConfig(
         return of(file.toString(), ServerProperties.load(file, overrides, environment));
     }
 
-    /** As {@link #load}, from properties that are already checked one by one. */
+    /** As {@link #load}, from properties whose individual values are already validated. */
     public static NodeConfig of(String source, ServerProperties properties) throws ConfigException {
         List<String> problems = new ArrayList<>();
         int nodeId = properties.isValid(ServerKey.NODE_ID) ? properties.number(ServerKey.NODE_ID) : -1;
@@ -278,7 +275,7 @@ public record NodeConfig(
         }
     }
 
-    /** @param voter where this node votes; null unless it founds the quorum */
+    /** @param voter this node's entry in controller.quorum.voters; null unless it is an initial voter */
     private static Listeners listeners(
             ServerProperties properties, Roles roles, @Nullable Endpoint voter, List<String> problems) {
         Map<String, Endpoint> bound = ListenerList.parse(properties.text(ServerKey.LISTENERS));

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What process.roles asks for, and what that asks of the other keys. The rules are Kafka's.
+ * The value of process.roles, and the other keys that each role requires. The rules are Kafka's.
  *
- * @param broker holds partitions and serves clients
+ * @param broker hosts partitions and serves clients
  * @param controller votes in the metadata quorum
  */
 record Roles(boolean broker, boolean controller) {
-    /** What only a broker looks at; topic defaults are not among them, the controller applies those. */
+    /** Keys that only a broker reads. Topic defaults are not among them, because the controller applies those. */
     private static final List<ServerKey> BROKER_KEYS = List.of(
             ServerKey.BROKER_RACK,
             ServerKey.LOG_CLEANUP_POLICY,
@@ -69,7 +69,7 @@ record Roles(boolean broker, boolean controller) {
         return new Roles(names.contains("broker"), names.contains("controller"));
     }
 
-    /** What a node with these roles lacks, or must not have; one sentence each. */
+    /** One problem for each key that is missing or not allowed with these roles. */
     List<String> defects(int nodeId, Set<Integer> voters, ServerProperties properties) {
         List<String> defects = new ArrayList<>();
         if (!properties.isValid(ServerKey.PROCESS_ROLES)) {
@@ -102,7 +102,9 @@ record Roles(boolean broker, boolean controller) {
         return defects;
     }
 
-    /** What is set without effect: legal, so that nodes can share a file, but worth saying. */
+    /**
+     * Warnings, such as for a key without effect on these roles. Such keys are legal so that nodes can share a file.
+     */
     List<String> remarks(ServerProperties properties) {
         List<String> remarks = new ArrayList<>(withoutEffect(properties));
         boolean several = properties.text(ServerKey.CONTROLLER_QUORUM_VOTERS).contains(",");

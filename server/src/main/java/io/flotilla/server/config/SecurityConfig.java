@@ -47,7 +47,7 @@ public record SecurityConfig(
         }
     }
 
-    /** The listeners' protocols, and how far a move from plaintext has come. */
+    /** The listeners' protocols, and the phase of a migration from plaintext. */
     public record Protocols(Protocol client, Protocol http, Protocol internal, String migrationPhase) {
         public boolean usesTls() {
             return client.isTls() || http.isTls() || internal.isTls();
@@ -67,7 +67,7 @@ public record SecurityConfig(
         }
     }
 
-    /** Which bearer tokens are valid. */
+    /** The settings that validate bearer tokens. */
     public record Jwks(String url, String issuer, Set<String> audiences, String userClaim, int clockSkewSeconds) {}
 
     static SecurityConfig of(ServerProperties properties, NodeConfig.Listeners listeners) {
@@ -151,7 +151,7 @@ public record SecurityConfig(
         }
     }
 
-    /** What leaves this node open to the network. */
+    /** A warning if a listener accepts plaintext on a non-loopback address. */
     public List<String> warnings(NodeConfig.Listeners listeners) {
         List<String> open = new ArrayList<>();
         listeners.bound().forEach((name, endpoint) -> {

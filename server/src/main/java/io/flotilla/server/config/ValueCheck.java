@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Says what is wrong with a value, in words for people. */
+/** Validates the text of a config value. */
 interface ValueCheck {
-    /** Empty when the value is legal. */
+    /** Why the value is invalid, for the user; empty if it is valid. */
     Optional<String> defect(String value);
 
     default ConfigType type() {
@@ -79,7 +79,7 @@ interface ValueCheck {
         });
     }
 
-    /** A bound that can be left out. */
+    /** A positive limit, or -1 for none. */
     static ValueCheck positiveOrUnlimited(long max) {
         String range = "must be a whole number between 1 and " + max + ", or -1 for no limit";
         ValueCheck number = between(-1, max);

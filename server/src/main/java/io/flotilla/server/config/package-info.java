@@ -1,4 +1,4 @@
-/** Reads and checks server.properties, strictly, and hands each component its own small record. Starts nothing. */
+/** Parses and strictly validates server.properties, and gives each component its own small record. Starts nothing. */
 @NullMarked
 package io.flotilla.server.config;
 

@@ -238,7 +238,7 @@ public final class Exchange {
     /**
      * Starts a 200 response of unknown length.
      *
-     * @param onDrained runs whenever all that was sent is written
+     * @param onDrained runs whenever everything sent has been written
      * @param onFailure may tell the client and end the stream
      */
     public void startStream(String contentType, Runnable onDrained, Consumer<FlotillaError> onFailure) {
@@ -291,7 +291,7 @@ public final class Exchange {
         });
     }
 
-    /** Whether the socket has taken all that was sent. */
+    /** Whether everything sent has been written to the socket. */
     public boolean isDrained() {
         return unsentBytes.get() == 0;
     }

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Whether the node lives and does its work, for those who restart it or send it traffic. Any thread. */
+/** The liveness and readiness pages, for supervisors and load balancers. Thread-safe. */
 public final class Health {
     private static final JsonFactory JSON = new JsonFactory();
 
@@ -20,11 +20,11 @@ public final class Health {
     private final Supplier<List<Role>> roles;
 
     /**
-     * How a role of the node is.
+     * The status of one of the node's roles.
      *
      * @param name broker or controller
-     * @param lacking what it waits for, for people; empty when it does its work
-     * @param facts numbers to go by, in order
+     * @param lacking why the role is not ready; empty if it is ready
+     * @param facts numeric details, in display order
      */
     public record Role(String name, String lacking, Map<String, Long> facts) {
         public Role {
@@ -41,12 +41,12 @@ public final class Health {
         this.roles = roles;
     }
 
-    /** 200 for as long as the process answers: a node that waits for others is no better for a restart. */
+    /** Always 200: restarting a node that is waiting for other nodes would not help. */
     public Answer live() {
         return answer(true, "live", List.of());
     }
 
-    /** 200 when every role does its work, else 503. */
+    /** 200 if every role is ready, otherwise 503. */
     public Answer ready() {
         List<Role> now = roles.get();
         boolean ready = now.stream().allMatch(Role::ready);

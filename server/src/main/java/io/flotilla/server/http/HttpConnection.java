@@ -40,7 +40,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final Router router;
     private final Semaphore apiConnections;
 
-    /** Netty copies what it is given to direct memory, so a response waits here until the socket has room. */
+    /** Netty copies each write to direct memory, so a response waits here until the socket has room. */
     private final Queue<Iterator<Write>> writes = new ArrayDeque<>();
 
     /** Set by the first API request, together with a permit of apiConnections. */

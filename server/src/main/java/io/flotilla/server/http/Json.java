@@ -14,7 +14,7 @@ public final class Json {
 
     private static final JsonFactory FACTORY = new JsonFactory();
 
-    /** Writes some JSON. */
+    /** Writes JSON to a generator. */
     public interface Content {
         void writeTo(JsonGenerator json) throws IOException;
     }

@@ -3,15 +3,15 @@ package io.flotilla.server.http;
 import java.util.function.Supplier;
 
 /**
- * What is served under a path; made anew for every request, by the threads that serve.
+ * A status page, rendered for each request on the page threads.
  *
- * @param path the whole path, such as {@code /metrics}
+ * @param path the full path, such as {@code /metrics}
  */
 public record Page(String path, Supplier<Answer> content) {
     /**
-     * An answer.
+     * A rendered page.
      *
-     * @param status of HTTP: 200, or 503 for what is not as it should be
+     * @param status the HTTP status: 200, or 503 if the node is not ready
      */
     public record Answer(int status, String contentType, String body) {}
 }

@@ -10,10 +10,7 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.GetTrafficResponse;
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * Counts what goes through a broker, where it goes through: for each request or answer some additions, which no thread
- * waits for. One for each broker; any thread.
- */
+/** Counts a broker's records, bytes and request latencies, without blocking the data path. Thread-safe. */
 public final class BrokerTraffic implements MetricGroup {
     private final Clock clock;
     private final LongAdder recordsIn = new LongAdder();
@@ -63,7 +60,7 @@ public final class BrokerTraffic implements MetricGroup {
         };
     }
 
-    /** Counts what followers get. */
+    /** Counts the bytes sent to followers. */
     public RequestEvents ofFollowers() {
         return new RequestEvents() {
             @Override
@@ -73,7 +70,7 @@ public final class BrokerTraffic implements MetricGroup {
         };
     }
 
-    /** Times the disks. */
+    /** Times the fsyncs of the log directories. */
     public SyncWatch ofDisks() {
         return sync -> {
             long beganNanos = clock.nanos();
@@ -82,7 +79,7 @@ public final class BrokerTraffic implements MetricGroup {
         };
     }
 
-    /** Counts what partitions do, and passes the rest on. */
+    /** Counts appends and ISR changes, and forwards all other events to {@code rest}. */
     public PartitionListener ofPartitions(PartitionListener rest) {
         return new CountedPartitions(rest);
     }

@@ -9,17 +9,17 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The metadata quorum as each controller sees it, and the cluster as the active one does. Only that one speaks for the
- * cluster, so that sums over all nodes count nothing three times. Any thread.
+ * Each controller's view of the metadata quorum. Only the active controller reports cluster-wide metrics, so that a sum
+ * over all nodes counts each once. Thread-safe.
  */
 public final class ClusterMetrics implements MetricGroup {
     private final Sources sources;
 
     /**
-     * What is read.
+     * The state behind the metrics.
      *
      * @param active whether this node is the active controller
-     * @param appliedByAll the revision that all brokers in service have applied, as far as the active controller knows
+     * @param appliedByAll the revision that all active brokers have applied, as known to the active controller
      */
     public record Sources(
             BooleanSupplier active,

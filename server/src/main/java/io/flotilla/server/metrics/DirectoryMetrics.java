@@ -7,7 +7,7 @@ import io.flotilla.model.disk.DiskException;
 import java.util.List;
 import java.util.Map;
 
-/** The log directories of a broker, each by itself. Asks the disks what they have left. Any thread. */
+/** Metrics for each log directory of a broker. Reading them queries the disks for free space. Thread-safe. */
 public final class DirectoryMetrics implements MetricGroup {
     private final List<LogDirectory> directories;
 
@@ -37,7 +37,7 @@ public final class DirectoryMetrics implements MetricGroup {
                     "Free bytes on the directory's file system.",
                     labels,
                     directory.space().freeBytes());
-        } catch (DiskException e) { // nobody knows; what failed here tells log_directory_offline
+        } catch (DiskException e) { // The gauge is omitted; log_directory_offline reports the failure.
         }
     }
 

@@ -4,16 +4,13 @@ import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * How often something took how long, at the price of two additions each time: in steps of a factor of two from 0.1 ms
- * to 13 s. Any thread.
- */
+/** A latency histogram whose buckets double from 0.1 ms to 13 s. A sample costs two additions. Thread-safe. */
 public final class Durations {
     private static final long FIRST_NANOS = 100_000;
     private static final int STEPS = 18;
     private static final double NANOS = 1e9;
 
-    /** The last one has no upper bound. */
+    /** The last bucket has no upper bound. */
     private final LongAdder[] counts = new LongAdder[STEPS + 1];
 
     private final LongAdder sumNanos = new LongAdder();
@@ -24,13 +21,12 @@ public final class Durations {
         }
     }
 
-    /** Counts one more. */
     public void add(long nanos) {
         counts[stepOf(nanos)].increment();
         sumNanos.add(nanos);
     }
 
-    /** The first step whose upper bound is not exceeded. */
+    /** The first bucket whose upper bound is at least {@code nanos}. */
     private static int stepOf(long nanos) {
         long started = Math.max(0, nanos - 1) / FIRST_NANOS;
         return Math.min(STEPS, Long.SIZE - Long.numberOfLeadingZeros(started));

@@ -11,14 +11,14 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 
 /**
- * Counts elections of partition leaders on the active controller: every voter applies them all, and a restart applies
- * many again. Written by the log's apply thread, read by any.
+ * Counts partition leader elections, but only on the active controller, because every voter applies them and a restart
+ * replays them. Updated by the Raft apply thread; any thread may read.
  */
 public final class ElectionCounts implements DeltaListener, MetricGroup {
     private final BooleanSupplier active;
     private final LongAdder elections = new LongAdder();
     private final LongAdder unclean = new LongAdder();
-    /** Before the delta that comes next; of the apply thread. */
+    /** The image before the next delta. Apply thread only. */
     private MetadataImage image = MetadataImage.EMPTY;
 
     public ElectionCounts(BooleanSupplier active) {
@@ -38,7 +38,7 @@ public final class ElectionCounts implements DeltaListener, MetricGroup {
         image = applied.image();
     }
 
-    /** A new partition's first leader was not elected, and of the steps of one decision only the last one stands. */
+    /** A new partition's first leader is not an election. Of several changes in one delta, only the last counts. */
     private boolean elects(PartitionSet set, MetadataImage after) {
         PartitionId id = new PartitionId(set.topic(), set.partition());
         PartitionState now = set.state();

@@ -12,11 +12,11 @@ import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How far the groups are behind that this broker coordinates, measured whenever somebody reads it. Any thread. */
+/** The lag of the groups that this broker coordinates, measured at each scrape. Thread-safe. */
 public final class GroupLagMetrics implements MetricGroup {
     private static final Logger LOG = LoggerFactory.getLogger(GroupLagMetrics.class);
 
-    /** Who scrapes waits for 10 s by default. */
+    /** Well below Prometheus's default scrape timeout of 10 s. */
     private static final long WAIT_MS = 4_000;
 
     private static final double MS_PER_SECOND = 1_000;
@@ -47,7 +47,7 @@ public final class GroupLagMetrics implements MetricGroup {
         });
     }
 
-    /** What cannot be measured now is left out, so that the other metrics are there. */
+    /** Empty on a failure or timeout, so that the scrape still returns the other metrics. */
     private List<GroupLag> measured() {
         try {
             return lags.measure().get(WAIT_MS, TimeUnit.MILLISECONDS);

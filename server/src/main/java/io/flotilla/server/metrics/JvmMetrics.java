@@ -9,8 +9,8 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Heap, collections, threads, CPU time and files of the process, under the names that every dashboard for Java knows.
- * Set up by the first scrape, so that a start does not wait for the JVM's management classes.
+ * Heap, GC, thread, CPU and file descriptor metrics, under the standard Prometheus JVM names. Registered at the first
+ * scrape, so that startup does not wait for the JVM's management classes.
  */
 public final class JvmMetrics implements MetricGroup {
     private @Nullable PrometheusRegistry registry;

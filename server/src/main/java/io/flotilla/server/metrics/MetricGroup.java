@@ -1,10 +1,10 @@
 package io.flotilla.server.metrics;
 
 /**
- * Metrics that belong together. Read by whichever thread serves a scrape, one at a time; whatever it costs is paid
- * then, and must not grow faster than the number of partitions.
+ * Related metrics, read on the thread that serves a scrape, one scrape at a time. The cost of a read must be at most
+ * linear in the number of partitions.
  */
 public interface MetricGroup {
-    /** Adds what there is to say now. */
+    /** Adds the current values. */
     void read(Readings readings);
 }

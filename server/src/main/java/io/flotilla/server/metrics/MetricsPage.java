@@ -12,23 +12,20 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All metrics of the node in Prometheus's text format, read anew for each scrape. Any thread; nothing to close. */
+/** All metrics of the node in Prometheus's text format, collected for each scrape. Thread-safe. */
 public final class MetricsPage {
-    /** What the page is, for the header of an answer. */
     public static final String CONTENT_TYPE = PrometheusTextFormatWriter.CONTENT_TYPE;
 
     private static final Logger LOG = LoggerFactory.getLogger(MetricsPage.class);
 
     private final List<MetricGroup> groups = new CopyOnWriteArrayList<>();
 
-    /** From now on the page has these, too. */
     public void add(List<? extends MetricGroup> more) {
         groups.addAll(more);
     }
 
     /**
-     * The page as it is now; one at a time, however many ask. A group that fails is left out: the others may be what
-     * somebody needs to find out why.
+     * Renders one scrape at a time. A group that throws is omitted, since the other metrics may help to diagnose it.
      */
     public synchronized String render() {
         MetricSnapshots.Builder all = MetricSnapshots.builder();

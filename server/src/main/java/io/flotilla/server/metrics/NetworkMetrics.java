@@ -5,7 +5,7 @@ import io.flotilla.broker.network.ClientTransport;
 import io.flotilla.broker.network.ConnectionQuotas;
 import io.flotilla.broker.network.MemoryBudget;
 
-/** What clients use of a broker's connections, streams, watches and memory, beside the limits. */
+/** The usage and limits of a broker's client connections, streams, watches and memory. */
 public record NetworkMetrics(ClientTransport transport, ConnectionQuotas connections, WatchManager watch)
         implements MetricGroup {
     @Override

@@ -6,16 +6,16 @@ import io.flotilla.model.image.TopicImage;
 import java.util.function.Predicate;
 
 /**
- * How partitions are, by the metadata.
+ * Partition counts by health, derived from the metadata.
  *
- * @param all how many were looked at
- * @param offline those that nobody leads
- * @param underReplicated those with fewer in-sync replicas than replicas; a move's new replicas do not count yet
- * @param underMinIsr those that refuse acks=all for want of in-sync replicas
- * @param imbalanced those that another than the preferred leader leads
+ * @param all partitions that match the filter
+ * @param offline without a leader
+ * @param underReplicated with fewer in-sync replicas than replicas, not counting those that a reassignment adds
+ * @param underMinIsr with an ISR too small for acks=all
+ * @param imbalanced not led by the preferred leader
  */
 record PartitionCounts(int all, int offline, int underReplicated, int underMinIsr, int imbalanced) {
-    /** Looks at each partition once; only one that lacks replicas costs more than a glance. */
+    /** Makes one pass over the partitions, and reads topic settings only for under-replicated ones. */
     static PartitionCounts of(MetadataImage image, Predicate<PartitionState> chosen) {
         int all = 0;
         int offline = 0;

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What one scrape finds. A name is what the exposition shows behind {@code flotilla_}; a metric is read once, or once
- * for each value of its label. Used by one thread, for the length of a scrape.
+ * Collects the values of one scrape, on one thread. Names get the prefix {@code flotilla_}. Each metric is added once,
+ * or once per set of labels.
  */
 public final class Readings {
     private static final String PREFIX = "flotilla_";
@@ -25,12 +25,11 @@ public final class Readings {
     private final Map<String, CounterSnapshot.Builder> counters = new LinkedHashMap<>();
     private final List<MetricSnapshot> others = new ArrayList<>();
 
-    /** Something that goes up and down. */
     public void gauge(String name, String help, long value) {
         gauge(name, help, Map.of(), value);
     }
 
-    /** One of several gauges of a name, told apart by labels; few, since each is a time series. */
+    /** Keep label values few: each combination is a time series. */
     public void gauge(String name, String help, Map<String, String> labels, double value) {
         gauges.computeIfAbsent(
                         name, any -> GaugeSnapshot.builder().name(PREFIX + name).help(help))
@@ -46,12 +45,12 @@ public final class Readings {
         return builder.build();
     }
 
-    /** Something that only rises while the process runs; its name ends with {@code _total}. */
+    /** The name must end with {@code _total}. */
     public void counter(String name, String help, long value) {
         counter(name, help, Map.of(), value);
     }
 
-    /** One of several counters of a name, told apart by labels; few, since each is a time series. */
+    /** Keep label values few: each combination is a time series. */
     public void counter(String name, String help, Map<String, String> labels, long value) {
         if (!name.endsWith(TOTAL)) {
             throw new IllegalArgumentException("the counter " + name + " must end with " + TOTAL);
@@ -65,7 +64,7 @@ public final class Readings {
                         .build());
     }
 
-    /** How long something took, in seconds; its name ends with {@code _seconds}. */
+    /** A histogram in seconds; the name should end with {@code _seconds}. */
     public void durations(String name, String help, Durations durations) {
         others.add(HistogramSnapshot.builder()
                 .name(PREFIX + name)
@@ -74,7 +73,7 @@ public final class Readings {
                 .build());
     }
 
-    /** Takes over what a library has measured, with names of its own. */
+    /** Adds a library's metrics under their own names, without the prefix. */
     void foreign(MetricSnapshots snapshots) {
         snapshots.forEach(others::add);
     }

@@ -16,8 +16,8 @@ public final class ReplicaMetrics implements MetricGroup {
     private final IntSupplier queued;
 
     /**
-     * @param image the metadata that the replicas were told of
-     * @param queued requests that wait for the loops that own the partitions
+     * @param image the metadata that the replicas have applied
+     * @param queued the number of tasks queued on the partition loops
      */
     public ReplicaMetrics(int brokerId, Supplier<MetadataImage> image, ReplicaRegistry replicas, IntSupplier queued) {
         this.brokerId = brokerId;

@@ -1,6 +1,6 @@
 /**
- * What operators measure: groups of metrics that are read when somebody scrapes, and counters that cost the data path
- * an addition. The only importer of the metrics library; knows the parts of a node, and not how they are wired.
+ * Prometheus metrics: groups that are read at each scrape, and cheap counters for the data path. This is the only
+ * package that imports the metrics library. It knows a node's components, but not how they are wired.
  */
 @NullMarked
 package io.flotilla.server.metrics;

@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects reloaded stores with which peers would reject this node. The certificate in use sets the standard, since
+ * Rejects reloaded stores with which peers would reject this node. The certificate in use is the baseline, since
  * clients may trust a CA that the node does not know, or reach it by another name. Called by one thread at a time.
  */
 final class CertificateRotation {

@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The keys that sign tokens, kept until the JWKS endpoint returns others, however long it is down. Thread-safe; blocks.
+ * The token signing keys, kept until the JWKS endpoint returns new ones, however long it is down. Thread-safe; blocks.
  *
  * <p>Nimbus's cache has one rate limit for all fetches, so tokens with unknown key ids can keep it from renewing, and
  * then valid tokens fail too.

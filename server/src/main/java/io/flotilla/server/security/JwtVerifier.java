@@ -34,7 +34,7 @@ final class JwtVerifier implements TokenVerifier {
 
     JwtVerifier(SecurityConfig.Jwks settings, JwksCache keys) {
         this.settings = settings;
-        // No shared secrets: a public key must never be taken for one.
+        // Asymmetric algorithms only, so that a public key is never used as an HMAC secret.
         processor.setJWSKeySelector(
                 new JWSVerificationKeySelector<>(Sets.union(JWSAlgorithm.Family.RSA, JWSAlgorithm.Family.EC), keys));
         // A type may omit "application/" (RFC 7515, 4.1.9), and a token may have none.

@@ -32,7 +32,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * What secures a node's listeners and channels. Built before any of them opens. Thread-safe; holds nothing to close.
+ * The TLS, authentication and authorization of a node's listeners and channels. Built before any of them opens.
+ * Thread-safe; holds nothing to close.
  */
 public final class NodeSecurity implements MetricGroup {
     /** How often {@link #reloadCertificates} should run. */

@@ -112,7 +112,7 @@ class KafkaFilesTest {
     }
 
     @Test
-    void tlsListenersBecomeFlotillasAndPasswordsAreHidden() throws Exception {
+    void tlsListenersAreTranslatedAndPasswordsAreHidden() throws Exception {
         NodeConfig config = load(STOCK + """
                 listener.security.protocol.map=CONTROLLER:SSL,PLAINTEXT:SASL_SSL
                 ssl.keystore.location=node.p12
@@ -142,7 +142,7 @@ class KafkaFilesTest {
     }
 
     @Test
-    void aControllerFormattedToJoinNeverFoundsAQuorumEvenAfterMigration() throws Exception {
+    void controllerFormattedToJoinNeverBootstrapsAQuorumEvenAfterMigration() throws Exception {
         StorageBootstrap.format(file(STOCK), Map.of(), "ours", Optional.of(false), "");
 
         assertThat(load(STOCK).joinsQuorum()).isTrue();

@@ -132,7 +132,7 @@ class KraftSecurityTest {
                 "listener.name.external.oauthbearer.sasl.server.callback.handler.class=" + PACKAGE
                         + "oauthbearer.OAuthBearerValidatorCallbackHandler"
             })
-    void aKeyWhoseLossAdmitsNoOneGetsAWarning(String line) throws Exception {
+    void keyThatIsSafeToIgnoreGetsAWarning(String line) throws Exception {
         assertThat(load(SECURE + line).remarks())
                 .anyMatch(remark -> remark.contains(line.split("=", 2)[0] + " has no effect"))
                 .noneMatch(remark -> remark.contains("secret"));
@@ -166,7 +166,7 @@ class KraftSecurityTest {
                 // Kafka applies ACLs to its plaintext peers.
                 PLAINTEXT_PEERS + "authorizer.class.name=" + SecurityConfig.AUTHORIZER
             })
-    void aKeyWhoseLossCouldAdmitAClientStopsTheNode(String lines) {
+    void keyThatIsUnsafeToIgnoreFailsStartup(String lines) {
         assertThatThrownBy(() -> load(SECURE + "sasl.mechanism.inter.broker.protocol=PLAIN\n" + lines))
                 .hasMessageContainingAll("1 problem", "never ignores a security setting")
                 .hasMessageNotContaining("=secret")

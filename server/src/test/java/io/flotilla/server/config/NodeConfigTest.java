@@ -32,7 +32,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void whoWatchesTheNodeFindsItBesideTheOtherListeners() throws ConfigException {
+    void httpListenerDefaultsToTheInternalPortPlusTwo() throws ConfigException {
         assertThat(config(Map.of()).listeners().http()).contains(new Endpoint("127.0.0.1", 9095));
         String listeners = "CLIENT://0.0.0.0:9102,INTERNAL://0.0.0.0:9103";
         Map<String, String> more =
@@ -56,7 +56,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void theHttpListenerHasAPortOfItsOwn() {
+    void httpListenerNeedsAHostAndADistinctPort() {
         assertThat(problems(Map.of("http.listener", "9095")))
                 .singleElement()
                 .asString()
@@ -72,7 +72,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void aMistypedKeyIsRefusedWithTheNearestOne() {
+    void mistypedKeyIsRejectedWithASuggestion() {
         assertThat(problems(Map.of("log.dir_s", "/x")))
                 .singleElement()
                 .asString()
@@ -88,7 +88,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void everythingThatIsWrongIsSaidAtOnce() {
+    void allProblemsAreReportedTogether() {
         assertThat(problems(Map.of("num.partitions", "none", "log.durability", "maybe", "nonsense.key", "1")))
                 .hasSize(3);
     }
@@ -103,7 +103,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void sessionsOfMembersFitTogether() {
+    void inconsistentGroupSessionSettingsAreRejected() {
         assertThat(problems(Map.of("group.consumer.session.timeout.ms", "70000")))
                 .singleElement()
                 .asString()
@@ -145,7 +145,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void kafkasOldNameOfTheNodeIdWorks() throws ConfigException {
+    void brokerIdIsAnAliasOfNodeId() throws ConfigException {
         TreeMap<String, String> entries = minimal();
         entries.remove("node.id");
         entries.put("broker.id", "1");
@@ -166,7 +166,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void nobodyIsToldToConnectToEverywhere() {
+    void wildcardAddressIsNotAdvertised() {
         assertThat(problems(Map.of("listeners", "CLIENT://0.0.0.0:9092,INTERNAL://127.0.0.1:9093")))
                 .singleElement()
                 .asString()
@@ -182,7 +182,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void theFinestUnitOfRetentionThatIsGivenCounts() throws ConfigException {
+    void finestRetentionUnitTakesPrecedence() throws ConfigException {
         assertThat(config(Map.of()).storage().logs().retentionMs()).isEqualTo(604_800_000);
         assertThat(config(Map.of("log.retention.hours", "2")).storage().logs().retentionMs())
                 .isEqualTo(7_200_000);
@@ -203,7 +203,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void topicsThatSayNothingShowWhatTheFileSays() throws ConfigException {
+    void logSettingsBecomeTopicConfigDefaults() throws ConfigException {
         assertThat(config(Map.of("log.retention.hours", "2")).storage().logs().ofTopics())
                 .contains(
                         new NodeConfig.Setting("retention.ms", "7200000", true),
@@ -211,14 +211,14 @@ class NodeConfigTest {
     }
 
     @Test
-    void noRetentionAtAllIsRefused() {
+    void zeroRetentionAndRollTimesAreRejected() {
         assertThat(problems(Map.of("log.retention.ms", "0", "log.retention.minutes", "0", "log.roll.ms", "0")))
                 .hasSize(3)
                 .anySatisfy(problem -> assertThat(problem).contains("log.retention.ms=0", "or -1 for no limit"));
     }
 
     @Test
-    void aBrokerAloneNeedsNoVoters() throws ConfigException {
+    void brokerOnlyNodeNeedsNoVoters() throws ConfigException {
         TreeMap<String, String> entries = minimal();
         entries.put("process.roles", "broker");
         entries.remove("controller.quorum.voters");
@@ -249,7 +249,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void aBrokerAloneIsNoVoter() {
+    void brokerOnlyNodeMustNotBeAVoter() {
         assertThat(problems(Map.of("process.roles", "broker")))
                 .singleElement()
                 .asString()
@@ -257,7 +257,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void aBrokerMustFindTheControllers() {
+    void brokerNeedsBootstrapServersAndLogDirs() {
         TreeMap<String, String> entries = minimal();
         entries.remove("controller.quorum.bootstrap.servers");
         entries.remove("log.dirs");
@@ -268,7 +268,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void aControllerAloneNeedsOnlyItsOwnDirectory() throws ConfigException {
+    void controllerOnlyNodeNeedsOnlyAMetadataDirectory() throws ConfigException {
         NodeConfig config = controllerAlone(Map.of("metadata.log.dir", "/quorum"));
         assertThat(config.broker()).isFalse();
         assertThat(config.quorum().metadataDir()).isEqualTo(Path.of("/quorum"));
@@ -277,7 +277,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void aControllerWithoutVotersJoinsTheQuorumThatTheBootstrapServersKnow() throws ConfigException {
+    void controllerWithoutVotersJoinsAnExistingQuorum() throws ConfigException {
         NodeConfig config = config(Map.of(
                 "controller.quorum.voters", "",
                 "listeners", "CLIENT://127.0.0.1:9092,INTERNAL://127.0.0.1:9093,RAFT://127.0.0.1:9094"));
@@ -289,7 +289,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void aControllerThatJoinsNeedsAnEndpointForTheOtherVotersAndOneThatKnowsThem() {
+    void joiningControllerNeedsARaftListenerAndBootstrapServers() {
         assertThat(problems(Map.of("controller.quorum.voters", "")))
                 .singleElement()
                 .asString()
@@ -306,7 +306,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void aControllerAloneServesNoClients() {
+    void controllerOnlyNodeRejectsAClientListener() {
         assertThat(problems(Map.of("process.roles", "controller", "listeners", "CLIENT://a:9092,INTERNAL://a:9093")))
                 .singleElement()
                 .asString()
@@ -314,14 +314,14 @@ class NodeConfigTest {
     }
 
     @Test
-    void whatHasNoEffectIsRemarkedOn() throws ConfigException {
+    void brokerKeyOnAControllerOnlyNodeGetsAWarning() throws ConfigException {
         assertThat(controllerAlone(Map.of("log.dirs", "/data", "broker.rack", "r1", "num.partitions", "3"))
                         .remarks())
                 .containsExactly("broker.rack has no effect on a node that is only a controller");
     }
 
     @Test
-    void theMemoryForProducersIsTheBrokersAndTheFreeSpaceOfTheMetadataLogTheControllers() throws ConfigException {
+    void producerExpirationIsABrokerKeyAndMetadataFreeSpaceAControllerKey() throws ConfigException {
         assertThat(controllerAlone(Map.of("log.dirs", "/data", "producer.id.expiration.ms", "700000"))
                         .remarks())
                 .containsExactly("producer.id.expiration.ms has no effect on a node that is only a controller");
@@ -334,7 +334,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void aControllerThatCouldAskNobodyAfterTheLossOfItsDiskIsRemarkedOn() throws ConfigException {
+    void oneOfSeveralVotersWithoutBootstrapServersGetsAWarning() throws ConfigException {
         TreeMap<String, String> entries = minimal();
         entries.put("process.roles", "controller");
         entries.put("controller.quorum.voters", "1@127.0.0.1:9094,2@127.0.0.1:9104");
@@ -351,7 +351,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void nobodyVotesOrBootstrapsEverywhere() {
+    void wildcardVotersAndBootstrapServersAreRejected() {
         assertThat(problems(Map.of(
                         "controller.quorum.voters", "1@0.0.0.0:9094",
                         "controller.quorum.bootstrap.servers", "0.0.0.0:9093")))
@@ -370,7 +370,7 @@ class NodeConfigTest {
                 .isEqualTo(new Endpoint("0.0.0.0", 9094));
     }
 
-    /** A controller without any key that only a broker needs, and what else is given. */
+    /** A controller-only config without any broker key, plus the given entries. */
     private static NodeConfig controllerAlone(Map<String, String> more) throws ConfigException {
         TreeMap<String, String> entries = new TreeMap<>(more);
         entries.put("process.roles", "controller");

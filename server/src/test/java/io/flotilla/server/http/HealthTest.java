@@ -29,7 +29,7 @@ class HealthTest {
     }
 
     @Test
-    void oneRoleThatIsNotSaysWhatItLacks() {
+    void unreadyRoleGives503WithItsReason() {
         Answer ready = new Health(3, () -> List.of(CONTROLLER, FENCED)).ready();
         assertThat(ready.status()).isEqualTo(503);
         assertThat(ready.body())
@@ -37,7 +37,7 @@ class HealthTest {
     }
 
     @Test
-    void aNodeThatWaitsIsAliveAllTheSame() {
+    void unreadyNodeIsStillLive() {
         Answer live = new Health(3, () -> List.of(FENCED)).live();
         assertThat(live.status()).isEqualTo(200);
         assertThat(live.body()).contains("\"status\" : \"live\"");

@@ -38,7 +38,7 @@ class HttpListenerTest {
     private static final HttpLimits LIMITS = new HttpLimits(0, 1_000, 10_000, 30_000);
 
     private final CountDownLatch triedAgain = new CountDownLatch(3);
-    /** For which no time is long. */
+    /** Shortens every delay to at most 10 ms. */
     private final ScheduledExecutorService opening = new ScheduledThreadPoolExecutor(1) {
         @Override
         public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
@@ -116,7 +116,7 @@ class HttpListenerTest {
     }
 
     @Test
-    void whatIsNotThereIsSaidWithWhatIs() throws Exception {
+    void unknownPathWrongMethodAndFailingPageGetErrorStatuses() throws Exception {
         opened();
         assertThat(ask("GET /good/er HTTP/1.1")).startsWith("HTTP/1.1 404").contains("/bad, /broken, /good");
         assertThat(ask("DELETE /good HTTP/1.1")).startsWith("HTTP/1.1 405");
@@ -124,7 +124,7 @@ class HttpListenerTest {
     }
 
     @Test
-    void whatIsNoRequestHarmsNobody() throws Exception {
+    void malformedRequestsDoNotBreakTheListener() throws Exception {
         opened();
         for (String nonsense : List.of(
                 "",
@@ -152,7 +152,7 @@ class HttpListenerTest {
     }
 
     @Test
-    void slowClientsAreCutOffAndTheOthersServed() throws Exception {
+    void slowClientsAreDisconnectedWhileOthersAreServed() throws Exception {
         opened();
         try (Socket first = connection();
                 Socket second = connection();
@@ -168,7 +168,7 @@ class HttpListenerTest {
     }
 
     @Test
-    void aPortThatIsTakenIsTriedAgain() throws Exception {
+    void bindIsRetriedWhileThePortIsInUse() throws Exception {
         try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
             opened();
             assertThat(taken.isBound()).isTrue();

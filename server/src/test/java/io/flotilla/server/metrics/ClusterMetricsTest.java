@@ -48,14 +48,14 @@ class ClusterMetricsTest {
     }
 
     @Test
-    void lagsAreThoseOfTheSlowest() {
+    void lagGaugesReportTheSlowestNode() {
         assertThat(page(true, 38))
                 .contains("\nflotilla_metadata_apply_lag 2.0\n", "\nflotilla_quorum_max_follower_lag 20.0\n");
         assertThat(page(true, Long.MAX_VALUE)).contains("\nflotilla_metadata_apply_lag 0.0\n");
     }
 
     @Test
-    void otherControllersTellOfTheQuorumOnly() {
+    void standbyControllersReportOnlyQuorumMetrics() {
         assertThat(page(false, Long.MAX_VALUE))
                 .contains(
                         "\nflotilla_active_controller_count 0.0\n",

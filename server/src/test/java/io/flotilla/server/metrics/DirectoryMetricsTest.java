@@ -73,7 +73,7 @@ class DirectoryMetricsTest {
     }
 
     @Test
-    void aDirectoryTellsWhatItsLogsTakeAndWhatIsLeft() {
+    void reportsLogBytesAndFreeSpace() {
         PartitionLog log = logWithARecord();
         assertThat(page())
                 .contains(
@@ -85,7 +85,7 @@ class DirectoryMetricsTest {
     }
 
     @Test
-    void damageAndFailureShow() {
+    void reportsCorruptLogsAndOfflineDirectories() {
         logWithARecord().markCorrupt(new LogCorruption(0, "a test's"));
         assertThat(page()).contains(line("log_directory_damaged_logs", 1));
         directory.health().fail(new DiskException(DiskException.Kind.IO, "a test's"));
@@ -93,7 +93,7 @@ class DirectoryMetricsTest {
     }
 
     @Test
-    void theScrubTellsHowFarItIs() {
+    void reportsScrubProgress() {
         PartitionLog log = logWithARecord();
         ScrubScheduler pace = new ScrubScheduler(
                 new LogScrubber(directory, ReplicaComparator.NONE),
@@ -111,7 +111,7 @@ class DirectoryMetricsTest {
     }
 
     @Test
-    void everySyncOfAFileIsTimed() {
+    void fsyncsAreTimed() {
         long before = syncs();
         logWithARecord();
         assertThat(syncs()).isGreaterThan(before);

@@ -17,7 +17,7 @@ class DurationsTest {
     }
 
     @Test
-    void eachStepHoldsWhatDoesNotExceedItsBound() {
+    void bucketUpperBoundsAreInclusive() {
         String page = page(0, 100 * MICROS, 100 * MICROS + 1, 200 * MICROS, 300 * MICROS);
         assertThat(page)
                 .contains(
@@ -28,7 +28,7 @@ class DurationsTest {
     }
 
     @Test
-    void whatTakesLongestStillCounts() {
+    void samplesAboveTheLastBoundGoToTheInfBucket() {
         assertThat(page(13 * SECONDS, 14 * SECONDS, 3600 * SECONDS))
                 .contains(
                         "flotilla_test_seconds_bucket{le=\"13.1072\"} 1\n",
@@ -37,7 +37,7 @@ class DurationsTest {
     }
 
     @Test
-    void aClockThatWentBackBreaksNothing() {
+    void negativeSampleGoesToTheFirstBucket() {
         assertThat(page(-5)).contains("flotilla_test_seconds_bucket{le=\"1.0E-4\"} 1\n");
     }
 }

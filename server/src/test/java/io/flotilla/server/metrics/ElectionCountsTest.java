@@ -19,7 +19,7 @@ class ElectionCountsTest {
     private boolean active = true;
     private final ElectionCounts counts = new ElectionCounts(() -> active);
 
-    /** Partition 0 takes these states, one after the other, in one decision. */
+    /** Applies one delta in which partition 0 passes through these states. */
     private void decided(List<RiskyElection> risky, PartitionState... steps) {
         MetadataImage after = OrdersImage.with(steps[steps.length - 1]);
         counts.applied(new AppliedDelta(
@@ -53,7 +53,7 @@ class ElectionCountsTest {
     }
 
     @Test
-    void anElectionIsALeaderInAnotherEpoch() {
+    void onlyALeaderInANewEpochCountsAsAnElection() {
         decided(OrdersImage.led(1, 0, 1, 2, 3));
         decided(OrdersImage.led(1, 0, 1, 2));
         decided(OrdersImage.led(PartitionState.NO_LEADER, 1));
@@ -63,14 +63,14 @@ class ElectionCountsTest {
     }
 
     @Test
-    void theStepsOfOneDecisionAreOneElection() {
+    void severalChangesInOneDeltaCountOnce() {
         decided(OrdersImage.led(1, 0, 1, 2, 3));
         decided(OrdersImage.led(2, 1, 2, 3), OrdersImage.led(3, 2, 3));
         counted(1, 0);
     }
 
     @Test
-    void aRiskyElectionIsCountedTwice() {
+    void uncleanElectionIncrementsBothCounters() {
         decided(OrdersImage.led(1, 0, 1));
         decided(
                 List.of(new RiskyElection(new PartitionId(OrdersImage.ORDERS, 0), "orders", 2, Elections.Kind.UNCLEAN)),
@@ -79,7 +79,7 @@ class ElectionCountsTest {
     }
 
     @Test
-    void whatIsAppliedWithoutBeingActiveIsSomebodyElsesOrHistory() {
+    void standbyControllerCountsNoElections() {
         active = false;
         decided(OrdersImage.led(1, 0, 1, 2, 3));
         decided(OrdersImage.led(2, 1, 2, 3));

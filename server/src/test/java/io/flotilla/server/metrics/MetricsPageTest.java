@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class MetricsPageTest {
     @Test
-    void labelsTellValuesOfOneNameApart() {
+    void labelledGaugesShareOneMetricFamily() {
         assertThat(Pages.of(readings -> {
                     readings.gauge("bytes", "Bytes.", Map.of("directory", "/a"), 1);
                     readings.gauge("files", "Files.", 7);
@@ -22,7 +22,7 @@ class MetricsPageTest {
     }
 
     @Test
-    void aGroupThatFailsIsLeftOutAndTheOthersAreThere() {
+    void onlyTheFailingGroupIsOmitted() {
         assertThat(Pages.of(
                         readings -> readings.gauge("before", "Before.", 1),
                         readings -> {
@@ -35,7 +35,7 @@ class MetricsPageTest {
     }
 
     @Test
-    void theJvmIsThereUnderTheNamesThatDashboardsKnow() {
+    void jvmMetricsUseTheStandardNames() {
         JvmMetrics jvm = new JvmMetrics();
         assertThat(Pages.of(jvm))
                 .contains(

@@ -2,7 +2,7 @@ package io.flotilla.server.metrics;
 
 import java.util.List;
 
-/** Renders groups of metrics as a scraper gets them. */
+/** Renders metric groups as a scrape would. */
 final class Pages {
     private Pages() {}
 

@@ -1,8 +1,8 @@
 package io.flotilla.sim.disk;
 
 /**
- * The power failed at a disk operation, which did not happen: the process that asked for it is no more, and nothing
- * that it still does gets anywhere. An error, for nobody may catch it and go on.
+ * Thrown by the disk operation at which the power fails, and by all later ones; none takes effect. It is an Error so
+ * that the code under test does not catch it and continue.
  */
 public final class PowerLostError extends Error {
     private static final long serialVersionUID = 1;

@@ -9,14 +9,14 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Names and what they stand for: as the process sees them, and as a power loss would leave them. */
+/** A directory's entries, both as the process sees them and as they would survive a power loss. */
 final class SimulatedDirectory implements SimulatedNode {
     private TreeMap<String, SimulatedNode> entries = new TreeMap<>();
     private TreeMap<String, SimulatedNode> stored = new TreeMap<>();
     private final List<Consumer<Map<String, SimulatedNode>>> unsynced = new ArrayList<>();
     private final SimulatedPower power;
     private long lastChange;
-    /** Both null until somebody asks again after a change of names. */
+    /** Cached listings; null after the entries change. */
     private @Nullable List<Named> seenFiles;
 
     private @Nullable List<Named> storedFiles;
@@ -28,7 +28,7 @@ final class SimulatedDirectory implements SimulatedNode {
         changed();
     }
 
-    /** A file in it changes, as seen or as stored. */
+    /** Records a change to the visible or durable content of a file in this directory. */
     void changed() {
         lastChange = power.changes();
     }
@@ -39,15 +39,15 @@ final class SimulatedDirectory implements SimulatedNode {
         changed();
     }
 
-    /** Which of the disk's changes was the last one here, directories in it aside. */
+    /** The disk's change counter at the last change here, excluding subdirectories. */
     long lastChange() {
         return lastChange;
     }
 
     /**
-     * Files in it, sorted by name.
+     * The files, sorted by name.
      *
-     * @param certain only those that a power loss leaves there for certain
+     * @param certain only those that are certain to survive a power loss
      */
     List<Named> files(boolean certain) {
         List<Named> known = certain ? storedFiles : seenFiles;
@@ -78,7 +78,7 @@ final class SimulatedDirectory implements SimulatedNode {
         return entries.get(name);
     }
 
-    /** The node of the name if a power loss leaves it there for certain. */
+    /** The entry, or null unless it is certain to survive a power loss. */
     @Nullable
     SimulatedNode getStored(String name) {
         var node = entries.get(name);

@@ -11,9 +11,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk in memory whose power can fail at any time. {@link #crash} keeps what was synced and, by the seed, any prefix
- * of the rest: of a file's unsynced bytes (the last of them possibly garbage), of a directory's unsynced changes.
- * Unsynced overwrites survive sector by sector, in any order. Owned by one thread.
+ * An in-memory disk whose power can fail at any time. {@link #crash} keeps all synced state and a random prefix of the
+ * rest: of a file's unsynced bytes (the last possibly garbage), and of a directory's unsynced changes. Unsynced
+ * overwrites survive sector by sector, in any order. Not thread-safe.
  */
 public final class SimulatedDisk implements Disk {
     private final String name;
@@ -26,87 +26,87 @@ public final class SimulatedDisk implements Disk {
         this.name = name;
     }
 
-    /** Cuts the power: open files and locks are dead, unsynced state survives as {@code random} decides. */
+    /**
+     * Simulates a power loss: closes open files and releases locks; {@code random} decides which unsynced state
+     * survives.
+     */
     public void crash(Random random) {
         kill();
         root.crash(random);
         power.remembersAll();
     }
 
-    /** Ends the process without ending the power: open files and locks are dead, every byte written stays. */
+    /** Simulates kill -9: closes open files and releases locks, but keeps every written byte. */
     public void kill() {
         power.cycle();
         locks.clear();
     }
 
     /**
-     * Lets the power fail before the operation after so many more, in the middle of whatever a process is at: that
-     * operation and all later ones fail with {@link PowerLostError}, until {@link #restorePower}.
+     * Fails the power after this many more operations. The next operation and all later ones throw
+     * {@link PowerLostError}, until {@link #restorePower}.
      *
-     * @param hook runs at that moment, and is expected to {@link #crash} the disk
+     * @param hook runs when the power fails, and is expected to {@link #crash} the disk
      */
     public void failPowerAfter(int operations, Runnable hook) {
         power.failAfter(operations, hook);
     }
 
-    /** Takes {@link #failPowerAfter} back, be it before or after the power failed. */
+    /** Cancels {@link #failPowerAfter}, whether or not the power has failed yet. */
     public void restorePower() {
         power.restore();
     }
 
-    /** Lets every sync from now on fail, as a device does that lost a write; or heals it. */
+    /** Makes every fsync fail, or succeed again. */
     public void failSyncs(boolean fail) {
         power.failSyncs(fail);
     }
 
-    /**
-     * Lets the next sync fail, and those after it succeed without storing what that one should have, as Linux does
-     * (fsyncgate).
-     */
+    /** Fails the next fsync. Later ones succeed without persisting the data that it lost, as on Linux (fsyncgate). */
     public void failNextSync() {
         power.failNextSync();
     }
 
-    /** Whether such a sync has failed since the last crash, so that what is seen may never get to the disk. */
+    /** Whether such an fsync has failed since the last crash, so that visible data may never become durable. */
     public boolean isForgetful() {
         return power.isForgetful();
     }
 
-    /** Lets every write and cut from now on fail with an input/output error; or heals it. */
+    /** Makes every write and truncation fail with an I/O error, or succeed again. */
     public void failWrites(boolean fail) {
         power.failWrites(fail);
     }
 
     /**
-     * Lets appends fail once they would need more than {@code bytes}; part of the failing one is written. Files that
-     * are deleted or replaced make room again.
+     * Fails appends beyond {@code bytes} of free space; the failing append is partly written. Deleting or replacing a
+     * file frees its space.
      */
     public void limitFreeBytes(long bytes) {
         power.limitFreeBytes(bytes);
     }
 
-    /** Inverts one bit of a file, in memory and as stored. */
+    /** Flips one bit of a file, in both its visible and its durable content. */
     public void flipBit(String path, long position, int bit) {
         power.changed();
         file(path).flipBit(position, bit);
     }
 
-    /** Bytes of a file, copied. */
+    /** A copy of the file's bytes. */
     public byte[] contentOf(String path) {
         return file(path).content();
     }
 
-    /** Everything as the process sees it. */
+    /** The disk as the process sees it, including unsynced state. */
     public SimulatedView seen() {
         return new SimulatedView(root, false);
     }
 
-    /** Only what a power loss at this moment leaves for certain; more of it may survive. */
+    /** Only the state that is certain to survive a power loss now. */
     public SimulatedView stored() {
         return new SimulatedView(root, true);
     }
 
-    /** Another disk with everything as the process sees it, all of it stored. */
+    /** A new disk with this one's visible content, all of it durable. */
     public SimulatedDisk copy() {
         var copy = new SimulatedDisk(name);
         seen().copyTo(copy, "");
@@ -114,8 +114,8 @@ public final class SimulatedDisk implements Disk {
     }
 
     /**
-     * While it stays the same, so does what {@link #seen} and {@link #stored} show of a directory: its names and the
-     * files in it, but not what directories in it hold.
+     * A counter that changes whenever {@link #seen} or {@link #stored} would show different entries or file contents
+     * for the directory. Subdirectories are not covered.
      */
     public long changeCount(String directory) {
         long last = root.lastChange();
@@ -127,7 +127,7 @@ public final class SimulatedDisk implements Disk {
         return last;
     }
 
-    /** How many syncs of files and directories have succeeded. */
+    /** The number of successful fsyncs of files and directories. */
     public long syncCount() {
         return power.syncCount();
     }

@@ -9,8 +9,8 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * Bytes that grow at the end: as the process sees them, and as a power loss would leave them. Both begin alike; where
- * they part, the stored rest is kept aside.
+ * A file's bytes, both as the process sees them and as they would survive a power loss. The two share a prefix; durable
+ * bytes that an unsynced truncation removed are kept separately.
  */
 final class SimulatedFile implements SimulatedNode {
     private static final int SECTOR_BYTES = 512;
@@ -21,25 +21,25 @@ final class SimulatedFile implements SimulatedNode {
     private byte[] bytes = new byte[256];
     private int size;
 
-    /** Bytes from 0 up to here are stored as they are seen, except overwritten sectors. At most {@code size}. */
+    /** The length of the prefix that is both visible and durable, except overwritten sectors. At most {@code size}. */
     private int common;
 
-    /** What is stored from {@code common} on, and no longer seen. */
+    /** The durable bytes from {@code common} on, which an unsynced truncation has hidden. */
     private byte[] storedRest = {};
 
-    /** A sync failed: what it should have stored is seen still, and no later sync stores it. */
+    /** An fsync failed: the unsynced bytes are still visible, but no later fsync persists them. */
     private boolean dropped;
 
-    /** How often bytes that were there changed or went; while it stays, the file has only grown. */
+    /** Changes whenever existing bytes are modified or removed; while it is constant, the file has only grown. */
     private long rewrites;
 
     private final SimulatedDirectory home;
 
     /**
-     * An empty one.
+     * Creates an empty file.
      *
-     * @param home which hears of every change, and which it never leaves
-     * @param number among all files that this disk ever had, so that one is told from a later one of its name
+     * @param home its directory, which is notified of every change
+     * @param number unique on this disk, to distinguish the file from a later one with the same name
      */
     SimulatedFile(SimulatedDirectory home, long number) {
         this.home = home;
@@ -50,12 +50,12 @@ final class SimulatedFile implements SimulatedNode {
         return size;
     }
 
-    /** Bytes from the beginning that a power loss leaves for certain. */
+    /** The length of the prefix that is certain to survive a power loss. */
     int storedSize() {
         return common;
     }
 
-    /** Whether a power loss may bring back bytes that were cut off. */
+    /** Whether a power loss may restore truncated bytes. */
     boolean mayGrowBack() {
         return storedRest.length > 0;
     }
@@ -135,7 +135,7 @@ final class SimulatedFile implements SimulatedNode {
         dropped &= size > common || !overwritten.isEmpty();
     }
 
-    /** Stores everything, or nothing after a sync that failed: the system believes that it has no more to write. */
+    /** Persists everything. After a failed fsync it persists nothing, because the kernel considers the pages clean. */
     void sync() {
         if (dropped) {
             return;
@@ -147,7 +147,7 @@ final class SimulatedFile implements SimulatedNode {
         home.changed();
     }
 
-    /** A sync failed, and the system forgets what it had to write. */
+    /** Marks the dirty pages clean without persisting them, as a failed fsync does. */
     void dropUnsynced() {
         dropped = size > common || !overwritten.isEmpty();
     }
@@ -185,7 +185,7 @@ final class SimulatedFile implements SimulatedNode {
         }
     }
 
-    /** Some devices leave garbage or zeros where the last write did not arrive in full. */
+    /** Simulates a torn write: some devices leave garbage or zeros at the end of the last write. */
     private void tear(Random random) {
         if (size > common && random.nextInt(4) == 0) {
             int torn = 1 + random.nextInt(Math.min(size - common, 512));

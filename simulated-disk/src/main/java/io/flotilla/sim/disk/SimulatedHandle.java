@@ -5,7 +5,7 @@ import io.flotilla.model.disk.DiskException.Kind;
 import io.flotilla.model.disk.DiskFile;
 import java.nio.ByteBuffer;
 
-/** An open file of a simulated disk; dead after the next power cycle. */
+/** An open file of a simulated disk. A crash or kill closes it. */
 final class SimulatedHandle implements DiskFile {
     private final String path;
     private final SimulatedFile file;

@@ -2,8 +2,8 @@ package io.flotilla.sim.disk;
 
 import java.util.Random;
 
-/** Something in the tree of a simulated disk. */
+/** A file or directory of a simulated disk. */
 sealed interface SimulatedNode permits SimulatedDirectory, SimulatedFile {
-    /** Falls back to what was synced and a part, chosen by {@code random}, of what was not. */
+    /** Reverts to the synced state plus a random part of the unsynced changes. */
     void crash(Random random);
 }

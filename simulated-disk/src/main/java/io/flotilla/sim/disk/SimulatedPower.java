@@ -3,7 +3,7 @@ package io.flotilla.sim.disk;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.disk.DiskException.Kind;
 
-/** What all files of a simulated disk share: power cycles, space, and the faults asked for. */
+/** The state that all files of a simulated disk share: power cycles, free space and injected faults. */
 final class SimulatedPower {
     private static final int UNLIMITED = -1;
 
@@ -11,14 +11,14 @@ final class SimulatedPower {
     private long changes;
     private boolean syncsFail;
     private boolean nextSyncFails;
-    /** A sync failed once since the last power loss, and what it should have stored is forgotten. */
+    /** An fsync has failed and dropped its data since the last power loss. */
     private boolean forgetful;
 
     private boolean writesFail;
     private long freeBytes = Long.MAX_VALUE;
     private long syncCount;
     private boolean lost;
-    /** So many operations still happen; negative for as many as are asked for. */
+    /** Operations until the power fails; negative if no failure is scheduled. */
     private int operationsLeft = UNLIMITED;
 
     private Runnable onLoss = () -> {};
@@ -32,12 +32,12 @@ final class SimulatedPower {
         changes++;
     }
 
-    /** How often something may have changed on the disk. */
+    /** A counter of possible changes to the disk. */
     long changes() {
         return changes;
     }
 
-    /** Something changes without an operation. */
+    /** Counts a change that bypasses {@link #operation}, such as a bit flip. */
     void changed() {
         changes++;
     }
@@ -63,19 +63,19 @@ final class SimulatedPower {
         writesFail = fail;
     }
 
-    /** Lets the power fail after so many more changes and syncs; {@code hook} then decides what is left of it all. */
+    /** Fails the power after this many more operations; {@code hook} then decides which state survives. */
     void failAfter(int operations, Runnable hook) {
         operationsLeft = operations;
         onLoss = hook;
     }
 
-    /** There is power, for good. */
+    /** Restores the power and cancels any scheduled failure. */
     void restore() {
         lost = false;
         operationsLeft = UNLIMITED;
     }
 
-    /** Something is about to change or to be synced: happens before all else, so that nothing of it is there. */
+    /** Called before each change or fsync, so that an operation at which the power fails has no effect. */
     void operation(String what) {
         changes++;
         if (!lost && operationsLeft == 0) {
@@ -88,7 +88,7 @@ final class SimulatedPower {
         operationsLeft -= operationsLeft > 0 ? 1 : 0;
     }
 
-    /** Fails where the device takes no bytes any more. */
+    /** Throws while write failures are injected. */
     void checkWritable(String what) {
         if (writesFail) {
             throw new DiskException(Kind.IO, "input/output error on " + what);
@@ -108,9 +108,9 @@ final class SimulatedPower {
     }
 
     /**
-     * Counts a sync of {@code what}, or fails it.
+     * Counts an fsync of {@code what}, or fails it.
      *
-     * @param forget drops what it should have stored
+     * @param forget drops the data that it should have persisted
      */
     void sync(String what, Runnable forget) {
         if (nextSyncFails) {
@@ -125,12 +125,12 @@ final class SimulatedPower {
         syncCount++;
     }
 
-    /** So many bytes are used no more. */
+    /** Returns bytes to the free space. */
     void give(int bytes) {
         freeBytes += freeBytes == Long.MAX_VALUE ? 0 : bytes;
     }
 
-    /** Takes up to {@code bytes} of space and answers how many there were. */
+    /** Allocates up to {@code bytes} of free space, and returns how many it got. */
     int take(int bytes) {
         int granted = (int) Math.min(bytes, freeBytes);
         freeBytes -= freeBytes == Long.MAX_VALUE ? 0 : granted;

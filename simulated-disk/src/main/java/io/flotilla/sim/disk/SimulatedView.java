@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Looks at a simulated disk without using it: what is there, or only what a power loss leaves for certain. */
+/** A read-only view of a simulated disk, without side effects: either its visible state or its durable state. */
 public final class SimulatedView {
     private final SimulatedDirectory root;
     private final boolean stored;
@@ -16,13 +16,12 @@ public final class SimulatedView {
     }
 
     /**
-     * A file as it is now.
+     * A file's current state.
      *
-     * @param name in its directory
-     * @param rewrites how often bytes of it changed or went; while it stays, the file has only grown
+     * @param rewrites changes whenever existing bytes are modified or removed; while it is constant, the file has only
+     *     grown
      * @param size in bytes
-     * @param mayGrowBack whether a power loss may bring back bytes that were cut off, in the place of what was written
-     *     since
+     * @param mayGrowBack whether a power loss may restore truncated bytes in place of those written since
      */
     public record File(String name, long rewrites, int size, boolean mayGrowBack) {}
 
@@ -50,17 +49,16 @@ public final class SimulatedView {
                 .toList();
     }
 
-    /** True when the path is a directory. */
     public boolean isDirectory(String path) {
         return find(path) instanceof SimulatedDirectory;
     }
 
-    /** Bytes of a file, 0 when there is no such file. */
+    /** The file's size in bytes, or 0 if it does not exist. */
     public int size(String path) {
         return find(path) instanceof SimulatedFile file ? stored ? file.storedSize() : file.size() : 0;
     }
 
-    /** Bytes of a file from a position on, copied. */
+    /** A copy of the file's bytes from a position on. */
     public byte[] content(String path, int from) {
         if (!(find(path) instanceof SimulatedFile file)) {
             return new byte[0];

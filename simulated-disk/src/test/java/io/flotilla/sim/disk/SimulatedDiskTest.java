@@ -62,7 +62,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void whatASyncFailedToStoreNoLaterSyncStores() {
+    void dataOfAFailedFsyncIsNotPersistedByALaterOne() {
         var file = disk.create("a");
         disk.syncDirectory("");
         append(file, 1, 2, 3);
@@ -77,7 +77,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void aFileIsStoredAgainOnceWhatWasForgottenIsCutOff() {
+    void fsyncWorksAgainAfterTruncatingTheDroppedData() {
         var file = disk.create("a");
         disk.syncDirectory("");
         append(file, 1, 2);
@@ -128,11 +128,11 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void tellsWhereBytesThatWereCutOffMayComeBack() {
+    void reportsWhenAPowerLossMayUndoATruncation() {
         var file = disk.create("a");
         disk.syncDirectory("");
         append(file, 1, 2, 3);
-        file.truncate(2); // nobody has stored them yet
+        file.truncate(2); // these bytes were never synced
         assertThat(disk.stored().files("").get(0).mayGrowBack()).isFalse();
         file.sync();
         file.truncate(1);
@@ -142,7 +142,7 @@ class SimulatedDiskTest {
         assertThat(disk.stored().files("").get(0).mayGrowBack()).isFalse();
     }
 
-    /** Who remembers a look at one directory need not look again for what happens in another. */
+    /** A cached view of one directory must stay valid when another directory changes. */
     @Test
     void countsChangesOfEachDirectory() {
         disk.createDirectory("one");
@@ -168,7 +168,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void aKilledProcessLosesNoByteButItsHandles() {
+    void killKeepsUnsyncedBytesButClosesHandles() {
         var file = disk.create("a");
         append(file, 1, 2);
         disk.lock("lock");
@@ -179,7 +179,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void aFullDiskTakesWhatFitsAndFails() {
+    void appendToAFullDiskIsPartialAndFails() {
         var file = disk.create("a");
         disk.limitFreeBytes(2);
         assertThatThrownBy(() -> append(file, 1, 2, 3))

@@ -5,10 +5,10 @@ import java.util.List;
 
 /** The whole cluster at one moment; read-only, and valid until the next event. */
 public interface ClusterView {
-    /** Simulated time, nanoseconds since the seed's beginning. */
+    /** Simulated time since the start of the run. */
     long nowNanos();
 
-    /** Number of the event that ran last. */
+    /** The sequence number of the last event. */
     long event();
 
     ControllerView controller();
@@ -16,18 +16,17 @@ public interface ClusterView {
     /** All nodes, running or not, by id. */
     List<NodeView> nodes();
 
-    /** The node with this id. */
     NodeView node(int id);
 
     /** Partitions of the topics that exist in the committed metadata, in order. */
     List<PartitionId> partitions();
 
-    /** Replicas of the partition on all nodes that hold a log of it or run it, by node. */
+    /** The partition's replicas on all nodes that store or run one, ordered by node id. */
     List<ReplicaView> replicas(PartitionId partition);
 
-    /** What the run remembers and no node does. */
+    /** The history of acknowledged, committed and served records. */
     Ghosts ghosts();
 
-    /** What has been destroyed so far, and what that may cost. */
+    /** The data that faults have destroyed, and the guarantees that still hold. */
     LossBudget losses();
 }

@@ -5,8 +5,8 @@ import io.flotilla.model.id.PartitionId;
 import java.util.Optional;
 
 /**
- * What a replica takes for committed is what was committed, unchanged; and none is cut below its high watermark, unless
- * the losses were more than its topic survives.
+ * A replica's log below its high watermark equals the committed history, and is never truncated, unless faults have
+ * exceeded the topic's durability.
  */
 public final class CommittedImmutable implements Predicate, Witness {
     private final ClusterView cluster;
@@ -28,7 +28,7 @@ public final class CommittedImmutable implements Predicate, Witness {
                 watermark);
     }
 
-    /** What it takes for committed only within one turn shows here alone. */
+    /** Catches a high watermark that rose and was truncated within one event, which no later check could see. */
     @Override
     public void droppedCommitted(NodeView node, PartitionId partition, long from, long watermark) {
         check(

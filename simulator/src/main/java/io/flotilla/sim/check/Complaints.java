@@ -2,18 +2,18 @@ package io.flotilla.sim.check;
 
 import java.util.ArrayDeque;
 
-/** What parts of the product, or those who watch them, found to be wrong, until somebody looks. One thread. */
+/** Violations that components report during an event, held until the checks after it. Not thread-safe. */
 public final class Complaints {
     private record Complaint(String predicate, String what) {}
 
     private final ArrayDeque<Complaint> open = new ArrayDeque<>();
 
-    /** Something is wrong, by a rule of this name. */
+    /** Records a violation of the named invariant. */
     public void add(String predicate, String what) {
         open.add(new Complaint(predicate, what));
     }
 
-    /** Throws if there was a complaint. */
+    /** Throws the first recorded violation, if any. */
     public void look() {
         Complaint first = open.peek();
         if (first != null) {

@@ -4,8 +4,8 @@ import io.flotilla.model.id.PartitionId;
 import java.util.Optional;
 
 /**
- * What a reader was served at an offset nobody is ever served otherwise, it is what was committed there, and it lay
- * below the high watermark of the server; and no reader is told that the log ends before what it was served.
+ * Every read of an offset returns the same record, which is the committed one and lies below the serving broker's high
+ * watermark. A consumer never gets OFFSET_OUT_OF_RANGE right after the records that it was served.
  */
 public final class ConsistentRead implements Predicate, Witness {
     private final ClusterView cluster;
@@ -50,7 +50,7 @@ public final class ConsistentRead implements Predicate, Witness {
                         batch.valueAt(offset)));
     }
 
-    /** What was served is committed, and stays: where it ends the log ends, or goes on (R15). */
+    /** Served records are committed, so the log must reach at least to the consumer's position (R15). */
     @Override
     public void outOfRange(PartitionId partition, int server, long position) {
         check(

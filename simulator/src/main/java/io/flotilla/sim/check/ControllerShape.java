@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Each partition of the committed metadata is well-formed: the leader is in the ISR, ISR and ELR are replicas and have
- * no member in common, there is an ELR only below the minimum, and no fenced broker is in sync.
+ * Each partition in the committed metadata is well-formed: the leader is in the ISR, ISR and ELR are disjoint sets of
+ * replicas, the ELR is empty unless the ISR is below its minimum, and no fenced broker is in the ISR.
  */
 public final class ControllerShape implements Predicate {
     @Override

@@ -6,12 +6,12 @@ import io.flotilla.model.image.PartitionState;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** The committed metadata: what the metadata log, which nobody can fork, decides up to its end. */
+/** The committed metadata, as derived from the whole simulated metadata log. */
 public interface ControllerView {
-    /** After everything that is committed. */
+    /** The image after all committed commands. */
     MetadataImage image();
 
-    /** After the revision, which is at most that of {@link #image}; empty when it never existed. */
+    /** The image at a revision up to that of {@link #image}; empty if that revision never existed. */
     Optional<MetadataImage> at(long revision);
 
     /** The partition in {@link #image}. */
@@ -19,7 +19,7 @@ public interface ControllerView {
         return image().topics().partition(id);
     }
 
-    /** min.insync.replicas of the partition's topic as set; 1 for one that does not exist. */
+    /** The configured min.insync.replicas of the partition's topic; 1 if the topic does not exist. */
     default int minIsr(PartitionId id) {
         return image().topics()
                 .withId(id.topic())
@@ -27,7 +27,7 @@ public interface ControllerView {
                 .orElse(1);
     }
 
-    /** The voter that leads the metadata log, whether it has noticed or not. */
+    /** The leader of the metadata log, which may not have been notified yet. */
     OptionalInt leader();
 
     /** Term of the metadata log. */

@@ -2,7 +2,7 @@ package io.flotilla.sim.check;
 
 import io.flotilla.broker.partition.context.PartitionStatus;
 
-/** No leader has records again of which somebody was told that they are deleted. */
+/** No leader's log starts below an offset for which DeleteRecords has succeeded. */
 public final class DeletedStaysDeleted implements Predicate {
     @Override
     public void afterEvent(ClusterView cluster, Touched touched) {

@@ -4,7 +4,7 @@ import io.flotilla.broker.partition.context.PartitionStatus.Role;
 import io.flotilla.model.id.IncarnationId;
 import java.util.Optional;
 
-/** What a running replica is at: one leader epoch, in one run of its broker, as leader or as follower. */
+/** The role of a running replica: leader or follower, in one leader epoch and one broker incarnation. */
 record Duty(IncarnationId incarnation, int leaderEpoch, boolean leads) {
     /** Empty for a replica that neither leads nor follows. */
     static Optional<Duty> of(ReplicaView replica) {
@@ -16,8 +16,8 @@ record Duty(IncarnationId incarnation, int leaderEpoch, boolean leads) {
     }
 
     /**
-     * Whether the replica runs on a log that is sound, whatever it does with it. A bad bit in what a start had no need
-     * to read shows in the files only.
+     * Whether the replica is running, in any role, on an uncorrupted log. It also compares with the files, because a
+     * flipped bit that recovery did not read is visible only there.
      */
     static boolean hasSoundLog(ReplicaView replica) {
         boolean works = replica.status()

@@ -3,15 +3,14 @@ package io.flotilla.sim.check;
 import io.flotilla.model.id.IncarnationId;
 
 /**
- * One new leadership, as the committed metadata shows it.
+ * A leader election, as recorded in the committed metadata.
  *
  * @param leader broker id
- * @param incarnation the run of it that is registered
- * @param kind from where it was chosen
- * @param risky whether the controller says that committed records may be missing
+ * @param incarnation the leader's registered incarnation
+ * @param risky whether the controller reported that committed records may be missing
  */
 public record Election(int leader, int leaderEpoch, IncarnationId incarnation, Kind kind, boolean risky) {
-    /** From where a leader was chosen, by the state before. */
+    /** The set from which the leader was chosen, in the partition's previous state. */
     public enum Kind {
         /** The first leader of a new partition. */
         FIRST,
@@ -19,7 +18,7 @@ public record Election(int leader, int leaderEpoch, IncarnationId incarnation, K
         ELR,
         /** The last known leader of a {@code replicated} topic. */
         LAST_KNOWN,
-        /** Anyone else. */
+        /** Any other replica. */
         UNCLEAN
     }
 }

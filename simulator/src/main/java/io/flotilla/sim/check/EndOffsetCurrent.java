@@ -2,7 +2,7 @@ package io.flotilla.sim.check;
 
 import io.flotilla.model.id.PartitionId;
 
-/** Who asks where the log ends is never told an end before what had been acknowledged when the question was asked. */
+/** A query for the latest offset covers every record that was acknowledged before the query was sent. */
 public final class EndOffsetCurrent implements Predicate, Witness {
     private final ClusterView cluster;
 

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The epochs that a log remembers are those of its batches, and rise strictly; no batch is of a later epoch than its
- * replica knows.
+ * A log's leader epoch history matches its batches and increases strictly, and no batch has a later epoch than its
+ * replica.
  */
 public final class EpochHistory implements Predicate {
     private final Map<ReplicaId, Walk> walks = new TreeMap<>();
@@ -53,7 +53,7 @@ public final class EpochHistory implements Predicate {
                 computed);
     }
 
-    /** Without the epoch of the last batch that was given up, which a log may remember. */
+    /** The log's epoch history, without the entry that it may keep for the last deleted batch. */
     private static List<EpochEntry> ofBatches(PartitionLog log) {
         List<EpochEntry> starts = log.epochs().starts();
         boolean given = !starts.isEmpty()
@@ -77,7 +77,7 @@ public final class EpochHistory implements Predicate {
             }
         }
 
-        /** As a log of these bounds should remember it. */
+        /** The epoch history that a log with these bounds should have. */
         List<EpochEntry> from(long logStart, long logEnd) {
             List<EpochEntry> kept = new ArrayList<>();
             for (EpochEntry start : starts) {

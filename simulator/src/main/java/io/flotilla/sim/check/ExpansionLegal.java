@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Whoever a leader adds to its ISR is in service, in the very run that this leader has heard in its epoch, and told
- * then that it holds all that is committed and all that the leader had when its epoch began (R3, R5).
+ * A broker that joins the ISR is unfenced, has the broker epoch that the leader last saw in its fetches, and has
+ * reported an offset at or above both the high watermark and the start of the leader epoch (R3, R5).
  */
 public final class ExpansionLegal implements Predicate, Witness {
     private record Leadership(PartitionId partition, int leaderEpoch) implements Comparable<Leadership> {
@@ -27,7 +27,7 @@ public final class ExpansionLegal implements Predicate, Witness {
 
     private final FollowerReports reports = new FollowerReports();
     private final Map<Leadership, Long> epochStarts = new TreeMap<>();
-    /** Epoch of the latest run of each broker that each leader has heard. */
+    /** For each leader epoch, the highest broker epoch that the leader has seen from each follower. */
     private final Map<Leadership, Map<Integer, Long>> heardRuns = new TreeMap<>();
 
     private long revision;

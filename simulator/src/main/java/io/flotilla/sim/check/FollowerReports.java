@@ -10,11 +10,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The most that each follower can truthfully have reported in each leader epoch: what it held at the topic's durability
- * while it followed in that epoch. Kept by predicates from what the replicas show, not from what leaders believe.
+ * The highest offset that each follower can validly have reported in each leader epoch: the end of its log at the
+ * topic's durability while it followed in that epoch. Derived from the replicas, independently of the leader's state.
  */
 final class FollowerReports {
-    /** Stands for "never followed in that epoch". */
+    /** The replica never followed in that epoch. */
     static final long NOTHING = -1;
 
     private record Following(PartitionId partition, int node, int leaderEpoch) implements Comparable<Following> {
@@ -28,12 +28,12 @@ final class FollowerReports {
         }
     }
 
-    /** @param run the one that followed last */
+    /** @param run the last incarnation that followed in the epoch */
     private record Report(IncarnationId run, long offsetOfRun, long offsetOfAnyRun) {}
 
     private final Map<Following, Report> reports = new TreeMap<>();
 
-    /** Takes in what the touched replicas hold now. */
+    /** Records the current offsets of the changed replicas. */
     void note(Touched touched) {
         for (ReplicaView replica : touched.replicas()) {
             replica.status()
@@ -42,7 +42,9 @@ final class FollowerReports {
         }
     }
 
-    /** A follower may end, by its disk, damage or its topic, in the very turn in which it held, and reported, more. */
+    /**
+     * A follower may report a higher offset and then stop within one event: on a disk failure, corruption or deletion.
+     */
     private boolean endedHere(ReplicaView replica, PartitionStatus status) {
         boolean damaged = replica.log().filter(log -> log.corruption() != null).isPresent();
         boolean ended = status.role() == PartitionStatus.Role.OFFLINE || status.role() == PartitionStatus.Role.STOPPED;
@@ -55,7 +57,7 @@ final class FollowerReports {
                         != NOTHING;
     }
 
-    /** A follower may end in the very turn in which it held, and reported, more than it ever showed. */
+    /** Records a node's final offsets: it may have reported them in the same event in which its process ends. */
     void noteLast(NodeView node) {
         for (ReplicaView replica : node.replicas()) {
             boolean replicated = node.applied()
@@ -84,7 +86,7 @@ final class FollowerReports {
                 offset);
     }
 
-    /** What a follower told its leader just now. */
+    /** Records an offset that a follower has just reported to its leader. */
     void told(NodeView node, PartitionId partition, int leaderEpoch, long offset) {
         note(new Following(partition, node.id(), leaderEpoch), node.incarnation(), offset);
     }
@@ -96,7 +98,7 @@ final class FollowerReports {
         reports.put(key, new Report(run, ofRun, ofAny));
     }
 
-    /** A follower cut its log, so that earlier reports of the epoch speak of other batches. */
+    /** Lowers a follower's reports after a truncation, because they referred to batches that it no longer has. */
     void truncated(ReplicaView replica, long to) {
         replica.status()
                 .ifPresent(status -> reports.computeIfPresent(
@@ -107,13 +109,13 @@ final class FollowerReports {
                                 Math.min(report.offsetOfAnyRun(), to))));
     }
 
-    /** What the node reported in the epoch, in whatever run; {@link #NOTHING} when it never followed in it. */
+    /** The highest offset that any incarnation of the node reported in the epoch, or {@link #NOTHING}. */
     long offset(PartitionId partition, int node, int leaderEpoch) {
         Report report = reports.get(new Following(partition, node, leaderEpoch));
         return report == null ? NOTHING : report.offsetOfAnyRun();
     }
 
-    /** As {@link #offset}, in this run. */
+    /** As {@link #offset}, for one incarnation. */
     long offset(PartitionId partition, int node, int leaderEpoch, IncarnationId run) {
         Report report = reports.get(new Following(partition, node, leaderEpoch));
         return report == null || !report.run().equals(run) ? NOTHING : report.offsetOfRun();

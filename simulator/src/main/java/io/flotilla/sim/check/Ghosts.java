@@ -6,19 +6,20 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * What a whole run remembers, by partition. Hears of everything before the predicates look, so that they see the event
- * in it; a predicate that wants to judge an event by what was known before is a {@link Witness} itself, which is told
- * first.
+ * The history of every partition in a run. It is updated before the invariants are checked, so it includes the current
+ * event. An invariant that needs the earlier state implements {@link Witness}, and is notified first.
  */
 public final class Ghosts implements Witness {
     private final TreeMap<PartitionId, PartitionGhost> partitions = new TreeMap<>();
 
-    /** Of the partition, be it empty. */
+    /** The partition's history, created if absent. */
     public PartitionGhost of(PartitionId partition) {
         return partitions.computeIfAbsent(partition, id -> new PartitionGhost());
     }
 
-    /** Forgets what was committed, and remembers what the leader's log holds below its high watermark instead. */
+    /**
+     * Replaces the partition's history, after a permitted data loss, with the leader's log below its high watermark.
+     */
     public void beginAnew(ReplicaView leader, long highWatermark) {
         PartitionGhost ghost = new PartitionGhost();
         ghost.mayDelete(of(leader.partition()).logStart());
@@ -26,7 +27,7 @@ public final class Ghosts implements Witness {
         partitions.put(leader.partition(), ghost);
     }
 
-    /** All that anything is remembered of, deleted topics included. */
+    /** All histories, including those of deleted topics. */
     public NavigableMap<PartitionId, PartitionGhost> all() {
         return Collections.unmodifiableNavigableMap(partitions);
     }

@@ -13,12 +13,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A leader's high watermark rises only to what every member of its maximal ISR holds and has reported in this epoch,
- * and only while its ISR has the minimum.
+ * A leader's high watermark advances only to an offset that every member of its maximal ISR holds and has reported in
+ * this epoch, and only while the ISR has its minimum size.
  */
 public final class HwAdvance implements Predicate, Witness {
     /**
-     * A leadership as it was last seen.
+     * A leader's state at the last check.
      *
      * @param revision of the metadata that the node had applied
      */
@@ -47,7 +47,7 @@ public final class HwAdvance implements Predicate, Witness {
         if (replica != null && log != null) {
             boolean synced = node.applied()
                     .topics()
-                    .withId(partition.topic()) // else nobody knows any more
+                    .withId(partition.topic()) // the durability of a deleted topic is unknown
                     .filter(topic -> topic.settings().durability() == Durability.SYNCED)
                     .isPresent();
             long held = synced ? log.durableEnd() : log.logEnd();
@@ -90,8 +90,8 @@ public final class HwAdvance implements Predicate, Witness {
     }
 
     /**
-     * An event may show the leader several things: what it did may be right by its state before, by that after, or by
-     * any that the committed metadata had in between.
+     * One event may deliver several metadata changes. The advance is valid if the leader's state before or after the
+     * event allows it, or any committed state in between.
      */
     private void look(ClusterView cluster, ReplicaView replica, Seen now) {
         Seen before = leaders.put(ReplicaId.of(replica), now);

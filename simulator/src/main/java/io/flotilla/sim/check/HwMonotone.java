@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Within one leader epoch no replica's high watermark goes back, unless more was lost than the topic survives, or the
- * replica itself lost what it knew to be committed, or was moved away and came back with a new log.
+ * Within a leader epoch, a replica's high watermark never decreases, unless faults have exceeded the topic's
+ * durability, the replica's own data was destroyed, or it was reassigned away and back with a new log.
  */
 public final class HwMonotone implements Predicate {
     /** @param assignment revision of the replica's assignment to which the log belongs */
@@ -44,7 +44,7 @@ public final class HwMonotone implements Predicate {
     private void look(ReplicaView replica, Seen now, ClusterView cluster) {
         Seen before = replicas.put(ReplicaId.of(replica), now);
         boolean goesOn = before != null && before.duty().equals(now.duty());
-        if (goesOn && before.highWatermark() <= now.highWatermark()) { // be it that the log is about to go
+        if (goesOn && before.highWatermark() <= now.highWatermark()) { // even if the log is about to be deleted
             long assignment = now.highWatermark() == 0 ? now.assignment() : before.assignment();
             replicas.put(ReplicaId.of(replica), new Seen(now.duty(), now.highWatermark(), assignment));
             return;

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Whoever may be elected, running or not, holds everything committed: on {@code synced} topics in what a power loss at
- * this moment would leave, on {@code replicated} ones in what a kill would.
+ * Every ISR and ELR member, running or not, holds all committed records: durably on {@code synced} topics, and at least
+ * in the page cache on {@code replicated} ones.
  */
 public final class LeaderCandidateComplete implements Predicate {
     private final Unchanged unchanged = new Unchanged();
@@ -32,7 +32,7 @@ public final class LeaderCandidateComplete implements Predicate {
                 ReplicaView replica = cluster.node(id).replica(partition).orElse(null);
                 StoredLog log = replica == null ? StoredLog.EMPTY : kept(replica);
                 if (log.end() < ghost.logStart() && cluster.losses().isReplaced(partition)) {
-                    continue; // a spoiled file that only holds what was given up: a start looks behind it
+                    continue; // the corrupt segment holds only deleted records, and recovery skips it
                 }
                 check(
                         log.end() >= needed && log.logStart() <= ghost.logStart(),

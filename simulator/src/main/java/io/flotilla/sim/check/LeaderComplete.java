@@ -3,7 +3,7 @@ package io.flotilla.sim.check;
 import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.model.id.PartitionId;
 
-/** The leader's log holds everything that was ever committed, unchanged. */
+/** The leader's log holds every committed record, unchanged. */
 public final class LeaderComplete implements Predicate {
     private final Unchanged unchanged = new Unchanged();
 

@@ -10,30 +10,30 @@ import java.util.TreeSet;
 import java.util.function.BiFunction;
 
 /**
- * Once enough is healed and time has passed, everything works: whoever runs is in service, every replica of the core is
- * in sync, and all logs agree and are committed to their ends.
+ * After the faults are healed and the cluster has had time to recover, every healed broker is unfenced, its replicas
+ * are in sync, and their logs have equal ends and are fully committed.
  */
 public final class Liveness implements Predicate {
     private final TreeSet<Integer> core;
 
-    /** @param core the nodes that were healed; the others may stay broken for ever */
+    /** @param core the healed nodes; the others may never recover */
     public Liveness(List<Integer> core) {
         this.core = new TreeSet<>(core);
     }
 
-    /** What has not converged yet; empty when everything has. */
+    /** Describes the first thing that has not converged; empty if everything has. */
     public Optional<String> missing(ClusterView cluster) {
         return brokersAndReplicas(cluster).or(() -> firstOf(cluster, this::ends));
     }
 
-    /** Partitions that must work: enough of their replicas are healed, and not all who may lead are lost. */
+    /** The partitions that must be available: enough replicas are healed, and an electable one has survived. */
     public List<PartitionId> expected(ClusterView cluster) {
         return cluster.partitions().stream()
                 .filter(partition -> !wanted(cluster, partition).isEmpty())
                 .toList();
     }
 
-    /** What has not converged yet, while there may be load that keeps the logs' ends apart. */
+    /** As {@link #missing}, but ignores log ends, which differ while producers are running. */
     public Optional<String> brokersAndReplicas(ClusterView cluster) {
         return brokers(cluster).or(() -> firstOf(cluster, this::replicas));
     }
@@ -64,7 +64,7 @@ public final class Liveness implements Predicate {
         return Optional.empty();
     }
 
-    /** Replicas of the core that should be in sync; none where the core is too small to go on. */
+    /** The healed replicas that should be in sync; empty if the partition is allowed to stay unavailable. */
     private List<Integer> wanted(ClusterView cluster, PartitionId partition) {
         PartitionState state = cluster.controller().partition(partition).orElseThrow();
         List<Integer> wanted =
@@ -75,7 +75,7 @@ public final class Liveness implements Predicate {
                 : List.of();
     }
 
-    /** With a minimum of 1, everybody else may have been left behind by whoever is missing now. */
+    /** With min.insync.replicas=1, every ISR and ELR member may be a node that was not healed. */
     private boolean waitsForTheMissing(ClusterView cluster, PartitionId partition, PartitionState state) {
         return !cluster.losses().survivesOne(partition)
                 && !core.contains(state.leader())

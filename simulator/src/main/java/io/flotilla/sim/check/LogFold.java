@@ -1,17 +1,17 @@
 package io.flotilla.sim.check;
 
 /**
- * Something computed from a log batch by batch, which goes on where it stopped when the log has only grown since.
+ * An incremental computation over a log's batches. It resumes where it stopped if the log has only grown.
  *
- * <p>That the last batch seen is still there proves that all before it are: a batch's hash covers its offset, epoch and
- * time of append, and replicas that agree on one agree on all before, which is checked elsewhere.
+ * <p>If the last processed batch is unchanged, so are the earlier ones: a batch's hash covers its offset, epoch and
+ * append time, and {@code LogMatching} checks that equal batches imply equal prefixes.
  */
 abstract class LogFold {
     private int seen;
     private long lastHash;
     private long logStart = -1;
 
-    /** Takes in what is new, all of it after a truncation. */
+    /** Processes the new batches, or all of them after a truncation. */
     final void follow(StoredLog log) {
         boolean grown = logStart == log.logStart()
                 && log.batches().size() >= seen
@@ -28,12 +28,12 @@ abstract class LogFold {
         }
     }
 
-    /** Whether the log once had batches before the first. */
+    /** Whether earlier batches have been deleted. */
     final boolean isTrimmed() {
         return logStart > 0;
     }
 
-    /** Starts over. */
+    /** Discards the computed state. */
     abstract void forget();
 
     abstract void add(StoredBatch batch);

@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Two replicas that hold a batch of one epoch at one offset hold the same batches up to there; and what both take for
- * committed is the same.
+ * Two replicas with a batch of the same epoch at the same offset have equal logs up to it. Their logs are also equal
+ * below both high watermarks.
  */
 public final class LogMatching implements Predicate {
     /**
-     * Two logs hold the same in batches that overlap, each below an index; while they only grow, that stays so.
+     * The prefix over which two logs are known to match; it stays valid while they only grow.
      *
-     * @param ones index in the batches of the first
-     * @param others index in those of the second
+     * @param ones number of matching batches of the first log
+     * @param others number of matching batches of the second log
      */
     private record Agreed(Object lineage, Object otherLineage, int ones, int others) {}
 
@@ -39,7 +39,7 @@ public final class LogMatching implements Predicate {
         StoredLog ones = one.stored();
         StoredLog others = other.stored();
         Agreed agreed = agreed(one, ones, other, others);
-        long end = Math.min(ones.end(), others.end()); // a file with a bad bit is read up to there
+        long end = Math.min(ones.end(), others.end()); // a corrupt file is read only up to the corruption
         long committed = Math.min(end, Math.min(highWatermark(one), highWatermark(other)));
         boolean shared = false;
         int i = Math.min(ones.indexOf(end), ones.size() - 1);
@@ -64,7 +64,7 @@ public final class LogMatching implements Predicate {
         }
     }
 
-    /** How far the two agree from the first offset that both hold, going on where the last look ended. */
+    /** Extends the matching prefix, from the first offset that both logs hold or from the previous check. */
     private Agreed agreed(ReplicaView one, StoredLog ones, ReplicaView other, StoredLog others) {
         Map<ReplicaView, Agreed> known = seen.computeIfAbsent(one, first -> new HashMap<>());
         Agreed last = known.get(other);
@@ -90,7 +90,7 @@ public final class LogMatching implements Predicate {
         return (sameRange && left.hash() == right.hash()) || agreeWhereBothHold(left, right);
     }
 
-    /** Compaction may have taken from one what the other still has; what it may take is checked elsewhere. */
+    /** Compaction may have removed a record from only one log; other invariants check which records it may remove. */
     private static boolean agreeWhereBothHold(StoredBatch left, StoredBatch right) {
         long from = Math.max(left.baseOffset(), right.baseOffset());
         long to = Math.min(left.nextOffset(), right.nextOffset());
@@ -104,7 +104,7 @@ public final class LogMatching implements Predicate {
         return agree;
     }
 
-    /** Below 0 for a replica that does not run: what it would take for committed is not told yet. */
+    /** Negative for a replica that neither leads nor follows, whose high watermark is not known yet. */
     private static long highWatermark(ReplicaView replica) {
         return Duty.of(replica).isPresent()
                 ? replica.status().map(PartitionStatus::highWatermark).orElse(-1L)

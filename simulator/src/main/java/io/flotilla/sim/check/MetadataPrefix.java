@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** What a broker has applied is what the controller had at that revision, and never goes back within a run. */
+/** A broker's applied metadata equals the controller's at that revision, and never regresses within an incarnation. */
 public final class MetadataPrefix implements Predicate {
     private record Seen(IncarnationId run, MetadataImage image) {}
 
@@ -39,7 +39,7 @@ public final class MetadataPrefix implements Predicate {
         }
     }
 
-    /** In what brokers are told; the answers that the controller remembers of requests are its own. */
+    /** Compares only the part that brokers receive; the controller's cache of request results is its own. */
     private static boolean same(MetadataImage one, MetadataImage other) {
         return one.historyId().equals(other.historyId())
                 && one.clusterId().equals(other.clusterId())

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Leader, partition and broker epochs never decrease: in the committed metadata, and in the roles that a replica takes,
- * restarts included.
+ * Leader, partition and broker epochs never decrease in the committed metadata. Nor does a replica's leader epoch, even
+ * across restarts.
  */
 public final class MonotoneEpochs implements Predicate {
     private record Epochs(int leaderEpoch, int partitionEpoch) {}

@@ -7,9 +7,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What was acknowledged with acks=all stands where the producer was told, on the leader and, at last, everywhere. */
+/**
+ * Every record acknowledged with acks=all is at its acknowledged offset on the leader, and finally on the whole ISR.
+ */
 public final class NoAckedLost implements Predicate, Witness {
-    /** How many acknowledged records were found in a log that has only grown since. */
+    /** How many acknowledged records have been verified in a log that has only grown since. */
     private record Progress(Object lineage, PartitionGhost ghost, int acked) {}
 
     private final ClusterView cluster;
@@ -33,7 +35,7 @@ public final class NoAckedLost implements Predicate, Witness {
                 before);
     }
 
-    /** A leader without them would serve a log that misses what was promised. */
+    /** Checks the leaders, which serve the records to consumers. */
     @Override
     public void wholeLogs(ClusterView view) {
         for (PartitionId partition : view.partitions()) {
@@ -48,8 +50,8 @@ public final class NoAckedLost implements Predicate, Witness {
     }
 
     /**
-     * Everybody in sync has all of it. A replica that is not may lag for ever, when nobody is left who may lead it on;
-     * then what was acknowledged must still be on some disk, for whoever repairs the partition by hand (R19).
+     * Checks every ISR member. A partition without an electable replica may stay offline; each acknowledged record must
+     * then still be on some disk, for manual recovery (R19).
      */
     @Override
     public void healed(ClusterView view) {
@@ -92,7 +94,7 @@ public final class NoAckedLost implements Predicate, Witness {
         Progress seen = progress.get(replica);
         int from = seen != null && seen.lineage() == log.lineage() && seen.ghost() == ghost ? seen.acked() : 0;
         for (AckedRecord record : acked.subList(from, acked.size())) {
-            if (record.offset() >= ghost.logStart()) { // else somebody wanted it deleted
+            if (record.offset() >= ghost.logStart()) { // lower offsets were deleted on request
                 look(replica, log, record, ghost);
             }
         }
@@ -111,7 +113,7 @@ public final class NoAckedLost implements Predicate, Witness {
                 log.end());
     }
 
-    /** It is there, or compaction took it for the sake of a later one. */
+    /** Whether the log has the record, or compaction removed it in favour of a later one with its key. */
     private static boolean holds(StoredLog log, AckedRecord record, PartitionGhost ghost) {
         return log.at(record.offset())
                 .filter(batch -> batch.recordAt(record.offset())

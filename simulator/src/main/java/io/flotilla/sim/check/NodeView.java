@@ -6,26 +6,26 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.List;
 import java.util.Optional;
 
-/** One node: its process, if it runs, and its disks. */
+/** A read-only view of one node: its process, if it is running, and its disks. */
 public interface NodeView {
     int id();
 
-    /** Whether its process runs; a frozen one does. */
+    /** Whether its process exists, even if it is paused. */
     boolean running();
 
-    /** Whether its process is stopped by a signal, and does nothing. */
+    /** Whether its process is paused, as by SIGSTOP. */
     boolean frozen();
 
-    /** Of the present run; of the last one while it is down. */
+    /** The current incarnation, or the last one while the node is down. */
     IncarnationId incarnation();
 
-    /** Registration of the present run, -1 before it has one and while the node is down. */
+    /** The broker epoch; -1 before registration and while the node is down. */
     long brokerEpoch();
 
-    /** What the present run has applied; empty, at revision 0, before that and while the node is down. */
+    /** The applied metadata; empty, at revision 0, before the first update and while the node is down. */
     MetadataImage applied();
 
-    /** The replicas that it runs or holds a log of, by partition. */
+    /** The replicas that it runs or stores, ordered by partition. */
     List<ReplicaView> replicas();
 
     /** Its replica of the partition; empty when it neither runs nor stores one. */

@@ -6,7 +6,7 @@ import io.flotilla.model.id.PartitionId;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** No epoch of a partition is led by two brokers, nor by two runs of one. */
+/** Each leader epoch of a partition is led by at most one incarnation of one broker. */
 public final class OneLeaderPerEpoch implements Predicate {
     private record Epoch(PartitionId partition, int epoch) implements Comparable<Epoch> {
         @Override

@@ -8,7 +8,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** What the run remembers of one partition of one topic id. One thread; predicates only read it. */
+/** The acknowledged, committed and served records of one partition. Invariants only read it. Not thread-safe. */
 public final class PartitionGhost {
     private final TreeMap<Long, AckedRecord> acked = new TreeMap<>();
     private final List<AckedRecord> ackedInOrder = new ArrayList<>();
@@ -19,10 +19,10 @@ public final class PartitionGhost {
     private long trueHighWatermark;
     private long deletable;
     private long deletedEnd;
-    /** By key, the last record that leaders took for committed after their time, as far as they may have been right. */
+    /** For each key, the last offset that a deposed leader considered committed, which may have been correct. */
     private final TreeMap<Integer, Long> claimedOffsets = new TreeMap<>();
     /**
-     * How far leaders have said to have committed: bad bits may hide the end of that, with later records of any key.
+     * The highest high watermark of any leader. Corruption may hide the records just below it, which can have any key.
      */
     private long saidCommitted;
 
@@ -31,7 +31,7 @@ public final class PartitionGhost {
         return Collections.unmodifiableNavigableMap(acked);
     }
 
-    /** The same in the order in which producers were told. */
+    /** The same records in the order of acknowledgement. */
     public List<AckedRecord> ackedInOrder() {
         return Collections.unmodifiableList(ackedInOrder);
     }
@@ -42,8 +42,8 @@ public final class PartitionGhost {
     }
 
     /**
-     * Each batch as it was when a confirmed leader's high watermark first passed it, by the first offset that was not
-     * committed before.
+     * Each batch as it was when a confirmed leader's high watermark first passed it, keyed by its first newly committed
+     * offset.
      */
     public NavigableMap<Long, StoredBatch> committed() {
         return Collections.unmodifiableNavigableMap(committed);
@@ -57,8 +57,8 @@ public final class PartitionGhost {
     }
 
     /**
-     * Whether compaction may have taken the record that was committed at the offset: a later one of its key is
-     * committed. Only writers to compacted topics give records keys.
+     * Whether compaction may have removed the record at this offset, because a later one with its key is committed.
+     * Only records of compacted topics have keys.
      */
     public boolean isSuperseded(long offset) {
         if (saidCommitted > trueHighWatermark && !lastOffsets.isEmpty()) {
@@ -68,17 +68,17 @@ public final class PartitionGhost {
                 .filter(batch -> batch.recordAt(offset)
                         .map(record -> lastOffsets.getOrDefault(record.key(), offset) > offset
                                 || claimedOffsets.getOrDefault(record.key(), offset) > offset)
-                        .orElse(true)) // it was gone when all that was remembered had to be given up
+                        .orElse(true)) // already compacted when the history was reset
                 .isPresent();
     }
 
-    /** Whether compaction may leave the batch of what was committed at its offsets. */
+    /** Whether compaction could have produced this batch from the records committed at its offsets. */
     boolean mayLeave(StoredBatch batch) {
         long next = batch.baseOffset();
         while (next < batch.nextOffset()) {
             StoredBatch was = committedAt(next).orElse(null);
             if (was == null && next < deletable) {
-                next++; // given up for good: nobody remembers what it was
+                next++; // deleted before the history recorded it
                 continue;
             }
             if (was == null || was.leaderEpoch() != batch.leaderEpoch() || (was.isWhole() && batch.isWhole())) {
@@ -98,27 +98,27 @@ public final class PartitionGhost {
         return was.isEmpty() || was.equals(left) || (left.isEmpty() && (offset < deletable || isSuperseded(offset)));
     }
 
-    /** The largest offset that a confirmed leader's high watermark has passed. */
+    /** The highest high watermark of a leader that the committed metadata confirms. */
     public long trueHighWatermark() {
         return trueHighWatermark;
     }
 
-    /** Where a log may begin: the largest offset below which somebody has asked for records to be deleted. */
+    /** The highest valid log start: the largest offset for which DeleteRecords was requested. */
     public long logStart() {
         return deletable;
     }
 
-    /** Where no leader's log may begin before: somebody was told that all below is deleted. */
+    /** The lowest valid log start of a leader: the largest offset for which DeleteRecords succeeded. */
     public long deletedEnd() {
         return deletedEnd;
     }
 
-    /** Values that readers were served, by offset; the first one for each. */
+    /** The first value served to a consumer at each offset. */
     public NavigableMap<Long, Long> served() {
         return Collections.unmodifiableNavigableMap(served);
     }
 
-    /** All leaderships, in order. */
+    /** All elections, in order. */
     public List<Election> elections() {
         return Collections.unmodifiableList(elections);
     }
@@ -151,7 +151,7 @@ public final class PartitionGhost {
                 i < batches.size() && batches.get(i).nextOffset() <= to;
                 i++) {
             StoredBatch batch = batches.get(i);
-            long from = Math.max(batch.baseOffset(), trueHighWatermark); // one cleaned meanwhile may begin before
+            long from = Math.max(batch.baseOffset(), trueHighWatermark); // compaction may have extended it downwards
             if (committed.putIfAbsent(from, batch) == null) {
                 remember(batch, lastOffsets);
             }

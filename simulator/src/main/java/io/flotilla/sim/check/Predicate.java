@@ -3,8 +3,8 @@ package io.flotilla.sim.check;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that must hold of a cluster at all times. Each has what state of its own it needs, lives as long as one
- * seed's run, and throws a {@link Violation} where it does not hold. One thread.
+ * Checks one invariant of a simulated cluster, and throws a {@link Violation} if it does not hold. An instance may keep
+ * state, and lasts for one seed. Not thread-safe.
  */
 public interface Predicate {
     /** As in docs/design/testing.md: {@code OneLeaderPerEpoch}. */
@@ -12,16 +12,16 @@ public interface Predicate {
         return getClass().getSimpleName();
     }
 
-    /** After every event: looks at what that event touched. Must be fast. */
+    /** Runs after every event, on the state that the event changed. Must be fast. */
     default void afterEvent(ClusterView cluster, Touched touched) {}
 
-    /** After every hundred events and at the end of each phase: may walk over whole logs. */
+    /** Runs after every 100 events and at the end of each phase; may scan whole logs. */
     default void wholeLogs(ClusterView cluster) {}
 
-    /** After everything was healed and the time to converge is over. */
+    /** Runs after the faults are healed and the cluster has had time to converge. */
     default void healed(ClusterView cluster) {}
 
-    /** Throws unless it holds; {@code what} is a format for the values. */
+    /** Throws unless {@code holds}; {@code what} is a format string for the values. */
     default void check(boolean holds, String what, @Nullable Object... values) {
         if (!holds) {
             throw new Violation(name(), what.formatted(values));

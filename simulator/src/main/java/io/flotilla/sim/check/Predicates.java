@@ -2,11 +2,11 @@ package io.flotilla.sim.check;
 
 import java.util.List;
 
-/** All predicates that are looked at during a run; liveness is asked for at its end. */
+/** The replication invariants that are checked throughout a run. Liveness is checked separately, at its end. */
 public final class Predicates {
     private Predicates() {}
 
-    /** Fresh ones, for one run on this cluster. */
+    /** New instances for one run. */
     public static List<Predicate> all(ClusterView cluster) {
         return List.of(
                 new OneLeaderPerEpoch(),

@@ -13,9 +13,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The batches of each producer follow each other without a gap or a repetition, and a log knows the last five of them
- * again: it answers a retry of each as the duplicate that it is. The gateway's sequences are sparse and need only
- * increase.
+ * Each producer's batches have consecutive sequences, and the log detects a retry of any of the last five as a
+ * duplicate. The gateway's sequences are sparse and need only increase.
  */
 public final class ProducerState implements Predicate {
     private static final int REMEMBERED = 5;
@@ -76,7 +75,7 @@ public final class ProducerState implements Predicate {
         /** The last batches of each producer's latest epoch, oldest first. */
         private final Map<Long, Deque<StoredBatch>> latest = new TreeMap<>();
 
-        /** Compaction took something before. */
+        /** Whether compaction has removed records from an earlier batch. */
         private boolean cleaned;
 
         Walk(ReplicaId replica) {
@@ -100,7 +99,7 @@ public final class ProducerState implements Predicate {
             boolean goesOn = last != null && last.producerEpoch() == batch.producerEpoch();
             int due = goesOn ? (last.lastSequence() + 1) & Integer.MAX_VALUE : 0;
             boolean begins = last == null && (isTrimmed() || cleaned);
-            boolean leavesOut = cleaned && (!goesOn || batch.baseSequence() > due); // empty batches of old go, too
+            boolean leavesOut = cleaned && (!goesOn || batch.baseSequence() > due); // old empty batches are removed
             if (batch.records().stream().anyMatch(record -> record.value() < PublishedOnce.FIRST_VALUE)) {
                 javaProducers.add(batch.producerId());
             }

@@ -6,8 +6,8 @@ import io.flotilla.model.image.PartitionState;
 import java.util.List;
 
 /**
- * Whoever may be elected is counted by the leader's high watermark: its maximal ISR contains the ISR that it knows, the
- * committed one, and, where the high watermark may move, the committed ELR.
+ * The high watermark waits for every electable replica: a leader's maximal ISR contains its own view of the ISR, the
+ * committed ISR and, while the high watermark may advance, the committed ELR.
  */
 public final class QuorumSuperset implements Predicate {
     @Override

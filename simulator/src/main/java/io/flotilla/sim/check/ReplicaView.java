@@ -7,36 +7,30 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import java.util.Optional;
 
-/**
- * One replica on one node: the running partition, and the files that it leaves. A replica of a node that is down has
- * files only.
- */
+/** A read-only view of one replica: its running partition and its files. If the node is down, it has only files. */
 public interface ReplicaView {
     NodeView node();
 
     PartitionId partition();
 
-    /** Of its topic, by the committed metadata. */
+    /** The topic's durability in the committed metadata. */
     Durability durability();
 
-    /** As the partition published it at the end of its last turn; empty when it does not run. */
+    /** The status that the partition last published; empty if it is not running. */
     Optional<PartitionStatus> status();
 
-    /**
-     * The leadership at work: its ISR view ({@code committed().isr()}), maximal ISR, what each follower reported in
-     * this epoch ({@code reportedBy}), epoch start, high watermark. Empty unless it leads.
-     */
+    /** The leader's state, with its ISR, maximal ISR, follower offsets and high watermark. Empty unless it leads. */
     Optional<LeaderState> leadership();
 
-    /** Whether it leads, and the committed metadata says the same of this run in this epoch. */
+    /** Whether it leads, and the committed metadata confirms this incarnation as leader in this epoch. */
     boolean leadsByController();
 
-    /** The log as its process has it: bounds, epoch history, producers. Empty when it does not run. */
+    /** The open log; empty if the partition is not running. */
     Optional<PartitionLog> log();
 
-    /** What its files hold, unsynced bytes included: what the process reads, and a kill -9 leaves. */
+    /** The batches in its files, including unsynced ones: the log that would survive a kill -9. */
     StoredLog stored();
 
-    /** What a power loss at this moment would leave of it for certain; more may survive. */
+    /** The batches that are certain to survive a power loss now. */
     StoredLog surviving();
 }

@@ -6,8 +6,8 @@ import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.TopicImage;
 
 /**
- * What a follower reports, and what a leader counts of its own log, is there at the topic's durability at that very
- * moment: on {@code synced} topics in what a power loss would leave, as the files have it and not as the log believes.
+ * On {@code synced} topics, an offset that a follower reports or a leader commits is already durable on that replica.
+ * This is checked against the simulated disk, independently of the log's own state.
  */
 public final class ReportedIsStored implements Predicate, Witness {
     private final ClusterView cluster;
@@ -20,7 +20,7 @@ public final class ReportedIsStored implements Predicate, Witness {
     public void reported(NodeView node, PartitionId partition, int leaderEpoch, long offset) {
         boolean synced = node.applied()
                 .topics()
-                .withId(partition.topic()) // else nobody knows any more
+                .withId(partition.topic()) // the durability of a deleted topic is unknown
                 .map(TopicImage::settings)
                 .filter(settings -> settings.durability() == Durability.SYNCED)
                 .isPresent();

@@ -9,14 +9,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The committed states of a partition that a leader may have gone through within one event: from the one that it went
- * by before, to the one that it goes by now.
- */
+/** The committed states of a partition that a leader may have passed through within one event. */
 final class Steps {
     private Steps() {}
 
-    /** One of them. */
+    /** One committed state. */
     record Step(Collection<Integer> isr, int isrSizeMin) {
         boolean belowMinIsr() {
             return isr.size() < isrSizeMin;
@@ -24,14 +21,14 @@ final class Steps {
     }
 
     /**
-     * Where they begin or end.
+     * The leader's state before or after the event.
      *
-     * @param known what the leader goes by
-     * @param revision that its node has applied; the leader may still be behind it
+     * @param known the partition state that the leader uses
+     * @param revision that its node has applied; the leader may still lag behind it
      */
     record End(CommittedPartition known, long revision) {}
 
-    /** In order; empty when the leader was shown nothing. */
+    /** The states in order; empty if the leader received no change. */
     static List<Step> between(ClusterView cluster, PartitionId partition, End before, End now) {
         long from = before.revision();
         while (from >= 0 && !matches(cluster, partition, from, before.known())) {
@@ -39,7 +36,7 @@ final class Steps {
         }
         List<Step> steps = new ArrayList<>();
         if (from < 0) {
-            return steps; // no state that the metadata ever had: nothing excuses what it does next
+            return steps; // the leader's state was never committed, so no intermediate state applies
         }
         for (long revision = from + 1; revision <= now.revision(); revision++) {
             Optional<PartitionState> state = state(cluster, partition, revision)

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** One batch as it stands in a file. Immutable. */
+/** One batch as stored in a segment file. Immutable. */
 public final class StoredBatch {
-    /** The record carries no value of the simulation's producers. */
+    /** Stands for a record that no simulated producer wrote. */
     public static final long NO_VALUE = -1;
 
     private final BatchView view;
@@ -28,7 +28,7 @@ public final class StoredBatch {
         this.hash = (long) view.crc() << 32 | view.headerCrc() & 0xffff_ffffL;
     }
 
-    /** The batch where it lies in a copy of the file. */
+    /** A view into a copy of the file. */
     public BatchView view() {
         return view;
     }
@@ -46,7 +46,6 @@ public final class StoredBatch {
         return leaderEpoch;
     }
 
-    /** Bytes in its file. */
     public int sizeBytes() {
         return view.sizeBytes();
     }
@@ -68,12 +67,12 @@ public final class StoredBatch {
         return view.lastSequence();
     }
 
-    /** Of everything in it: offset, epoch, time of append and records. */
+    /** Covers the offset, epoch, append time and records. */
     public long hash() {
         return hash;
     }
 
-    /** In order; of a compacted topic some may be gone. */
+    /** In offset order; compaction may have removed some. */
     List<StoredRecord> records() {
         List<StoredRecord> known = records;
         if (known == null) {
@@ -87,19 +86,19 @@ public final class StoredBatch {
         return known;
     }
 
-    /** Whether each of its offsets still has its record. */
+    /** Whether compaction has removed none of its records. */
     boolean isWhole() {
         return records().size() == nextOffset - baseOffset;
     }
 
-    /** The record at an offset that the batch holds; empty where compaction took it. */
+    /** The record at an offset within the batch; empty if compaction removed it. */
     Optional<StoredRecord> recordAt(long offset) {
         return isWhole()
                 ? Optional.of(records().get((int) (offset - baseOffset)))
                 : records().stream().filter(record -> record.offset() == offset).findFirst();
     }
 
-    /** The value at an offset that the batch holds. */
+    /** The value at an offset within the batch. */
     long valueAt(long offset) {
         return recordAt(offset).map(StoredRecord::value).orElse(NO_VALUE);
     }

@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The batches of a log, read off its files by the format alone, as far as they are whole and follow each other: what
- * recovery would believe. Does not change; a log that only grew shares what it has with its predecessor.
+ * The valid, contiguous batches of a log, parsed directly from its files as recovery would find them. Immutable; a log
+ * that has only grown shares its batches with the previous snapshot.
  */
 public final class StoredLog {
-    /** No log at all, or an empty one. */
+    /** A missing or empty log. */
     public static final StoredLog EMPTY = new StoredLog(0, new ArrayList<>(), 0);
 
     private final long logStart;
-    /** Shared with those that grew out of it, which add behind {@code count}. */
+    /** Shared with later snapshots, which append after {@code count}. */
     private final ArrayList<StoredBatch> shared;
 
     private final int count;
@@ -61,10 +61,10 @@ public final class StoredLog {
     }
 
     /**
-     * The same log with more bytes in its last segment, or in a new one.
+     * Returns this log extended by bytes appended to its last segment, or to a new one.
      *
-     * @param base of that segment
-     * @param more bytes behind those that were read of it
+     * @param base the base offset of that segment
+     * @param more the bytes after those already parsed
      */
     public StoredLog grown(long base, byte[] more) {
         if (end() < base) {
@@ -84,12 +84,12 @@ public final class StoredLog {
         return bytes;
     }
 
-    /** The same object for a log and all that only grew out of it: what was looked at there need not be again. */
+    /** An identity that stays the same while the log only grows, so that checks can resume where they stopped. */
     public Object lineage() {
         return shared;
     }
 
-    /** First offset that the log still counts as its own, as far as its files tell. */
+    /** The base offset of the first segment. */
     public long logStart() {
         return logStart;
     }
@@ -99,12 +99,10 @@ public final class StoredLog {
         return Collections.unmodifiableList(shared.subList(0, count));
     }
 
-    /** Number of {@link #batches}. */
     public int size() {
         return count;
     }
 
-    /** One of {@link #batches}. */
     public StoredBatch get(int index) {
         return shared.get(index);
     }
@@ -122,7 +120,7 @@ public final class StoredLog {
                 : Optional.empty();
     }
 
-    /** Index in {@link #batches} of the batch that holds the offset, or of the first one behind it. */
+    /** Index in {@link #batches} of the batch that holds the offset, or of the first one after it. */
     public int indexOf(long offset) {
         int low = 0;
         int high = count;

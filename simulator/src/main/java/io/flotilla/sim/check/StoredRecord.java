@@ -1,12 +1,12 @@
 package io.flotilla.sim.check;
 
 /**
- * One record as it stands in a file.
+ * One record as stored in a segment file.
  *
- * @param key number of its key, {@link #NO_KEY} where no writer of the simulation gave it one
- * @param value number that its writer gave it, unique for all time
+ * @param key the key's number, or {@link #NO_KEY}
+ * @param value the number that its producer assigned, unique within the run
  */
 record StoredRecord(long offset, int key, long value) {
-    /** It has no key, or one that is not of the simulation's writers. */
+    /** The record has no key from a simulated producer. */
     static final int NO_KEY = -1;
 }

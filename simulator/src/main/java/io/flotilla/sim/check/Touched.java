@@ -3,11 +3,11 @@ package io.flotilla.sim.check;
 import java.util.List;
 
 /**
- * What one event has changed.
+ * The state that one event changed.
  *
  * @param controller whether the committed metadata changed
- * @param nodes nodes that started, ended, registered or applied metadata
- * @param replicas replicas of which a number, the role or the leadership's state changed, on running nodes
+ * @param nodes nodes that started, stopped, registered or applied metadata
+ * @param replicas running replicas whose offsets, role or leader state changed
  */
 public record Touched(boolean controller, List<NodeView> nodes, List<ReplicaView> replicas) {
     public Touched {
@@ -15,7 +15,6 @@ public record Touched(boolean controller, List<NodeView> nodes, List<ReplicaView
         replicas = List.copyOf(replicas);
     }
 
-    /** Whether nothing of interest changed. */
     public boolean isEmpty() {
         return !controller && nodes.isEmpty() && replicas.isEmpty();
     }

@@ -4,7 +4,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Collects what an event touches, until somebody looks. One thread. */
+/** Collects the state that an event changes, for the checks after it. Not thread-safe. */
 public final class Touches {
     private final Set<NodeView> nodes = new LinkedHashSet<>();
     private final Set<ReplicaView> replicas = new LinkedHashSet<>();
@@ -26,7 +26,7 @@ public final class Touches {
         return !controller && nodes.isEmpty() && replicas.isEmpty();
     }
 
-    /** What came together since the last time. */
+    /** Returns and clears the changes since the last call. */
     public Touched take() {
         Touched touched = new Touched(controller, List.copyOf(nodes), List.copyOf(replicas));
         controller = false;

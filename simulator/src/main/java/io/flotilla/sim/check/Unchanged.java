@@ -4,13 +4,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Compares logs with what was committed, each batch once for a log that has only grown since. */
+/** Compares logs with the committed history. Each batch is compared only once while its log only grows. */
 final class Unchanged {
     private record Progress(Object lineage, PartitionGhost ghost, int batches) {}
 
     private final Map<ReplicaView, Progress> progress = new LinkedHashMap<>();
 
-    /** The first batch of the log that ends at or below the offset, and is not what was committed there. */
+    /** The first batch that ends at or below the offset and differs from the committed history. */
     Optional<StoredBatch> look(ReplicaView replica, StoredLog log, PartitionGhost ghost, long below) {
         Progress seen = progress.get(replica);
         int index = seen != null && seen.lineage() == log.lineage() && seen.ghost() == ghost ? seen.batches() : 0;
@@ -18,7 +18,7 @@ final class Unchanged {
             StoredBatch batch = log.get(index);
             StoredBatch was = ghost.committed().get(batch.baseOffset());
             if (was == null && batch.nextOffset() <= ghost.logStart()) {
-                continue; // given up for good: nobody remembers what it was
+                continue; // deleted before the history recorded it
             }
             boolean same = was != null && was.hash() == batch.hash();
             if (!same && !ghost.mayLeave(batch)) {

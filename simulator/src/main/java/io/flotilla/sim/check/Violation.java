@@ -1,6 +1,6 @@
 package io.flotilla.sim.check;
 
-/** A predicate does not hold. */
+/** An invariant does not hold. */
 public final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -11,7 +11,7 @@ public final class Violation extends RuntimeException {
         this.predicate = predicate;
     }
 
-    /** Name of the predicate. */
+    /** The name of the invariant. */
     public String predicate() {
         return predicate;
     }

@@ -3,71 +3,71 @@ package io.flotilla.sim.check;
 import io.flotilla.model.id.PartitionId;
 import java.util.List;
 
-/** Is told of what happens, as it happens; what predicates need beyond the state of the moment. One thread. */
+/**
+ * Receives the events of a run as they happen, for invariants that need more than the current state. Not thread-safe.
+ */
 public interface Witness {
-    /** A producer was told that the record is committed. */
+    /** A producer received an acknowledgement. */
     default void acked(PartitionId partition, AckedRecord record) {}
 
     /**
-     * A reader was served a record.
+     * A consumer received a record.
      *
-     * @param server the node that served it
-     * @param highWatermark that the answer named
+     * @param server the broker that served it
+     * @param highWatermark from the fetch response
      */
     default void served(PartitionId partition, int server, long offset, long value, long highWatermark) {}
 
     /**
-     * A reader that was served everything below the position was told that the log does not hold it.
+     * A consumer that had received everything below the position got OFFSET_OUT_OF_RANGE.
      *
-     * @param server the node that it last took for the leader
+     * @param server the leader as the consumer last knew it
      */
     default void outOfRange(PartitionId partition, int server, long position) {}
 
-    /** A reader was told where the log ends; {@code ackedEnd} is the end of what was acknowledged when it asked. */
+    /** A consumer received the latest offset; {@code ackedEnd} is the acknowledged end when it sent the request. */
     default void endTold(PartitionId partition, int server, long end, long ackedEnd) {}
 
-    /** Somebody asks a leader to delete the records below the offset. */
+    /** A leader received a request to delete the records below the offset. */
     default void deleting(PartitionId partition, long below) {}
 
-    /** He was told that they are gone, for good and everywhere. */
+    /** That request succeeded: the records are permanently deleted. */
     default void deleted(PartitionId partition, long below) {}
 
-    /** A follower tells its leader of the epoch that it holds all offsets below this, at the topic's durability. */
+    /** A follower reported to its leader that it holds all offsets below this one, at the topic's durability. */
     default void reported(NodeView node, PartitionId partition, int leaderEpoch, long offset) {}
 
     /**
-     * The high watermark rose of a leader that does not know yet that the committed metadata has ended its leadership.
-     * It may be right: where nobody else is in sync, nobody else can be elected.
+     * A deposed leader, which has not learned of that yet, advanced its high watermark. This can be correct: if it is
+     * the only in-sync replica, no other can be elected.
      */
     default void committedUnheard(ReplicaView leader, long to) {}
 
-    /** The high watermark of a leader that the committed metadata confirms rose. */
+    /** A leader that the committed metadata confirms advanced its high watermark. */
     default void committed(ReplicaView leader, long from, long to) {}
 
     /**
-     * A replica's log end went back, by a truncation or a restart of the log.
+     * A replica's log end decreased, by a truncation or a reset of the log.
      *
-     * @param watermark its own; the new end where it held nothing below, because all of that was given up
+     * @param watermark the replica's high watermark; the new end if all records below that had been deleted
      */
     default void truncated(ReplicaView replica, long from, long to, long watermark) {}
 
-    /**
-     * A node says that its replica is about to drop records that it had taken for committed, all from the offset on.
-     */
+    /** A replica reported that it is truncating to {@code from}, below its high watermark. */
     default void droppedCommitted(NodeView node, PartitionId partition, long from, long watermark) {}
 
-    /** The committed metadata shows a new leadership. */
+    /** The committed metadata has a new leader. */
     default void elected(PartitionId partition, Election election) {}
 
-    /** A node's process is about to end, perhaps in the middle of a turn: the last look at what it holds. */
+    /** A node's process is about to end, possibly within an event; this is the last chance to read its state. */
     default void ending(NodeView node) {}
 
     /**
-     * A node's process ended without a warning. On {@code replicated} topics that counts as a loss even where the power
-     * stayed: the broker that comes back cannot know, and is believed no more than after a power loss (KIP-966).
+     * A node's process ended uncleanly. On {@code replicated} topics this counts as a loss even without a power
+     * failure, because the restarted broker cannot tell the difference (KIP-966).
      */
     default void ended(NodeView node, boolean powerLost) {}
 
-    /** One of a node's log directories failed under the running process: its logs count as gone (R6). */
+    /** A log directory failed on a running node; its logs count as lost (R6). */
     default void directoryFailed(NodeView node, List<PartitionId> partitions) {}
 }

@@ -1,6 +1,6 @@
 /**
- * The invariants of docs/design/testing.md, and what they look at: read-only views of a simulated cluster, and ghosts
- * that remember what no node does. Knows nothing of how the cluster is simulated.
+ * The basis of the invariant checks: read-only views of a simulated cluster, and the history of a run. Knows nothing of
+ * how the cluster is simulated.
  */
 @NullMarked
 package io.flotilla.sim.check;

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.LongUnaryOperator;
 
-/** What a client stands on, put together as the client library does it. */
+/** Assembles a client's thread, channels and metadata as the client library does. */
 public final class ClientRunWiring {
     public static final Backoff.Limits RETRIES = new Backoff.Limits(20, 200);
     public static final Backoff.Limits RECONNECTS = new Backoff.Limits(20, 1_000);
@@ -27,7 +27,7 @@ public final class ClientRunWiring {
     private final ChannelPool channels;
     private final MetadataFollower metadata;
 
-    /** @param body advances the client to a time, and answers nanoseconds until it wants to again */
+    /** @param body advances the client to a time, and returns the nanoseconds until its next deadline */
     public ClientRunWiring(
             OsProcess process, Wire wire, List<Endpoint> bootstrap, Random random, LongUnaryOperator body) {
         thread = new ClientThread(process, body);

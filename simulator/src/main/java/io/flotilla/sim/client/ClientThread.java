@@ -5,7 +5,7 @@ import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.function.LongUnaryOperator;
 
-/** A client's one thread: runs what it is handed, then lets its body advance, as the client's own loop does. */
+/** A client's simulated I/O thread: runs the queued tasks, then advances the client, as the real loop does. */
 public final class ClientThread implements Executor {
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -15,7 +15,7 @@ public final class ClientThread implements Executor {
     private boolean planned;
     private long wakeNanos = NEVER;
 
-    /** @param body advances to a time, and answers nanoseconds until it wants to again */
+    /** @param body advances the client to a time, and returns the nanoseconds until its next deadline */
     ClientThread(OsProcess process, LongUnaryOperator body) {
         this.process = process;
         this.body = body;
@@ -27,7 +27,7 @@ public final class ClientThread implements Executor {
         wake();
     }
 
-    /** Lets the body advance soon. */
+    /** Schedules an iteration of the loop. */
     public void wake() {
         if (!planned) {
             planned = true;

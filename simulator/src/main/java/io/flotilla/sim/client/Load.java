@@ -9,11 +9,11 @@ import io.flotilla.sim.world.World;
 import java.util.List;
 
 /**
- * What all clients of a run share.
+ * The state that all clients of a run share.
  *
- * @param bootstrap where they begin to ask
- * @param names partitions that they write and read
- * @param judge who hears what they are told, and what it remembers
+ * @param bootstrap the bootstrap servers
+ * @param names the partitions that they write and read
+ * @param judge observes their responses
  */
 public record Load(World world, Wire wire, List<Endpoint> bootstrap, List<PartitionName> names, Judge judge) {
     public Load {
@@ -21,11 +21,11 @@ public record Load(World world, Wire wire, List<Endpoint> bootstrap, List<Partit
         names = List.copyOf(names);
     }
 
-    /** The same for other partitions, and another judge. */
+    /** A copy with other partitions and another observer. */
     public Load of(List<PartitionName> others, Witness witness) {
         return new Load(world, wire, bootstrap, others, new Judge(witness, judge.ghosts()));
     }
 
-    /** Who hears what clients are told, and what is remembered of it. */
+    /** The observer of the clients' responses, and the history of the run. */
     public record Judge(Witness witness, Ghosts ghosts) {}
 }

@@ -47,7 +47,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** Somebody who wants topics to exist, and says so until they do. */
+/** A simulated administrator: creates the planned topics, retrying until they exist, and submits admin commands. */
 public final class Operator {
     private static final long PAUSE_NANOS = 300 * World.MS;
 
@@ -57,17 +57,17 @@ public final class Operator {
     private final Supplier<MetadataImage> committed;
     private final Map<String, Wanted> wanted = new TreeMap<>();
     private final Map<String, Integer> recreated = new TreeMap<>();
-    /** The last one of each topic that was to be deleted. */
+    /** For each topic name, the id of the last topic whose deletion was requested. */
     private final Map<String, TopicId> condemned = new TreeMap<>();
 
     /**
-     * A topic as it should be.
+     * A topic that should exist.
      *
-     * @param sinceNanos not before this moment
+     * @param sinceNanos the earliest time to create it
      */
     private record Wanted(TopicPlan plan, long sinceNanos) {}
 
-    /** @param committed the metadata, so that nobody asks for what is there */
+    /** @param committed the committed metadata, to skip topics that exist */
     public Operator(World world, List<Node> nodes, Supplier<MetadataImage> committed) {
         this.world = world;
         this.random = world.random("operator");
@@ -76,7 +76,7 @@ public final class Operator {
         world.at(PAUSE_NANOS, this::work);
     }
 
-    /** From now on the topic shall exist. */
+    /** Keeps creating the topic until it exists. */
     public void want(TopicPlan plan) {
         wanted.put(plan.name(), new Wanted(plan, 0));
     }
@@ -86,7 +86,7 @@ public final class Operator {
         return recreated.getOrDefault(name, 0);
     }
 
-    /** Whether a topic that was to be deleted is still there, or its successor not yet. */
+    /** Whether a topic that is being recreated has not been deleted yet, or not been created again. */
     public boolean isRecreating() {
         return condemned.entrySet().stream()
                 .anyMatch(topic -> committed
@@ -97,7 +97,7 @@ public final class Operator {
                         .isEmpty());
     }
 
-    /** Deletes a topic and, a while later, makes it anew; answers whether there is one. */
+    /** Deletes a topic and creates it again after a pause. Returns false if it does not exist. */
     public boolean recreate(String name, long pauseNanos) {
         TopicImage topic = committed.get().topics().named(name).orElse(null);
         Wanted known = wanted.get(name);
@@ -157,9 +157,9 @@ public final class Operator {
     }
 
     /**
-     * Moves a partition to other brokers.
+     * Reassigns a partition.
      *
-     * @param target the replicas to have in the end; empty cancels the move under way
+     * @param target the new replicas; empty cancels the reassignment in progress
      */
     public void reassign(String topic, int partition, List<Integer> target) {
         administer(AdministrativeOperation.newBuilder()
@@ -170,7 +170,7 @@ public final class Operator {
                                 .addAllTarget(target))));
     }
 
-    /** Asks for the preferred leader of every partition. */
+    /** Requests a preferred leader election for every partition. */
     public void electPreferred() {
         administer(AdministrativeOperation.newBuilder()
                 .setElectLeaders(ElectLeadersRequest.newBuilder()
@@ -231,7 +231,7 @@ public final class Operator {
                                 .putAllConfigs(plan.configs()))));
     }
 
-    /** Asks every controller; the active one does it, if there is one. */
+    /** Submits the command on every node; only the active controller, if there is one, accepts it. */
     private void submit(Command.Builder command) {
         command.setNowMs(world.nowNanos() / World.MS).setSeed(random.nextLong());
         Command made = command.build();

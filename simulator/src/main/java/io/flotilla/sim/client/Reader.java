@@ -28,10 +28,10 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** An application that reads every partition through the real consuming core, and asks where logs end. */
+/** A simulated consumer: reads every partition through the client's real fetcher, and queries the latest offsets. */
 public final class Reader {
     private static final long ASK_MS_MAX = 3_000;
-    /** So long that attempts get their longest time, a constant: what is left of a shorter one is any number. */
+    /** Long enough that each attempt gets the constant maximum timeout, rather than a varying remainder. */
     private static final int ASK_TIMEOUT_MS = 60_000;
 
     private final Load load;
@@ -50,13 +50,13 @@ public final class Reader {
     private long kafkaBatches;
 
     /**
-     * How far it was served a partition.
+     * The next offset to read from a partition.
      *
-     * @param ghost what was remembered of it then; another one by now, if all that was had to be given up
+     * @param ghost the partition's history at that time, which a permitted data loss may have replaced since
      */
     private record Position(PartitionId partition, PartitionGhost ghost, long next) {}
 
-    /** @param host its machine, which no node has */
+    /** @param host its network host id, distinct from every node's */
     public Reader(Load load, int host) {
         this.load = load;
         this.random = load.world().random("reader" + host);
@@ -82,17 +82,17 @@ public final class Reader {
         process.at(nanos, () -> client.thread().execute(() -> fetcher.assign(name, ++generation, OffsetSpec.EARLIEST)));
     }
 
-    /** Records that it was served. */
+    /** The number of records received. */
     public long read() {
         return read;
     }
 
-    /** Answers with a batch that does not match its checksum. */
+    /** The number of responses with a batch that failed its checksum. */
     public long damaged() {
         return damaged;
     }
 
-    /** Batches that it was served in Kafka's encoding. */
+    /** The number of batches received in Kafka's encoding. */
     public long kafkaBatches() {
         return kafkaBatches;
     }
@@ -110,7 +110,7 @@ public final class Reader {
     private void take(FetchEvent event) {
         if (event instanceof FetchEvent.Region region) {
             if (BatchCheck.storedRegion(region.batches().duplicate()) != null) {
-                damaged++; // somebody's disk; as the consumer, it takes nothing of that, and asks again
+                damaged++; // a corrupt disk; like the real consumer, drop the response and fetch again
                 again(region.partition());
                 return;
             }
@@ -185,11 +185,11 @@ public final class Reader {
         process.at((1 + random.nextLong(ASK_MS_MAX)) * World.MS, this::askForEnd);
     }
 
-    /** Hears where a log ends; says so if the topic still is the one that it asked about. */
+    /** Reports the latest offset to the observer, unless the topic has been recreated since the request. */
     private final class EndHearer implements FetchTransport.OffsetListener {
         private final PartitionName name;
         private final Optional<PartitionId> asked;
-        /** What was remembered of it then; another one by now, if all that was had to be given up. */
+        /** The partition's history at the time of the request; a permitted data loss may have replaced it since. */
         private final Optional<PartitionGhost> ghost;
 
         private final long ackedEnd;
@@ -212,7 +212,7 @@ public final class Reader {
 
         @Override
         public void failed(FlotillaError error) {
-            // Asked again in a while.
+            // The next periodic query retries.
         }
     }
 }

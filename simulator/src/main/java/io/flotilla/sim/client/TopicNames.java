@@ -7,7 +7,7 @@ import io.flotilla.client.internal.routing.TopicView;
 import io.flotilla.model.id.PartitionId;
 import java.util.Optional;
 
-/** Which life of a topic a client means by its name: the one that it knew when it last advanced. */
+/** Resolves topic names with the metadata that a client had when it last advanced; a recreated topic has a new id. */
 final class TopicNames {
     private ClusterView view = ClusterView.EMPTY;
 
@@ -21,7 +21,7 @@ final class TopicNames {
                 .map(id -> new PartitionId(id, name.partition()));
     }
 
-    /** The broker that leads it, as far as the client knows, else -1. */
+    /** The leader as known to the client, or -1. */
     int leader(PartitionName name) {
         return id(name).map(id -> view.partition(id.topic(), id.partition()))
                 .map(PartitionView::leader)

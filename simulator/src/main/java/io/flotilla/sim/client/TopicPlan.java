@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** A topic that a run wants to have. */
+/** The settings of a topic that a run creates. */
 public record TopicPlan(String name, int partitions, int replicas, int minIsr, Durability durability) {
-    /** The one topic that a run may have whose records have keys, and which keeps of each the last. */
+    /** The name of the optional compacted topic, the only one whose records have keys. */
     private static final String COMPACTED = "compacted";
 
-    /** One or two topics of few partitions; mostly three replicas of which two must be in sync. */
+    /** One or two topics with few partitions, usually with three replicas and min.insync.replicas=2. */
     public static List<TopicPlan> drawn(Random random, int nodes) {
         List<TopicPlan> plans = new ArrayList<>();
         int topics = 1 + random.nextInt(2);
@@ -32,7 +32,7 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
         return plans;
     }
 
-    /** The same, but the last of them is compacted. */
+    /** The same plans, with the last topic compacted. */
     public static List<TopicPlan> withACompacted(List<TopicPlan> plans) {
         List<TopicPlan> some = new ArrayList<>(plans);
         TopicPlan last = some.remove(some.size() - 1);
@@ -40,12 +40,10 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
         return some;
     }
 
-    /** Whether the topic of this name is compacted. */
     public static boolean isCompacted(String name) {
         return name.equals(COMPACTED);
     }
 
-    /** How it is created. */
     Map<String, String> configs() {
         Map<String, String> configs = new TreeMap<>();
         configs.put(TopicConfigKey.DURABILITY.key(), durability.configValue());
@@ -57,7 +55,6 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
         return configs;
     }
 
-    /** Its partitions as clients name them. */
     public List<PartitionName> names() {
         List<PartitionName> names = new ArrayList<>();
         for (int number = 0; number < partitions; number++) {

@@ -25,7 +25,9 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeSet;
 
-/** An application that writes numbered records, in bursts, through the real idempotent producer with acks=all. */
+/**
+ * A simulated application that writes numbered records in bursts, through the real idempotent producer with acks=all.
+ */
 public final class Writer {
     private static final long VALUES_MAX = 1L << 32;
     private static final int BUFFER_BYTES = 1 << 20;
@@ -36,7 +38,7 @@ public final class Writer {
     private final Load load;
     private final int host;
     private final Random random;
-    /** Of keys: its own, so that runs without any are what they would be. */
+    /** A separate generator for keys, so that drawing them does not shift the other draws. */
     private final Random keys;
 
     private final OsProcess process;
@@ -50,14 +52,14 @@ public final class Writer {
     private long unanswered;
     private long failed;
     private boolean stopping;
-    /** Partitions of which the last word was not taken by the producer yet. */
+    /** Partitions whose final record the producer has not accepted yet. */
     private final ArrayDeque<PartitionName> unspoken = new ArrayDeque<>();
-    /** Last words without an answer. */
+    /** Partitions whose final record is not acknowledged yet. */
     private final TreeSet<String> unheard = new TreeSet<>();
 
     private String refused = "";
 
-    /** @param host its machine, which no node has */
+    /** @param host its network host id, distinct from every node's */
     public Writer(Load load, int host) {
         this.load = load;
         this.host = host;
@@ -116,7 +118,7 @@ public final class Writer {
         process.at((1 + random.nextInt(pauseMsMax)) * World.MS, this::write);
     }
 
-    /** Answers whether the producer took it. */
+    /** Returns whether the producer accepted the record. */
     private boolean offer(PartitionName name, boolean last) {
         Sent sent = new Sent(name, nextValue++, last);
         PendingRecord record = new PendingRecord(
@@ -135,7 +137,7 @@ public final class Writer {
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         } catch (FlotillaException full) {
-            unanswered--; // the buffer is full of what is not answered yet
+            unanswered--; // the buffer is full of unacknowledged records
             return false;
         }
     }
@@ -146,8 +148,8 @@ public final class Writer {
     }
 
     /**
-     * Writes one more record to each of the partitions, as soon as the producer has room for it, and nothing after
-     * that: these must be acknowledged, for nothing is broken any more.
+     * Writes one final record to each partition, as soon as the producer has room, and then stops. The faults are
+     * healed by then, so these records must be acknowledged.
      */
     public void lastWords(List<PartitionName> names) {
         stopping = true;
@@ -165,7 +167,7 @@ public final class Writer {
         }
     }
 
-    /** Last words that have no answer yet, or the first one that was refused; empty once all are acknowledged. */
+    /** Describes a final record that failed or is still unacknowledged; empty once all are acknowledged. */
     public Optional<String> unheard() {
         if (!refused.isEmpty()) {
             return Optional.of(refused);
@@ -175,17 +177,16 @@ public final class Writer {
                 : Optional.of("client " + host + " has no answer to its last records to " + unheard);
     }
 
-    /** Writes no more. */
     public void stop() {
         stopping = true;
     }
 
-    /** Records without an answer. */
+    /** The number of records in flight. */
     public long unanswered() {
         return unanswered;
     }
 
-    /** Records that were given up. */
+    /** The number of records that failed. */
     public long failed() {
         return failed;
     }

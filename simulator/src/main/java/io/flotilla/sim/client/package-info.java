@@ -1,6 +1,6 @@
 /**
- * Clients of the simulated cluster: the real producing and consuming cores on simulated threads and gRPC calls, and an
- * operator who makes and deletes topics. What they are told goes to the witness.
+ * Clients of the simulated cluster: the real producer and consumer cores on simulated threads and gRPC calls, and an
+ * operator that creates and deletes topics. They report their responses to the invariant checks.
  */
 @NullMarked
 package io.flotilla.sim.client;

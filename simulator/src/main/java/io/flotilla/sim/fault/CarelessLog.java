@@ -3,7 +3,7 @@ package io.flotilla.sim.fault;
 import io.flotilla.sim.quorum.LogFaults;
 import io.flotilla.sim.quorum.MetadataLog;
 
-/** The metadata log refuses, loses, doubts or doubles commands for a while, and lags. */
+/** For a while, the metadata log lags, and rejects, loses or duplicates commands or leaves their outcome unknown. */
 final class CarelessLog implements Fault {
     @Override
     public String kind() {

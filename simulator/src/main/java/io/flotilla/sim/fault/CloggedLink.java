@@ -2,7 +2,7 @@ package io.flotilla.sim.fault;
 
 import io.flotilla.sim.net.Links;
 
-/** Packets one way take long, for a while. */
+/** Delays the packets in one direction of a link for a while. */
 final class CloggedLink implements Fault {
     @Override
     public String kind() {

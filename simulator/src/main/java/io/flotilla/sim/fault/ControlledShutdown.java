@@ -2,7 +2,7 @@ package io.flotilla.sim.fault;
 
 import io.flotilla.sim.node.Node;
 
-/** An operator stops a node in good order, and starts it again. */
+/** Stops a node with a controlled shutdown, and restarts it. */
 final class ControlledShutdown implements Fault {
     @Override
     public String kind() {

@@ -1,6 +1,6 @@
 package io.flotilla.sim.fault;
 
-/** The metadata log gets another leader. */
+/** Elects a new leader of the metadata log. */
 final class ControllerElection implements Fault {
     @Override
     public String kind() {

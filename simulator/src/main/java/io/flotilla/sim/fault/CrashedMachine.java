@@ -3,8 +3,8 @@ package io.flotilla.sim.fault;
 import io.flotilla.sim.node.Node;
 
 /**
- * A machine reboots by itself: what was not synced is lost in part, and peers hear of it. Often in the middle of a
- * write of several operations, or of its start.
+ * A machine reboots: part of its unsynced data is lost, and its peers' connections are reset. The crash often falls
+ * between the operations of one write, or during startup.
  */
 final class CrashedMachine implements Fault {
     private static final int OPERATIONS_MAX = 12;
@@ -27,7 +27,7 @@ final class CrashedMachine implements Fault {
             node.crash();
             site.healAfter(backNanos, () -> startAgain(site, node));
         } else {
-            // In a crash that the end of all faults comes before, the node is running, and is left alone.
+            // If the faults end before this crash triggers, the node keeps running.
             node.crashBetweenWrites(
                     site.random().nextInt(OPERATIONS_MAX),
                     () -> site.healAfter(backNanos, () -> startAgain(site, node)));
@@ -35,7 +35,7 @@ final class CrashedMachine implements Fault {
         return true;
     }
 
-    /** Sometimes it does not get through its start. */
+    /** Restarts the node, and sometimes crashes it again during startup. */
     private static void startAgain(Site site, Node node) {
         node.start();
         if (!site.isHealed() && site.random().nextInt(4) == 0) {

@@ -2,7 +2,7 @@ package io.flotilla.sim.fault;
 
 import io.flotilla.sim.net.Links;
 
-/** Two hosts do not reach each other, or one of them does not reach the other. */
+/** Cuts the link between two hosts, in one or both directions. */
 final class CutLink implements Fault {
     @Override
     public String kind() {
@@ -14,7 +14,7 @@ final class CutLink implements Fault {
         Links links = site.around().network().links();
         int one = site.victim().id();
         int other = site.anyPeer(one);
-        int ways = site.random().nextInt(4); // 0: only there, 1: only back
+        int ways = site.random().nextInt(4); // 0: outbound only, 1: inbound only
         if (ways != 1) {
             links.cut(one, other);
         }

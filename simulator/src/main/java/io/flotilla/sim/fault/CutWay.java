@@ -2,7 +2,7 @@ package io.flotilla.sim.fault;
 
 import io.flotilla.sim.net.Links;
 
-/** One direction between two hosts that is cut until somebody mends it, at the latest after a while. */
+/** One direction of a link that stays cut until {@link #heal} is called or a timeout expires. */
 final class CutWay {
     private final Links links;
     private final int from;
@@ -15,7 +15,7 @@ final class CutWay {
         this.to = to;
     }
 
-    /** @param nanosMax after so long it is open again in any case */
+    /** @param nanosMax the link heals after this time at the latest */
     static CutWay cut(Site site, int from, int to, long nanosMax) {
         CutWay way = new CutWay(site.around().network().links(), from, to);
         way.links.cut(from, to);

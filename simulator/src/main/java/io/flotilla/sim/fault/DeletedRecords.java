@@ -7,7 +7,7 @@ import io.flotilla.sim.check.ReplicaView;
 import io.flotilla.sim.node.Node;
 import java.util.List;
 
-/** Somebody has the oldest records of a partition deleted, and sometimes all that are committed. */
+/** Deletes the oldest records of a partition, and sometimes all committed ones. */
 final class DeletedRecords implements Fault {
     @Override
     public String kind() {

@@ -7,19 +7,19 @@ import io.flotilla.sim.node.Node;
 import java.util.List;
 import java.util.Optional;
 
-/** Puts another disk in the place of a node's, if the promises to clients stand that. */
+/** Replaces one of a node's disks, if the loss budget allows it. */
 final class DiskReplacement {
     private DiskReplacement() {}
 
-    /** An empty disk. */
+    /** Replaces the disk with an empty one. */
     static boolean byEmpty(Site site) {
         Node node = site.victim();
         return replace(site, node, drive(site, node), Optional.empty());
     }
 
     /**
-     * A copy that was made some time before, in an earlier run of the process: a directory remembers its runs, and no
-     * more (R6), so that a copy of the same run is as good as the disk itself to whoever looks.
+     * Replaces the disk with a copy from an earlier incarnation. A directory records only which incarnations used it
+     * (R6), so a copy from the same incarnation could not be detected.
      */
     static boolean byOlder(Site site) {
         Node node = site.victim();
@@ -42,7 +42,7 @@ final class DiskReplacement {
                 }
             }
         });
-        return false; // it counts when the copy takes its place
+        return false; // counted when the copy is restored
     }
 
     private static Drive drive(Site site, Node node) {

@@ -4,7 +4,7 @@ import io.flotilla.sim.node.Drive;
 import io.flotilla.sim.node.Node;
 import java.util.function.Consumer;
 
-/** A disk that fails under a running node: the node goes on without it until somebody repairs it. */
+/** Fails a disk on a running node, which continues without it until the disk is repaired and the node restarted. */
 final class DiskTrouble {
     private DiskTrouble() {}
 

@@ -2,7 +2,7 @@ package io.flotilla.sim.fault;
 
 import io.flotilla.model.image.PartitionState;
 
-/** An operator asks for the preferred leaders: whoever leads instead drains and gives way, if it comes to that. */
+/** Requests a preferred leader election, for which the current leaders drain and resign. */
 final class ElectedPreferred implements Fault {
     @Override
     public String kind() {

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A leader dies while one follower lags behind another; whoever succeeds it dies too, as soon as it has appended what
- * nobody else has. So logs come to differ in the middle of an epoch and behind it (KIP-279), and who is ahead must cut
- * off what it may still be about to sync.
+ * Kills a leader while one follower lags behind another, then kills the lagging follower once it leads and has appended
+ * unreplicated records. The logs then diverge both within an epoch and after it (KIP-279), and the follower that is
+ * ahead must truncate records that it may still be fsyncing.
  */
 final class FailoverTwice implements Fault {
     static final String KIND = "failover-twice";
@@ -20,9 +20,12 @@ final class FailoverTwice implements Fault {
     private static final long LOOK_NANOS = 2 * World.MS;
     private static final long PATIENCE_NANOS = 5 * World.SECOND;
 
-    /** @param behind follower that is made to lag; {@code ahead} the one that does not */
+    /**
+     * @param behind the follower that is made to lag
+     * @param ahead the follower that keeps up
+     */
     record Cast(PartitionId partition, Node leader, Node behind, Node ahead) {
-        /** Makes what the leader sends to the one behind take so much longer; 0 for as usual. */
+        /** Adds this delay to the link from the leader to the lagging follower; 0 removes it. */
         void lag(Site site, long nanos) {
             site.around().network().links().clog(leader.id(), behind.id(), nanos);
         }
@@ -60,10 +63,10 @@ final class FailoverTwice implements Fault {
         if (slow) {
             site.healAfter(site.between(1_000, 4_000), () -> cast.ahead().slowBy(1));
         }
-        return false; // it counts when the second one dies
+        return false; // counted when the second leader is killed
     }
 
-    /** Three members of one ISR, drawn. */
+    /** Picks a leader and two of its in-sync followers at random. */
     static Optional<Cast> anyCast(Site site) {
         return site.anyOf(casts(site));
     }
@@ -110,7 +113,7 @@ final class FailoverTwice implements Fault {
         }
     }
 
-    /** About when it has cut off what the new leader does not have. */
+    /** Times the crash to fall near the node's truncation to the new leader's log. */
     private static void crashSometimes(Site site, Node node) {
         if (!site.isHealed() && site.random().nextBoolean()) {
             site.healAfter(site.between(200, 2_500), () -> {

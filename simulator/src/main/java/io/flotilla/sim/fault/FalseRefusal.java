@@ -3,7 +3,7 @@ package io.flotilla.sim.fault;
 import io.flotilla.sim.net.Links;
 import io.flotilla.sim.node.Node;
 
-/** A firewall answers for a living host that nobody listens there, and its connections break. */
+/** A firewall resets the connections to a live node and refuses new ones, so that the node appears to be down. */
 final class FalseRefusal implements Fault {
     @Override
     public String kind() {

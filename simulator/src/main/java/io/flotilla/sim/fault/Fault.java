@@ -1,10 +1,12 @@
 package io.flotilla.sim.fault;
 
-/** One kind of fault. Has no state of its own: what it breaks, it lets the site mend later. */
+/** One kind of fault. Stateless: it registers its own repair with the {@link Site}. */
 public interface Fault {
-    /** For statistics, in words with dashes. */
+    /** A hyphenated name for the statistics. */
     String kind();
 
-    /** Strikes somewhere, as the site's chance has it; answers whether it found something to break. */
+    /**
+     * Injects the fault at a random target. Returns whether it took effect; one that takes effect later counts itself.
+     */
     boolean strike(Site site);
 }

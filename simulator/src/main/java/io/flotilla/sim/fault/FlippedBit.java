@@ -4,7 +4,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.node.Node;
 import java.util.List;
 
-/** A bit of a stored batch is inverted while its node is down, where another copy is good. */
+/** Flips a bit of a stored batch while its node is down, if another replica has a good copy. */
 final class FlippedBit implements Fault {
     @Override
     public String kind() {

@@ -2,7 +2,7 @@ package io.flotilla.sim.fault;
 
 import io.flotilla.sim.node.Node;
 
-/** A process stands still, for up to three sessions. */
+/** Pauses a process for up to three broker session timeouts. */
 final class FrozenProcess implements Fault {
     @Override
     public String kind() {

@@ -3,7 +3,7 @@ package io.flotilla.sim.fault;
 import io.flotilla.sim.node.Drive;
 import io.flotilla.sim.node.Node;
 
-/** A disk has no room left, or hardly any, for a while. */
+/** A disk has little or no free space for a while. */
 final class FullDisk implements Fault {
     @Override
     public String kind() {

@@ -3,7 +3,7 @@ package io.flotilla.sim.fault;
 import io.flotilla.sim.net.Links;
 import io.flotilla.sim.node.Node;
 
-/** A host reaches some of the others no longer: nodes, clients or both, all of them or a part; both ways, or one. */
+/** Cuts a node off from some or all other nodes, from the clients, or from both, in one or both directions. */
 final class IsolatedNode implements Fault {
     @Override
     public String kind() {

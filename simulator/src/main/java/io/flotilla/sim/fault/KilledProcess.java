@@ -2,7 +2,7 @@ package io.flotilla.sim.fault;
 
 import io.flotilla.sim.node.Node;
 
-/** A process is killed; it is back soon, often within its session. */
+/** Kills a process and restarts it soon, often within its session timeout. */
 final class KilledProcess implements Fault {
     @Override
     public String kind() {

@@ -6,10 +6,9 @@ import io.flotilla.sim.node.Node;
 import java.util.Arrays;
 
 /**
- * What goes between the machine of a group's member and the nodes is late, as after lost packets that are sent again
- * ever later. Within a session the coordinator goes on without knowing what the member has taken and given up, and the
- * member without knowing what it is to. Beyond a session, only what the member sends is late: a commit arrives when its
- * author is a member no more, and others have its partitions.
+ * Delays a group member's traffic, as retransmissions with backoff do. With a delay below the session timeout, the
+ * member and its coordinator act on stale views of the assignment. With a longer one, only the member's requests are
+ * delayed, so a commit arrives after the member has expired and its partitions have been reassigned.
  */
 final class LateRequests implements Fault {
     private static final int SESSION_MS = 4_000;

@@ -36,7 +36,7 @@ final class LateResponse implements Fault {
     @Override
     public boolean strike(Site site) {
         site.anyOf(candidates(site)).ifPresent(roles -> new Sequence(site, roles).start());
-        return false; // it counts when the response arrives
+        return false; // counted when the response arrives
     }
 
     /** The failover must be quick, so the active controller neither dies nor has its probes of the leader delayed. */

@@ -19,27 +19,27 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * Which replicas were destroyed, or lost what was not synced, and have not been complete since; which promises that
- * ends, and for how long. A replica is complete again when the controller counts on a later run of its broker; a
- * partition is, once all of its replicas have been for a while. What is committed from then on must be kept again.
+ * Tracks which replicas were destroyed or lost unsynced data, and which durability guarantees that suspends. A replica
+ * has recovered once a later incarnation of its broker is electable. A partition has recovered once all of its replicas
+ * have been in sync for a while; records committed from then on must be kept again.
  */
 public final class Losses implements LossBudget, Witness {
-    /** Longer than a process stands still: nobody is told any more what was true before. */
+    /** Longer than any process pause, so that no stale response is still in flight. */
     private static final long WHOLE_NANOS = 12 * World.SECOND;
 
-    /** What the account is kept by. */
+    /** The cluster state that the accounting reads. */
     public interface Sight {
         MetadataImage committed();
 
-        /** What was committed at an earlier revision. */
+        /** The committed metadata at an earlier revision. */
         Optional<MetadataImage> at(long revision);
 
         long nowNanos();
 
-        /** Whether the log on the node's disks is whole, as far as the partition is committed. */
+        /** Whether the log on the node's disks holds all committed records of the partition. */
         boolean holdsAll(int node, PartitionId partition);
 
-        /** What was committed of the partition so far need not be there; what its leader holds must be. */
+        /** Replaces the partition's committed history with its leader's current log. */
         void beginAnew(PartitionId partition);
     }
 
@@ -52,34 +52,32 @@ public final class Losses implements LossBudget, Witness {
     }
 
     private final Sight sight;
-    /** Revision at which each was destroyed. */
+    /** The metadata revision at which each replica was destroyed. */
     private final TreeMap<Replica, Long> destroyed = new TreeMap<>();
-    /** Revision at which each replica of a {@code replicated} topic lost what was not synced. */
+    /** The revision at which each replica of a {@code replicated} topic lost unsynced data. */
     private final TreeMap<Replica, Long> torn = new TreeMap<>();
-    /** Revision at which a bit of each was inverted, that nobody may have noticed yet. */
+    /** The revision at which each replica had a bit flipped, possibly still undetected. */
     private final TreeMap<Replica, Long> spoiled = new TreeMap<>();
-    /**
-     * Those of them that left the ISR since, in the same run of their broker: what is in sync again was fetched anew.
-     */
+    /** Corrupt replicas that have since left the ISR without a restart; if they rejoin, they were rebuilt. */
     private final TreeSet<Replica> left = new TreeSet<>();
 
     private final TreeSet<PartitionId> given = new TreeSet<>();
     private final TreeSet<PartitionId> stalled = new TreeSet<>();
-    /** Revision at which each node last lost a disk: what it is given before it runs anew is lost with it. */
+    /** The revision at which each node last lost a disk. Replicas assigned to it before it restarts are lost too. */
     private final Map<Integer, Long> diskLost = new TreeMap<>();
-    /** Partitions of which a replica's stored bytes were taken away or changed. */
+    /** Partitions with a replica whose disk was replaced or corrupted. */
     private final TreeSet<PartitionId> replaced = new TreeSet<>();
     /** The lowest value that min.insync.replicas had since all replicas were complete. */
     private final Map<PartitionId, Integer> lowestMinIsr = new TreeMap<>();
-    /** The value that it has, and the partitions of which it moved since all replicas were complete. */
+    /** The current min.insync.replicas, and the partitions for which it changed since all replicas were complete. */
     private final Map<PartitionId, Integer> minIsr = new TreeMap<>();
 
     private final TreeSet<PartitionId> minIsrMoved = new TreeSet<>();
-    /** Since when all replicas of each are in sync and none has lost anything. */
+    /** For each partition, since when all replicas have been in sync and intact. */
     private final Map<PartitionId, Long> wholeSince = new TreeMap<>();
 
     private long givenUp;
-    /** Revision that was looked at last. */
+    /** The last revision processed. */
     private long looked;
 
     public Losses(Sight sight) {
@@ -97,8 +95,8 @@ public final class Losses implements LossBudget, Witness {
     }
 
     /**
-     * A new minimum emptied the ELR (R7), although those in it were complete, and then the rest of the ISR was lost:
-     * one loss, and nobody is left of whom the controller knows that he may lead.
+     * A change of min.insync.replicas cleared the ELR (R7), although its members were complete, and then the rest of
+     * the ISR was lost. After that single loss the controller knows no electable replica.
      */
     private boolean isLeftWithoutCandidates(PartitionId partition) {
         return minIsrMoved.contains(partition)
@@ -117,7 +115,7 @@ public final class Losses implements LossBudget, Witness {
         return lowestMinIsr.getOrDefault(partition, 1) > 1;
     }
 
-    /** Whether somebody who may lead may have a spoiled batch: without a scrub nobody hears of it from a reader. */
+    /** Whether an electable replica may have a corrupt batch, which only a scrub would detect and repair. */
     public boolean mayServeDamage(PartitionId partition) {
         return sight.committed()
                 .topics()
@@ -138,12 +136,12 @@ public final class Losses implements LossBudget, Witness {
         return replaced.contains(partition);
     }
 
-    /** How often more of a partition was destroyed than it promises to survive. */
+    /** How often a partition's losses exceeded its durability guarantee. */
     public long givenUp() {
         return givenUp;
     }
 
-    /** The metadata or time went on: some may be complete again. */
+    /** Catches up with the metadata and the time, and clears the replicas that have recovered. */
     public void look() {
         MetadataImage image = sight.committed();
         for (long revision = looked + 1; revision <= image.revision(); revision++) {
@@ -174,7 +172,7 @@ public final class Losses implements LossBudget, Witness {
         });
     }
 
-    /** A new replica counts on a run of its broker that nobody has missed yet; its disks may be gone already. */
+    /** A new replica may be assigned to a broker that has lost its disk but is still registered as before. */
     private void countEarlierLosses(MetadataImage image, PartitionId partition, PartitionState state) {
         for (var replica : state.replicas()) {
             Long since = diskLost.get(replica.brokerId());
@@ -190,7 +188,7 @@ public final class Losses implements LossBudget, Witness {
         }
     }
 
-    /** One event may change a minimum and change it back, and what was lost in between was lost under the lower one. */
+    /** Runs for every revision, because one event may lower a minimum and restore it, with a loss in between. */
     private void noteMinima(MetadataImage image) {
         forEachPartition(image, (id, topic) -> {
             PartitionState state = topic.partition(id.partition()).orElseThrow();
@@ -210,7 +208,7 @@ public final class Losses implements LossBudget, Witness {
                 && state.isr().stream().noneMatch(node -> isDestroyed(node, partition));
     }
 
-    /** All promises stand, on what there is. */
+    /** Restores the partition's guarantees, from its current contents. */
     private void trust(PartitionId partition, int minIsr) {
         lowestMinIsr.put(partition, minIsr);
         minIsrMoved.remove(partition);
@@ -220,7 +218,7 @@ public final class Losses implements LossBudget, Witness {
         }
     }
 
-    /** Whether so many are lost that nobody may be left who may lead it, be it that the minimum was lowered since. */
+    /** Marks the partition if its losses may leave no electable replica, even if the minimum was lowered only later. */
     private void judge(PartitionId partition) {
         if (lost(partition).count() > lostMax(partition)) {
             stalled.add(partition);
@@ -248,7 +246,7 @@ public final class Losses implements LossBudget, Witness {
         }
     }
 
-    /** Whoever was moved away and came back has begun with a new log, or goes on with what a disk has left him. */
+    /** A replica that was reassigned away and back starts again, with a new log or with what its disk has. */
     private static boolean isAssignedAfter(MetadataImage image, Replica replica, long revision) {
         return image.topics()
                 .partition(replica.partition())
@@ -257,7 +255,7 @@ public final class Losses implements LossBudget, Witness {
                 .isPresent();
     }
 
-    /** Nobody counts on whoever was moved away, whatever became of his disk. */
+    /** The loss of a replica that has been reassigned away does not count. */
     private boolean isAssigned(Replica replica) {
         return sight.committed()
                 .topics()
@@ -270,9 +268,7 @@ public final class Losses implements LossBudget, Witness {
         return left.contains(replica) ? isInSync(image, replica) : isComplete(image, replica, since);
     }
 
-    /**
-     * Whether the controller counts on it again: a later run in service is in the ISR, or may be elected from the ELR.
-     */
+    /** Whether a later incarnation of the broker is in the ISR, or is unfenced and in the ELR. */
     private static boolean isComplete(MetadataImage image, Replica replica, long since) {
         boolean later = image.brokers()
                 .broker(replica.node())
@@ -307,7 +303,7 @@ public final class Losses implements LossBudget, Witness {
         }
     }
 
-    /** Whether every promise stands if the node's replica is destroyed now, on top of those that are. */
+    /** Whether all guarantees still hold if the node's replica is destroyed now, in addition to the current losses. */
     boolean mayDestroy(int node, PartitionId partition) {
         PartitionState state = sight.committed().topics().partition(partition).orElse(null);
         if (state == null || state.replica(node).isEmpty()) {
@@ -317,7 +313,7 @@ public final class Losses implements LossBudget, Witness {
         return others + 1 <= lostMax(partition);
     }
 
-    /** The disk with the node's replica of the partition is taken away. */
+    /** Records that the disk with the node's replica was replaced. */
     void replace(int node, PartitionId partition) {
         diskLost.put(node, sight.committed().revision());
         replaced.add(partition);
@@ -340,8 +336,8 @@ public final class Losses implements LossBudget, Witness {
     }
 
     /**
-     * A batch of the node's replica is spoiled. Nobody notices where it lies below what a start reads; above that a
-     * start finds it, and where it was synced, nobody counts on the replica before it is fetched anew.
+     * Records a corrupt batch in the node's replica. Recovery detects it only above the recovery point; if it was
+     * synced, the replica is then not electable until it is rebuilt.
      */
     void spoil(int node, PartitionId partition) {
         replaced.add(partition);
@@ -351,7 +347,7 @@ public final class Losses implements LossBudget, Witness {
         judge(partition);
     }
 
-    /** What the node's broker should hold by the metadata, whether its disks do or not. */
+    /** The partitions assigned to the node in the metadata, whether or not its disks hold them. */
     List<PartitionId> assigned(int node) {
         List<PartitionId> assigned = new ArrayList<>();
         forEachPartition(sight.committed(), (id, topic) -> {
@@ -362,7 +358,7 @@ public final class Losses implements LossBudget, Witness {
         return assigned;
     }
 
-    /** What its next run makes of the files is another matter. */
+    /** After a restart, rejoining the ISR no longer proves that a corrupt replica was rebuilt. */
     @Override
     public void ending(NodeView node) {
         left.removeIf(replica -> replica.node() == node.id());
@@ -382,7 +378,7 @@ public final class Losses implements LossBudget, Witness {
         });
     }
 
-    /** Nothing on it is lost, but nobody counts on it any more; too many such replicas leave nobody who may lead. */
+    /** The data is intact, but the replicas are not electable; too many such failures leave no candidate. */
     @Override
     public void directoryFailed(NodeView node, List<PartitionId> partitions) {
         partitions.forEach(partition -> destroy(node.id(), partition));

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Groups get another coordinator, and the one they had is not simply gone. Either it is cut off from all other nodes
- * and from members, and goes on answering whoever else asks; or what it sends to the others is late, and then it has no
- * power: they hold commits that it has acknowledged, and do not know yet that these are committed.
+ * Forces a coordinator failover in one of two ways. Either the coordinator is cut off from the other nodes and the
+ * members, but keeps serving other clients. Or its replication is delayed and it then loses power, so that the
+ * followers hold acknowledged commits without knowing that they are committed.
  */
 final class LostCoordinator implements Fault {
     @Override

@@ -6,8 +6,8 @@ import io.flotilla.sim.quorum.MetadataLog;
 import io.flotilla.sim.world.World;
 
 /**
- * Voters apply late what is committed, each as late as it likes, and a broker loses the feed of its own node: it goes
- * on with that of another, which may not be as far as the broker itself (docs/design/controller.md, "Metadata feed").
+ * Voters apply committed entries with random delays, and a broker loses the metadata feed of its own node. It switches
+ * to another voter's feed, which may be behind the broker (docs/design/controller.md, "Metadata feed").
  */
 final class LostFeed implements Fault {
     static final String KIND = "feed-lost";

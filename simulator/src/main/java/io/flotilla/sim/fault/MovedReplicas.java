@@ -8,11 +8,11 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * An operator moves a partition to other brokers, in another order of preference and sometimes to more or fewer of
- * them; changes his mind while it is under way; or cancels it.
+ * Reassigns a partition to other brokers, in a new order and sometimes with another replication factor. It may also
+ * replace or cancel a reassignment in progress.
  */
 final class MovedReplicas implements Fault {
-    /** Fewer would keep nothing that a disk loses. */
+    /** A single replica would not survive the loss of a disk. */
     private static final int REPLICAS_MIN = 2;
 
     @Override

@@ -2,7 +2,7 @@ package io.flotilla.sim.fault;
 
 import io.flotilla.sim.node.Node;
 
-/** Machines lose their power: one, some, or all at once. */
+/** One, two or all machines lose power at once. */
 final class PowerCut implements Fault {
     @Override
     public String kind() {

@@ -3,9 +3,7 @@ package io.flotilla.sim.fault;
 import io.flotilla.model.id.InternalTopics;
 import java.util.List;
 
-/**
- * An operator deletes a topic and makes one of the same name: seldom, for what it held is nothing to judge any more.
- */
+/** Deletes a topic and creates one with the same name. Rare, because the deleted records can no longer be checked. */
 final class RecreatedTopic implements Fault {
     private static final int TIMES_MAX = 2;
 
@@ -14,7 +12,7 @@ final class RecreatedTopic implements Fault {
         return "topic-recreated";
     }
 
-    /** Never the first topic: one lives as long as the run. */
+    /** Skips the first topic, so that one topic lasts for the whole run. */
     @Override
     public boolean strike(Site site) {
         List<String> names = site.image().topics().byName().keySet().stream()

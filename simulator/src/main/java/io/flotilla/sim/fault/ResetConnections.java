@@ -1,6 +1,6 @@
 package io.flotilla.sim.fault;
 
-/** All connections between two hosts break at once. */
+/** Resets all connections between two hosts. */
 final class ResetConnections implements Fault {
     @Override
     public String kind() {

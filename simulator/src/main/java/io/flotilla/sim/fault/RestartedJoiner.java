@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A broker starts anew just when leaders have proposed to take it into the ISR, and the proposals reach the controller
- * only when its next run is in service there, which has fetched nothing yet: what the run before fetched proves nothing
- * (R5, KIP-903). It is put out of the ISR first.
+ * Restarts a broker just after leaders have proposed adding it to the ISR. The proposals reach the controller only once
+ * the new incarnation, which has fetched nothing, is unfenced, so they must be rejected (R5, KIP-903). The broker is
+ * first killed once to remove it from the ISR.
  */
 final class RestartedJoiner implements Fault {
     static final String KIND = "joiner-restarted";
@@ -42,7 +42,7 @@ final class RestartedJoiner implements Fault {
                 awaitProposal(site, joiner, controller, site.around().world().nowNanos() + PATIENCE_NANOS);
             }
         });
-        return false; // it counts when the joiner starts anew in the middle of a proposal
+        return false; // counted when the broker restarts during a proposal
     }
 
     private static void slowDownProposals(Site site, Node joiner, int controller) {
@@ -99,7 +99,7 @@ final class RestartedJoiner implements Fault {
         });
     }
 
-    /** Lets the proposals go on once a later run of the broker is in service. */
+    /** Releases the proposals once a later incarnation of the broker is unfenced. */
     private static void awaitService(Site site, int broker, long epoch, List<CutWay> proposals) {
         boolean serves = site.image()
                 .brokers()

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Where faults strike: the cluster, chance, and what has to be mended when it is time. */
+/** Gives faults access to the cluster and the random generator, and tracks their pending repairs. */
 public final class Site {
     private final Surroundings around;
     private final List<Node> nodes;
@@ -23,14 +23,14 @@ public final class Site {
     private final Losses losses;
     private final int[] clients;
     private final Random random;
-    /** What is broken at the moment and how to mend it, by number. */
+    /** The repair of each active fault, in injection order. */
     private final Map<Long, Runnable> broken = new LinkedHashMap<>();
 
     private final Map<String, Integer> struck = new TreeMap<>();
     private long breaks;
     private boolean healed;
 
-    /** @param clients machines of clients */
+    /** @param clients the client hosts */
     public Site(Surroundings around, List<Node> nodes, Operator operator, Losses losses, int[] clients) {
         this.around = around;
         this.nodes = List.copyOf(nodes);
@@ -64,12 +64,12 @@ public final class Site {
         return around.metadata().history().image();
     }
 
-    /** A number of milliseconds from one bound to the other, as nanoseconds. */
+    /** A random duration between the bounds, in nanoseconds. */
     long between(long minMs, long maxMs) {
         return minMs * World.MS + random.nextLong((maxMs - minMs) * World.MS + 1);
     }
 
-    /** Mends something after so long, or when everything is healed. */
+    /** Schedules a repair after the delay, or at {@link #heal} if that comes first. */
     void healAfter(long nanos, Runnable mend) {
         if (healed) {
             around.world().at(0, mend);
@@ -85,28 +85,28 @@ public final class Site {
         });
     }
 
-    /** A fault of this kind has changed something. */
+    /** Counts a fault of this kind that took effect. */
     void struck(String kind) {
         struck.merge(kind, 1, Integer::sum);
         around.world().trace().say("fault", kind);
     }
 
-    /** How often each kind has struck. */
+    /** How often each kind took effect. */
     public Map<String, Integer> struck() {
         return struck;
     }
 
-    /** Whether nothing may break any more. */
+    /** Whether faults are disabled. */
     boolean isHealed() {
         return healed;
     }
 
-    /** From now on things may break again. */
+    /** Enables faults again. */
     public void unheal() {
         healed = false;
     }
 
-    /** Mends everything that is broken; nothing breaks any more until {@link #unheal}. */
+    /** Runs all pending repairs, and disables faults until {@link #unheal}. */
     public void heal() {
         healed = true;
         List<Runnable> all = new ArrayList<>(broken.values());
@@ -114,7 +114,7 @@ public final class Site {
         all.forEach(Runnable::run);
     }
 
-    /** A node worth breaking: often one that leads, or the active controller; it may be down. */
+    /** A random node, biased towards partition leaders and the active controller. It may be down. */
     Node victim() {
         int kind = random.nextInt(10);
         if (kind < 4) {
@@ -145,7 +145,7 @@ public final class Site {
         return nodes.get(random.nextInt(nodes.size()));
     }
 
-    /** A host that talks to nodes: another node, and sometimes a client's machine. */
+    /** A random other node or, sometimes, a client host. */
     int anyPeer(int of) {
         if (random.nextInt(4) == 0) {
             return clients[random.nextInt(clients.length)];
@@ -159,12 +159,12 @@ public final class Site {
         return clients.clone();
     }
 
-    /** One of {@link #partitions}, if there are any. */
+    /** A random one of {@link #partitions}, if there are any. */
     Optional<PartitionId> anyPartition() {
         return anyOf(partitions());
     }
 
-    /** One of these, drawn; empty, without a draw, where there are none. */
+    /** A random element. An empty list consumes no random number. */
     <T> Optional<T> anyOf(List<T> choices) {
         return choices.isEmpty() ? Optional.empty() : Optional.of(choices.get(random.nextInt(choices.size())));
     }

@@ -2,7 +2,7 @@ package io.flotilla.sim.fault;
 
 import io.flotilla.sim.node.Node;
 
-/** Threads and disks of a machine take much longer than usual. */
+/** Slows down a machine's threads and disks. */
 final class SlowMachine implements Fault {
     @Override
     public String kind() {

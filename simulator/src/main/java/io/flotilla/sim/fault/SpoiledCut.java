@@ -9,9 +9,9 @@ import io.flotilla.sim.node.Node;
 import io.flotilla.sim.world.World;
 
 /**
- * A follower has more than its next leader and must cut that off, while a bit went bad by which a batch in front of the
- * cut claims to reach beyond it (R19). Should it cut there, that leader dies before the follower has the good records
- * behind the batch again.
+ * Makes a follower truncate to its new leader's log, after a bit flip has made an earlier batch appear to extend past
+ * the truncation point (R19). If the follower truncates at that batch, the new leader is killed before the follower can
+ * fetch the lost records again.
  */
 final class SpoiledCut implements Fault {
     static final String KIND = "cut-spoiled";
@@ -41,7 +41,7 @@ final class SpoiledCut implements Fault {
                 awaitLoss(site, cast, committed(cast.ahead(), cast.partition()), untilNanos);
             }
         });
-        return false; // it counts when the bit is inverted
+        return false; // counted when the bit is flipped
     }
 
     private static boolean spoil(Site site, Cast cast) {
@@ -56,7 +56,7 @@ final class SpoiledCut implements Fault {
         return spoiled;
     }
 
-    /** Whoever has cut off too much does not have it again at once. */
+    /** Delays the new leader's responses, so that a follower that truncated too much cannot refetch at once. */
     private static void clogAnswers(Site site, Cast cast) {
         Links links = site.around().network().links();
         links.clog(cast.behind().id(), cast.ahead().id(), 20 * World.MS);

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A bit of what a follower still has to fetch is inverted on its leader, while both run: the follower is cut off from
- * the leader for a while, and the bit is one of what was written meanwhile. Only where another copy is good.
+ * Flips a bit on a running leader, in records that a follower has yet to fetch: the follower is cut off for a while,
+ * and the bit is among the records written meanwhile. Only if another replica has a good copy.
  */
 final class SpoiledLeader implements Fault {
     static final String KIND = "leader-spoiled";
@@ -43,10 +43,10 @@ final class SpoiledLeader implements Fault {
                 .findFirst()
                 .orElse(0);
         cutOff(site, follower, state.leader(), () -> spoil(site, leader.get(), partition, behind));
-        return false; // it counts when the bit is inverted
+        return false; // counted when the bit is flipped
     }
 
-    /** @param meanwhile happens shortly before they reach each other again */
+    /** @param meanwhile runs just before the link is restored */
     private static void cutOff(Site site, int one, int other, Runnable meanwhile) {
         Links links = site.around().network().links();
         links.cut(one, other);

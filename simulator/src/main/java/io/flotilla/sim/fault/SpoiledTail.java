@@ -12,12 +12,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * All nodes end at once, and a bit of the last batch of one replica is inverted; its node is back before the others, so
- * that it may be asked to lead. A torn end looks the same, but what was synced and counted is no torn end (R19).
+ * Kills all nodes and flips a bit in one replica's last batch. That node restarts first, so that it may be elected. The
+ * corruption looks like a torn write, but a batch that was synced and reported must not be treated as one (R19).
  *
- * <p>Sometimes the disk was slow before, and then without space when it synced that batch: it could not note that it
- * did, and nobody may have counted on it (docs/design/storage-format.md). Then another replica is back first, which
- * leaves the ISR so, and the third one late: who comes between them is the one to lead.
+ * <p>In a variant the disk is slow, and then full when it syncs the batch, so that it cannot record the synced offset
+ * and must not report it (docs/design/storage-format.md). Another replica then restarts first, and thereby leaves the
+ * ISR, and the third restarts last. The corrupt replica restarts between them, and is the one to be elected.
  */
 final class SpoiledTail implements Fault {
     static final String KIND = "tail-spoiled";
@@ -52,7 +52,7 @@ final class SpoiledTail implements Fault {
             });
             awaitSync(site, node, ends(site, node), site.around().world().nowNanos() + PATIENCE_NANOS);
         });
-        return false; // it counts when the bit is inverted
+        return false; // counted when the bit is flipped
     }
 
     private static List<PartitionId> held(Site site, Node node) {
@@ -89,9 +89,9 @@ final class SpoiledTail implements Fault {
         return flipped;
     }
 
-    // ---- without space for the note ------------------------------------------------------------------------------
+    // ---- the variant with a full disk -------------------------------------------------------------------------------
 
-    /** Where the logs end that are on its disks for certain. */
+    /** The durable end of each of the node's logs. */
     private static Map<PartitionId, Long> ends(Site site, Node node) {
         Map<PartitionId, Long> ends = new TreeMap<>();
         held(site, node).forEach(partition -> ends.put(partition, end(node, partition)));
@@ -115,7 +115,7 @@ final class SpoiledTail implements Fault {
             world.at(LOOK_NANOS, () -> awaitSync(site, node, before, untilNanos));
             return;
         }
-        node.slowBy(1); // whoever may hear of it does so before all ends
+        node.slowBy(1); // lets any report arrive before the nodes are killed
         site.healAfter(site.between(30, 150), () -> {
             if (!site.isHealed() && site.losses().mayDestroy(node.id(), synced.get())) {
                 endAllButLeaveItToLead(site, node, synced.get());

@@ -7,8 +7,8 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * The faults of one run: each run draws which kinds it has at all, and how dense they come, so that runs differ more
- * than with all kinds in each (swarm testing).
+ * Schedules the faults of one run. Each run draws a subset of the fault kinds and a rate, so that runs differ more than
+ * if each had every kind (swarm testing).
  */
 public final class Swarm {
     private static final int KINDS_MIN = 3;
@@ -38,12 +38,11 @@ public final class Swarm {
             new ChangedMinIsr());
 
     /**
-     * A kind that comes beside the others, with chance of its own: a run without it is what it was before there was
-     * any.
+     * A fault kind with its own random generator, so that adding one does not change the runs that lack it.
      *
-     * @param stream of chance
-     * @param runsOneIn one run in so many has it
-     * @param pauseMsMax between two of it
+     * @param stream the name of that generator
+     * @param runsOneIn one in this many runs has the fault
+     * @param pauseMsMax longest time between two injections
      */
     private record Aside(Fault fault, String stream, int runsOneIn, int pauseMsMax) {}
 
@@ -85,14 +84,14 @@ public final class Swarm {
         this.pauseMsMax = 500L << random.nextInt(5);
     }
 
-    /** Names of all kinds there are. */
+    /** The names of all fault kinds. */
     public static List<String> kinds() {
         return Stream.concat(ALL.stream(), ASIDE.stream().map(Aside::fault))
                 .map(Fault::kind)
                 .toList();
     }
 
-    /** Begins to strike, and does so until the end. */
+    /** Starts injecting faults, until {@link #end}. */
     public void begin() {
         site.around().world().at(0, this::strike);
         for (Aside aside : ASIDE) {
@@ -126,12 +125,12 @@ public final class Swarm {
         }
     }
 
-    /** Strikes no more for a while, or goes on. */
+    /** Suspends or resumes fault injection. */
     public void rest(boolean rests) {
         resting = rests;
     }
 
-    /** Strikes no more. */
+    /** Stops fault injection permanently. */
     public void end() {
         over = true;
     }

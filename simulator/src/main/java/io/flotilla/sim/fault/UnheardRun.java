@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * A follower loses committed records in a power loss; its next run reaches no controller, and stops in good order. The
- * run after that must not vouch for what the first one held (R6, KIP-966).
+ * A follower loses committed records in a power loss. Its next incarnation reaches no controller and shuts down
+ * cleanly. The one after that must not claim a clean shutdown of the first (R6, KIP-966).
  */
 final class UnheardRun implements Fault {
     static final String KIND = "run-unheard";
@@ -33,10 +33,10 @@ final class UnheardRun implements Fault {
     @Override
     public boolean strike(Site site) {
         site.anyOf(casts(site)).ifPresent(cast -> new Story(site, cast).begin());
-        return false; // it counts when the run has stopped
+        return false; // counted when the unregistered incarnation has stopped
     }
 
-    /** The active controller is another node, and hears of the run after the unheard one. */
+    /** The follower is not the active controller, which must see only its last incarnation. */
     private static List<Cast> casts(Site site) {
         int controller = site.around().metadata().log().leader();
         List<Cast> casts = new ArrayList<>();
@@ -66,7 +66,7 @@ final class UnheardRun implements Fault {
         return state.isr().size() == state.replicas().size();
     }
 
-    /** From the slow disk to the run that is heard again. */
+    /** The steps of one injection, from slowing the disk to the final restart. */
     private static final class Story {
         private final Site site;
         private final World world;
@@ -89,7 +89,7 @@ final class UnheardRun implements Fault {
             world.at(site.between(100, 500), () -> await(this::lacksCommitted, this::losePower));
         }
 
-        /** Whoever leaves the ISR then leaves fewer than the minimum, and may be elected still. */
+        /** Makes a replica that leaves the ISR enter the ELR, where it stays electable. */
         private void raiseMinIsr() {
             String topic = cast.topic().name();
             int replicas = cast.topic().partitions().get(0).replicationFactor();
@@ -101,7 +101,7 @@ final class UnheardRun implements Fault {
             }
         }
 
-        /** Whether a power loss now may take committed records from the follower. */
+        /** Whether a power loss now could drop committed records from the follower. */
         private boolean lacksCommitted() {
             long committed = cast.leader()
                     .replica(cast.partition())
@@ -146,7 +146,7 @@ final class UnheardRun implements Fault {
             await(() -> !follower.running(), this::startHeard);
         }
 
-        /** Whoever lacks records does not have them again at once. */
+        /** Delays the leader's responses, so that the follower cannot refetch the lost records at once. */
         private void startHeard() {
             heard = true;
             site.struck(KIND);

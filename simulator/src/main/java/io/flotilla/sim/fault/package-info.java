@@ -1,7 +1,4 @@
-/**
- * What goes wrong in a run: one file for each kind of fault, drawn by the seed, and the budget of losses that it keeps
- * to.
- */
+/** The faults that a run can inject, and the budget of data loss that they stay within. */
 @NullMarked
 package io.flotilla.sim.fault;
 

@@ -27,7 +27,7 @@ public final class GatewayClients {
         this.reader = new StreamReader(load, topics, FIRST_HOST + 2);
     }
 
-    /** True for a quarter of the seeds. The stream's name was chosen to leave out the regression corpus's seeds. */
+    /** True for a quarter of the seeds. */
     public static boolean areEnabled(World world) {
         return world.random("gateway 11288").nextInt(4) == 0;
     }

@@ -4,9 +4,9 @@ import io.flotilla.model.id.PartitionId;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Whoever is told that his commit is acknowledged finds it in the committed log. */
+/** Every acknowledged offset commit is in the committed log. */
 final class AckedCommitsStand implements GroupPredicate {
-    /** Told while the leadership changed hands: committed, but perhaps not known to be. */
+    /** Commits acknowledged around a leader change, which the checker may not have seen in the log yet. */
     private final List<Owed> owed = new ArrayList<>();
 
     private record Owed(String group, PartitionId partition, long offset, String author) {}

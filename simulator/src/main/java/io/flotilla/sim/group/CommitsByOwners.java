@@ -1,8 +1,8 @@
 package io.flotilla.sim.group;
 
 /**
- * What a member commits is committed only while it is one, and nobody else has the partition. The coordinator itself
- * writes only a first offset of 0, or an unchanged offset of a group without members.
+ * A member's commit is accepted only while it is in the group and no other member owns the partition. The coordinator
+ * itself writes only a first offset of 0, or an unchanged offset of a group without members.
  */
 final class CommitsByOwners implements GroupPredicate {
     @Override

@@ -4,13 +4,13 @@ import io.flotilla.model.id.PartitionId;
 import java.util.function.Predicate;
 
 /**
- * Members commit what they have read, so no committed offset goes back, unless an application commits what it gave up
- * before, and nobody else has it: that is taken as it is given.
+ * Members commit only their read position, so a committed offset never decreases. The exception is a late commit for a
+ * revoked partition that has no other owner, which the coordinator accepts as given.
  */
 final class CommitsGoForward implements GroupPredicate {
     private final Predicate<PartitionId> whole;
 
-    /** @param whole partitions of which nothing was lost, so that no reader has to go back */
+    /** @param whole the partitions that have lost no records, so that no consumer has to rewind */
     CommitsGoForward(Predicate<PartitionId> whole) {
         this.whole = whole;
     }

@@ -3,7 +3,7 @@ package io.flotilla.sim.group;
 import io.flotilla.model.id.PartitionId;
 import java.util.List;
 
-/** Whoever asks for committed offsets is told what was committed when he asked, or has been since. */
+/** An offset fetch returns the offset that was committed when it was sent, or one committed since. */
 final class FetchedOffsetsCurrent implements GroupPredicate {
     @Override
     public void told(GroupPage page, PartitionId partition, GroupPage.Stand told, boolean steady) {

@@ -25,7 +25,7 @@ final class GenerationsFence {
     /** An assignment that a leader made. */
     record Plan(int number, int generation, List<String> members, long madeNanos) {}
 
-    /** @param judged whether the group's log has kept its promises */
+    /** @param judged whether the group's offsets partition has lost no data */
     GenerationsFence(BooleanSupplier judged) {
         this.judged = judged;
     }

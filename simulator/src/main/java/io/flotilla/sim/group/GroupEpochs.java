@@ -1,6 +1,6 @@
 package io.flotilla.sim.group;
 
-/** Epochs of a group, and of a member as long as it is one, never decrease; no member is ahead of its group. */
+/** A group's epoch and each member's epoch never decrease, and no member's epoch exceeds its group's. */
 final class GroupEpochs implements GroupPredicate {
     @Override
     public void committed(GroupPage page, GroupLine line) {

@@ -23,11 +23,11 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
 /**
- * Keeps what is committed of all groups, and what members believe, and lets the predicates look at both. A group whose
- * log has lost more than it promises to survive is not judged any more. One thread.
+ * Tracks the committed state of all groups and the members' own view of their assignments, and runs the group
+ * invariants on both. A group is no longer checked once its offsets partition may have lost data. Not thread-safe.
  */
 public final class GroupJudge implements Witness {
-    /** So long after an election nothing comes from an earlier leader any more. */
+    /** This long after an election, no response from an earlier leader is still in flight. */
     private static final long STEADY_NANOS = 6 * World.SECOND;
 
     private final ClusterView cluster;
@@ -37,16 +37,16 @@ public final class GroupJudge implements Witness {
     private final Set<String> groupsWithStubs = new TreeSet<>();
     private final List<GroupPredicate> predicates;
     private final Map<String, GroupPage> pages = new TreeMap<>();
-    /** Next offset that was not taken in, by partition of the offsets topic. */
+    /** The next offset to process in each partition of the offsets topic. */
     private final Map<PartitionId, Long> next = new TreeMap<>();
 
-    /** Where the high watermark of each partition of the offsets topic has been. */
+    /** The highest high watermark of each partition of the offsets topic. */
     private final Map<PartitionId, Long> ends = new TreeMap<>();
 
     private final Map<PartitionId, Long> electedNanos = new TreeMap<>();
-    /** Partitions that once lost more than they promise to survive. */
+    /** Partitions whose losses have at some time exceeded their durability guarantee. */
     private final TreeSet<PartitionId> given = new TreeSet<>();
-    /** Members that believe to have a partition, by group. */
+    /** By group and partition, the members that consider themselves its owner. */
     private final Map<String, Map<PartitionId, TreeSet<String>>> beliefs = new TreeMap<>();
 
     private long acknowledged;
@@ -92,7 +92,7 @@ public final class GroupJudge implements Witness {
             take(log.get(i), due);
             taken = log.get(i).nextOffset();
         }
-        next.put(partition, taken); // a damaged batch hides the rest until there is another leader
+        next.put(partition, taken); // a corrupt batch hides later ones until the leader changes
         ends.merge(partition, to, Math::max);
     }
 
@@ -149,7 +149,10 @@ public final class GroupJudge implements Witness {
                 .isPresent();
     }
 
-    /** Whether the partition has kept its promises so far; once it has not, nothing is judged by it. */
+    /**
+     * Whether the partition's durability guarantee has held so far. Once it has not, the partition is never checked
+     * again.
+     */
     private boolean isPromised(PartitionId partition) {
         if (!cluster.losses().mustKeep(partition)) {
             given.add(partition);
@@ -157,7 +160,7 @@ public final class GroupJudge implements Witness {
         return !given.contains(partition);
     }
 
-    /** Where a group is kept, by Kafka's rule; empty while there is no topic for it. */
+    /** The group's offsets partition, by Kafka's rule; empty until the topic exists. */
     Optional<PartitionId> placeOf(String group) {
         return image().topics()
                 .named(InternalTopics.CONSUMER_OFFSETS)
@@ -184,7 +187,7 @@ public final class GroupJudge implements Witness {
         return pages.computeIfAbsent(group, GroupPage::new);
     }
 
-    /** Lets predicates look, if the group's log is to be believed. */
+    /** Runs the invariants, unless the group's offsets partition may have lost data. */
     private void judge(String group, BiConsumer<GroupPredicate, Boolean> look) {
         PartitionId place = placeOf(group).orElse(null);
         if (place != null && isPromised(place)) {
@@ -266,22 +269,22 @@ public final class GroupJudge implements Witness {
 
     // ---- the end -------------------------------------------------------------------------------------------------
 
-    /** All is healed, and quiet. Where a damaged batch hides what is committed behind it, nobody can say what is. */
+    /** Runs the final checks, except for groups whose committed records a corrupt batch hides. */
     public void healed() {
         pages.keySet().forEach(group -> judgeIfSteady(group, GroupPredicate::healed));
     }
 
-    /** What is committed of a partition, or empty where the group is not judged any more. */
+    /** The committed offset of a partition; empty if the group is no longer checked. */
     Optional<Long> committed(String group, PartitionId partition) {
         return placeOf(group).filter(this::isPromised).map(place -> page(group).offset(partition));
     }
 
-    /** The partition of this name, while there is one. */
+    /** Resolves a partition name; empty if its topic does not exist. */
     Optional<PartitionId> find(PartitionName name) {
         return image().topics().named(name.topic()).map(topic -> new PartitionId(topic.id(), name.partition()));
     }
 
-    /** Commits of members that were acknowledged. */
+    /** The number of acknowledged offset commits. */
     public long commits() {
         return acknowledged;
     }
@@ -291,12 +294,12 @@ public final class GroupJudge implements Witness {
         return confirmed;
     }
 
-    /** How often a member began to read a partition. */
+    /** How often a member started to read a partition. */
     public long begun() {
         return begun;
     }
 
-    /** Records of groups that were committed. */
+    /** The number of committed records processed from the offsets topic. */
     public long lines() {
         return lines;
     }

@@ -12,23 +12,23 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** What one committed record says of a group: the value of a key from now on, or that it has none any more. */
+/** One decoded record of the offsets topic: a new value for its key, or a tombstone. */
 sealed interface GroupLine {
-    /** Stands behind the author of a commit that was made when its partition was given up already. */
+    /** The suffix in a commit's metadata that marks it as made after its partition was revoked. */
     String LATE = " late";
 
     String group();
 
-    /** Whether the key has no value any more. */
+    /** Whether the record is a tombstone. */
     boolean removed();
 
-    /** The group as a whole. */
+    /** The group's epochs. */
     record Header(String group, boolean removed, int epoch, int assignmentEpoch) implements GroupLine {}
 
     /**
-     * A member.
+     * A member's state.
      *
-     * @param held what it is to hold, and what it has not given up yet
+     * @param held its assigned partitions, and those that it has not finished revoking
      */
     record Member(String group, String id, boolean removed, int epoch, TreeSet<PartitionId> held, String clientId)
             implements GroupLine {}
@@ -36,13 +36,13 @@ sealed interface GroupLine {
     /**
      * A committed offset.
      *
-     * @param author the member that says to have committed it
-     * @param late whether it says to have given the partition up before
+     * @param author the member named in the commit's metadata
+     * @param late whether the metadata marks it as made after the partition was revoked
      */
     record Offset(String group, PartitionId partition, boolean removed, long offset, String author, boolean late)
             implements GroupLine {}
 
-    /** What a record says; empty for targets, which bind nobody. */
+    /** Decodes a record; empty for target assignments and classic groups, which grant no ownership here. */
     static Optional<GroupLine> of(RecordReader record) {
         byte[] key = record.keyBytes();
         byte[] value = record.valueBytes();

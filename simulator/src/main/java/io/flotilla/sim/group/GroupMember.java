@@ -36,8 +36,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * One life of an application that is a member of a group: reads what it is told to with the real group core and the
- * real fetcher, commits what it has read now and then, and before it gives a partition up. The judge hears all of it.
+ * One process of a native group member, built on the client's real group core and fetcher. It reads its assigned
+ * partitions, commits periodically and before each revocation, and reports everything to the checker.
  */
 final class GroupMember implements Member {
     private static final int COMMIT_MS_MAX = 1_500;
@@ -124,11 +124,11 @@ final class GroupMember implements Member {
         return wait;
     }
 
-    // ---- what it is told -----------------------------------------------------------------------------------------
+    // ---- assignment -------------------------------------------------------------------------------------------------
 
     /**
-     * The core says so at once; the application may look later. Where the core has lost its session it is as good as
-     * removed: what the application still believes to have binds nobody.
+     * The core publishes a snapshot at once, but the application may apply it later. A member that lost its session
+     * counts as removed, so its ownership ends immediately.
      */
     private void show(GroupSnapshot snapshot) {
         if (snapshot.life() != shown.life()) {
@@ -194,7 +194,7 @@ final class GroupMember implements Member {
         });
     }
 
-    /** What was read on behind a bad batch is void. */
+    /** Discards the records fetched after a corrupt batch or an error, and fetches again after a pause. */
     private void again(GroupPartition partition, Holding holding) {
         holding.generation = ++generations;
         fetcher.unassign(partition.name());
@@ -212,7 +212,10 @@ final class GroupMember implements Member {
                 }));
     }
 
-    /** Whether all else is given up; what is new is begun only then, as the consumer does. */
+    /**
+     * Revokes the partitions outside the target, and returns whether that is complete. Like the real consumer, it
+     * starts new partitions only afterwards.
+     */
     private boolean endAllBut(NavigableSet<GroupPartition> target) {
         Set<GroupPartition> over = new TreeSet<>();
         holdings.forEach((partition, holding) -> {
@@ -264,7 +267,7 @@ final class GroupMember implements Member {
             if (BatchCheck.storedRegion(region.batches().duplicate()) == null) {
                 read(region, holding);
             } else {
-                again(partition, holding); // somebody's disk; nothing of that is taken
+                again(partition, holding); // a corrupt disk; drop the response
             }
         } else if (event instanceof FetchEvent.Positioned positioned) {
             holding.position = positioned.offset();
@@ -302,7 +305,7 @@ final class GroupMember implements Member {
         process.at((100 + random.nextInt(COMMIT_MS_MAX)) * World.MS, this::commitNowAndThen);
     }
 
-    /** Commits what was read of the partitions and not committed yet, then goes on, on its thread. */
+    /** Commits the partitions' uncommitted positions, then runs {@code then} on the client's thread. */
     private void commit(Set<GroupPartition> partitions, Runnable then) {
         Map<GroupPartition, GroupTransport.Committed> offsets = new TreeMap<>();
         for (GroupPartition partition : partitions) {
@@ -345,7 +348,7 @@ final class GroupMember implements Member {
         });
     }
 
-    // ---- life ----------------------------------------------------------------------------------------------------
+    // ---- faults -----------------------------------------------------------------------------------------------------
 
     @Override
     public Set<PartitionId> reads() {
@@ -371,7 +374,7 @@ final class GroupMember implements Member {
         process.freeze(nanos);
     }
 
-    /** Its application polls no more for a while: it is to leave, and to come back. */
+    /** Stops polling for a while, so that the member leaves the group and later rejoins. */
     @Override
     public void stall(long nanos) {
         stalled = true;

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** What is committed of one group, and what was. One thread; predicates only read it. */
+/** One group's committed members and the history of its offsets. Invariants only read it. Not thread-safe. */
 final class GroupPage {
-    /** A committed offset that is none. */
+    /** Stands for no committed offset. */
     static final long NONE = -1;
 
     private final String group;
@@ -19,10 +19,10 @@ final class GroupPage {
     private int epoch;
 
     /**
-     * What was committed of a partition from a moment on.
+     * A partition's committed offset from a point in time.
      *
-     * @param offset {@link #NONE} once it was taken away
-     * @param author empty for nobody
+     * @param offset {@link #NONE} after a tombstone
+     * @param author the committing member, or empty
      */
     record Stand(long offset, String author, long sinceNanos) {}
 
@@ -53,7 +53,7 @@ final class GroupPage {
         return others;
     }
 
-    /** All that was ever committed of the partition, oldest first. */
+    /** Every commit of the partition, oldest first. */
     List<Stand> stands(PartitionId partition) {
         return Collections.unmodifiableList(offsets.getOrDefault(partition, List.of()));
     }

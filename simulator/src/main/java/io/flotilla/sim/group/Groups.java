@@ -15,8 +15,8 @@ import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 
 /**
- * The consumer groups of a run, one or two of some members each, which die, stand still, stall, leave, and come back
- * until everything is healed.
+ * The consumer groups of a run. Their members are killed, paused, stalled or leave, and restart, until the faults are
+ * healed.
  */
 public final class Groups {
     /** The groups of Kafka's two protocols, whose members read no records. */
@@ -30,9 +30,9 @@ public final class Groups {
     private static final int HOST = 200;
     private static final int ONLOOKER_HOST = 300;
     private static final int LIFE_MS_MAX = 30_000;
-    /** In one run of so many, somebody watches how far the groups have come. */
+    /** In one of this many runs, a monitoring client polls the groups' offsets. */
     private static final int WATCHED_ONE_IN = 2;
-    /** In one run of so many, an operator keeps restarting members in good order. */
+    /** In one of this many runs, members are also restarted gracefully at short intervals. */
     private static final int RESTARTED_ONE_IN = 3;
 
     private static final int RESTART_MS_MAX = 6_000;
@@ -47,7 +47,7 @@ public final class Groups {
     private int onlookers;
     private boolean troubled = true;
 
-    /** A machine with one member after another. */
+    /** A host that runs successive incarnations of one member. */
     private static final class Place {
         final String group;
         final int host;
@@ -127,7 +127,7 @@ public final class Groups {
         return fence.generations();
     }
 
-    /** Machines of members, and of those who ask about groups. */
+    /** The hosts of the members and the monitoring clients. */
     public int[] hosts() {
         return IntStream.concat(
                         IntStream.range(HOST, HOST + places.size()),
@@ -135,12 +135,11 @@ public final class Groups {
                 .toArray();
     }
 
-    /** Whether it is the machine of a member. */
     public static boolean isMember(int host) {
         return host >= HOST && host < ONLOOKER_HOST;
     }
 
-    // ---- trouble -------------------------------------------------------------------------------------------------
+    // ---- member faults ----------------------------------------------------------------------------------------------
 
     private void troubleLater(Place place) {
         load.world().at((2_000 + random.nextInt(LIFE_MS_MAX)) * World.MS, () -> trouble(place));
@@ -160,7 +159,7 @@ public final class Groups {
             default -> member.freeze(nanos);
         }
         load.world().at(nanos, () -> {
-            if (kind == 2 && member.isAlive()) { // a goodbye that takes longer than that
+            if (kind == 2 && member.isAlive()) { // the member has not finished leaving
                 reviveOnceGone(place, member, 0);
             } else {
                 revive(place);
@@ -169,9 +168,7 @@ public final class Groups {
         });
     }
 
-    /**
-     * A member leaves and is back as soon as it may: what others get meanwhile goes back before they are used to it.
-     */
+    /** Restarts a member as soon as it has left, so that its partitions move back right after they were reassigned. */
     private void restartLater(Random restarts) {
         load.world().at((500 + restarts.nextInt(RESTART_MS_MAX)) * World.MS, () -> {
             if (troubled) {
@@ -198,7 +195,7 @@ public final class Groups {
         }
     }
 
-    /** From now on no member is in trouble; those that are get over it. */
+    /** Stops injecting member faults; those in progress run out. */
     public void heal() {
         troubled = false;
     }
@@ -211,11 +208,11 @@ public final class Groups {
     // ---- the end -------------------------------------------------------------------------------------------------
 
     /**
-     * What has not converged: of each group, each partition is to be read by one member, all members are to have as
-     * many, but for one, and all that there is to read is to be committed.
+     * Describes a group that has not converged. In each group, every partition must have one owner, the members'
+     * partition counts must differ by at most one, and all records must be committed.
      *
-     * @param expected partitions that must work
-     * @param end what there is to read of each
+     * @param expected the partitions that must be available
+     * @param end the end offset of each partition
      */
     public Optional<String> unsettled(List<PartitionId> expected, ToLongFunction<PartitionId> end) {
         TreeMap<String, List<Member>> groups = new TreeMap<>();

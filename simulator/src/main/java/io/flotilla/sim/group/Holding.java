@@ -2,15 +2,15 @@ package io.flotilla.sim.group;
 
 import io.flotilla.model.id.PartitionId;
 
-/** A partition that a member reads, and how far it has come there. Its member's thread. */
+/** A member's position in one assigned partition. Confined to the member's thread. */
 final class Holding {
     final PartitionId id;
     long generation;
-    /** What is to be read next, {@link GroupPage#NONE} before that is known. */
+    /** The next offset to read; {@link GroupPage#NONE} until it is known. */
     long position = GroupPage.NONE;
 
     long committed = GroupPage.NONE;
-    /** It is to be given up. */
+    /** Whether the partition is being revoked. */
     boolean ending;
 
     Holding(PartitionId id) {

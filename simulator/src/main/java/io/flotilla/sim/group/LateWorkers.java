@@ -10,9 +10,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workers of an application that are not done yet when their partition is given up, and have it committed all the same
- * once they are: that is to be refused as soon as another member has the partition. In some runs only. Its member's
- * thread.
+ * Application workers that finish after their partition was revoked, and still commit it. The coordinator must reject
+ * the commit once another member owns the partition. Active in some runs only; confined to the member's thread.
  */
 final class LateWorkers {
     private static final int RUNS_ONE_IN = 3;
@@ -32,7 +31,7 @@ final class LateWorkers {
         this.exist = process.world().random("late workers").nextInt(RUNS_ONE_IN) == 0;
     }
 
-    /** The partition is given up now. */
+    /** Called when the partition is revoked. */
     void goOn(GroupPartition partition, @Nullable Holding holding) {
         if (exist && holding != null && holding.position > 0) {
             Committed done = new Committed(holding.position, OptionalInt.empty(), memberId + GroupLine.LATE);

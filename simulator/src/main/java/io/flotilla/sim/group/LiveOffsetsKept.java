@@ -3,11 +3,11 @@ package io.flotilla.sim.group;
 import io.flotilla.model.id.TopicId;
 import java.util.function.Predicate;
 
-/** While a group has members, nothing takes away what it committed, but for topics that are deleted. */
+/** While a group has members, neither the group nor its offsets are deleted, except the offsets of deleted topics. */
 final class LiveOffsetsKept implements GroupPredicate {
     private final Predicate<TopicId> topics;
 
-    /** @param topics those that exist */
+    /** @param topics whether a topic exists */
     LiveOffsetsKept(Predicate<TopicId> topics) {
         this.topics = topics;
     }

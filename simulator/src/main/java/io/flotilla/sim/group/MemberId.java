@@ -1,10 +1,10 @@
 package io.flotilla.sim.group;
 
 /**
- * One life of a member of a group.
+ * One incarnation of a group member.
  *
- * @param host its machine, which no node has
- * @param life rises with each process on that machine
+ * @param host its network host id, distinct from every node's
+ * @param life increases with each process on that host
  */
 record MemberId(String group, int host, int life) {
     @Override

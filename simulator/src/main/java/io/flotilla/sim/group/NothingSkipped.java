@@ -4,9 +4,9 @@ import io.flotilla.model.id.PartitionId;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Every record is read by some member before the group goes on behind it, but for those that are deleted. */
+/** A group skips no record: some member reads each one before any reads a later one, unless it was deleted. */
 final class NothingSkipped implements GroupPredicate {
-    /** Offsets below which all was read, by group and partition. */
+    /** By group and partition, the offset below which every record has been read. */
     private final Map<String, Map<PartitionId, Long>> ends = new TreeMap<>();
 
     @Override

@@ -5,8 +5,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * No partition is given to a member while another may have it: neither do the committed records say so at any moment,
- * nor does a member begin while another that is one still believes in it. Who was removed may believe what it likes.
+ * A partition has at most one owner. The committed records never assign it to two members, and no member starts to read
+ * it while another current member still does. Removed members are ignored.
  */
 final class OneOwner implements GroupPredicate {
     @Override

@@ -19,8 +19,8 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * Asks again and again how far a group has come, as monitoring does, and never belongs to it: so it keeps asking the
- * coordinator that it knows, when that is cut off from all others, too. The judge hears the answers.
+ * Polls a group's committed offsets without joining it, as monitoring does. It therefore keeps querying a coordinator
+ * that has been isolated. It reports each response to the checker.
  */
 final class Onlooker {
     private static final int PAUSE_MS_MAX = 400;
@@ -37,7 +37,7 @@ final class Onlooker {
     /** In some runs it also renews the offsets, as a consumer with manually assigned partitions does. */
     private final boolean renews;
 
-    /** @param host its machine, which nobody else has */
+    /** @param host its own network host id */
     Onlooker(Load load, GroupJudge judge, String group, int host) {
         this.load = load;
         this.judge = judge;

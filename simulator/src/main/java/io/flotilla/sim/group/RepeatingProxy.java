@@ -13,9 +13,9 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands between a member and its coordinator, and sends a commit once more, as proxies do that have missed an
- * answer: when its author is in a later epoch already, so that it must be refused, whoever has its partitions by now.
- * In some runs only; in the others everything passes. Its member's thread.
+ * A proxy between a member and its coordinator that resends a commit, as after a lost response. It resends once the
+ * member is in a later epoch, so the coordinator must reject the commit. Active in some runs only; confined to the
+ * member's thread.
  */
 final class RepeatingProxy implements GroupTransport {
     private static final int RUNS_ONE_IN = 3;
@@ -52,7 +52,7 @@ final class RepeatingProxy implements GroupTransport {
         }
     }
 
-    /** Its answer is not waited for. */
+    /** Ignores the response to a resent commit. */
     private static final class Nobody implements AnswerListener<Refusals> {
         @Override
         public void answered(Refusals answer) {}

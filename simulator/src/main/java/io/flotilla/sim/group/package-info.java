@@ -1,6 +1,6 @@
 /**
- * Consumer groups of the simulated cluster: members that are the real client's group core and fetcher, what is
- * committed of their groups, read off the log by the format alone, and what must hold of both.
+ * Consumer groups of the simulated cluster: members built on the real client's group core and fetcher, the groups'
+ * committed state as decoded independently from the log, and the invariants over both.
  */
 @NullMarked
 package io.flotilla.sim.group;

@@ -6,8 +6,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The ways between hosts, each direction by itself: open or cut, and how slow. A host without power sends and takes
- * nothing. Owned by its world's thread.
+ * The state and latency of each directed link between hosts. A host without power sends and receives nothing. Confined
+ * to the simulation's thread.
  */
 public final class Links {
     private static final long MICRO = 1_000L;
@@ -23,17 +23,17 @@ public final class Links {
 
     private final Random random;
     private final TreeSet<Integer> dark = new TreeSet<>();
-    /** How many faults cut a way at the moment. */
+    /** For each link, the number of faults that currently cut it. */
     private final Map<Way, Integer> cuts = new TreeMap<>();
 
     private final Map<Way, Long> clogNanos = new TreeMap<>();
-    /** Hosts whose firewall answers for them that nobody listens, by who asks. */
+    /** Links on which a firewall refuses new connections. */
     private final TreeSet<Way> refusals = new TreeSet<>();
 
     /** From the host that connects to the host that listens. */
     private final TreeSet<Way> dropped = new TreeSet<>();
 
-    /** @param random of the network alone */
+    /** @param random used only by the network */
     public Links(Random random) {
         this.random = random;
     }
@@ -49,17 +49,17 @@ public final class Links {
         return isOpen(one, other) && isOpen(other, one);
     }
 
-    /** Cuts one direction; cuts add up. */
+    /** Cuts one direction. Cuts are counted, so each needs its own {@link #join}. */
     public void cut(int from, int to) {
         cuts.merge(new Way(from, to), 1, Integer::sum);
     }
 
-    /** Takes one cut back. */
+    /** Undoes one cut. */
     public void join(int from, int to) {
         cuts.computeIfPresent(new Way(from, to), (way, count) -> count > 1 ? count - 1 : null);
     }
 
-    /** Whether the host has power. */
+    /** Whether the host is powered off. */
     public boolean isDark(int host) {
         return dark.contains(host);
     }
@@ -72,7 +72,7 @@ public final class Links {
         }
     }
 
-    /** Makes packets one way take so much longer; 0 for as usual. */
+    /** Adds this delay to one direction; 0 removes it. */
     public void clog(int from, int to, long nanos) {
         if (nanos > 0) {
             clogNanos.put(new Way(from, to), nanos);
@@ -81,7 +81,7 @@ public final class Links {
         }
     }
 
-    /** Lets new connections one way be refused although somebody listens, or no longer. */
+    /** Starts or stops refusing new connections in one direction, although the server is listening. */
     public void refuse(int from, int to, boolean refused) {
         if (refused) {
             refusals.add(new Way(from, to));
@@ -117,7 +117,7 @@ public final class Links {
         return micros * MICRO + (clogNanos.isEmpty() ? 0 : clogNanos.getOrDefault(new Way(from, to), 0L));
     }
 
-    /** Opens every way between hosts that have power. */
+    /** Clears all cuts, delays and firewall rules. */
     public void heal() {
         cuts.clear();
         clogNanos.clear();

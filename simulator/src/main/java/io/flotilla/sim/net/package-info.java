@@ -1,4 +1,4 @@
-/** The simulated network as hosts and links: who reaches whom, how fast. Knows no connection and no message. */
+/** The simulated network's hosts and links: reachability and latency. Knows nothing of connections or messages. */
 @NullMarked
 package io.flotilla.sim.net;
 

@@ -35,7 +35,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** A node as a voter, put together as the server does it. */
+/** Assembles a node's controller role as the server does. */
 final class ControllerPartsWiring {
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
     private static final long TICK_NANOS = 20 * World.MS;
@@ -78,7 +78,7 @@ final class ControllerPartsWiring {
         member[0] = voter;
         commands.attach(voter);
         process.every(TICK_NANOS, () -> {
-            if (voter.isLeader()) { // else it would do nothing, fifty times a second
+            if (voter.isLeader()) { // a follower's tick would be a no-op event every 20 ms
                 active.tick();
             }
         });
@@ -100,7 +100,7 @@ final class ControllerPartsWiring {
         return known;
     }
 
-    /** As the server's: watchers of the feed are told, too, when the leadership changes. */
+    /** As in the server, notifies the feed's subscribers too when the leadership changes. */
     private record Announced(ActiveController active, MetadataFeed feed) implements LeadershipListener {
         @Override
         public void leaderReady(long term) {

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Reads logs off a simulated disk by the documented layout, without the code that writes them. */
+/** Parses logs from a simulated disk by the documented format, independently of the code that writes them. */
 final class DiskLogs {
     private static final String SEGMENT = ".log";
     private static final String MERGED = ".merged";
@@ -27,8 +27,8 @@ final class DiskLogs {
     private record Source(String folder, boolean certain) {}
 
     /**
-     * @param changeCount of the folder
-     * @param segments that it was read from
+     * @param changeCount of the folder at the time of the read
+     * @param segments the files that were read
      */
     private record Read(long changeCount, List<SimulatedView.File> segments, StoredLog log) {}
 
@@ -45,7 +45,7 @@ final class DiskLogs {
         this.journal = new JournaledBytes(disk);
     }
 
-    /** Folders by the partitions whose logs they hold. */
+    /** The folder of each partition's log. */
     Map<PartitionId, String> folders() {
         if (namesCount == disk.changeCount("")) {
             return lastFolders;
@@ -87,7 +87,7 @@ final class DiskLogs {
     /**
      * The log in a folder.
      *
-     * @param certain only what a power loss leaves for certain
+     * @param certain only the part that is certain to survive a power loss
      */
     StoredLog log(String folder, boolean certain) {
         Source source = new Source(folder, certain);
@@ -113,14 +113,14 @@ final class DiskLogs {
                 int size = patch == null ? file.size() : Math.max(file.size(), patch.end());
                 segments.add(new SimulatedView.File(file.name(), file.rewrites(), size, file.mayGrowBack()));
                 if (certain && file.mayGrowBack()) {
-                    break; // to what may come back, nothing that stands behind it need fit
+                    break; // later segments need not follow the bytes that a power loss may restore
                 }
             }
         }
         return segments;
     }
 
-    /** Reads only what came behind, where all that was there still is. */
+    /** Parses only the new bytes, if the earlier ones are unchanged. */
     private StoredLog readOn(SimulatedView view, String folder, Read last, List<SimulatedView.File> segments) {
         if (!onlyGrew(last.segments(), segments)) {
             return read(view, folder, segments);
@@ -137,7 +137,7 @@ final class DiskLogs {
         return log;
     }
 
-    /** Whether nothing of what was there went, and only the last file got more. */
+    /** Whether the earlier files are unchanged, except for appends to the last one. */
     private static boolean onlyGrew(List<SimulatedView.File> before, List<SimulatedView.File> now) {
         boolean grew = !before.isEmpty() && before.size() <= now.size();
         for (int i = 0; i < before.size() && grew; i++) {
@@ -150,7 +150,7 @@ final class DiskLogs {
         return grew;
     }
 
-    /** A segment of the folder with stored bytes, drawn; an empty text without one. */
+    /** The path of a random segment with durable bytes; empty if there is none. */
     String segmentWithBytes(String folder, Random random) {
         List<String> candidates = segmentsWithBytes(folder);
         return candidates.isEmpty() ? "" : candidates.get(random.nextInt(candidates.size()));
@@ -164,7 +164,7 @@ final class DiskLogs {
                 .sum();
     }
 
-    /** The last such segment. */
+    /** The path of the last segment with durable bytes; empty if there is none. */
     String lastSegmentWithBytes(String folder) {
         List<String> candidates = segmentsWithBytes(folder);
         return candidates.isEmpty() ? "" : candidates.get(candidates.size() - 1);
@@ -214,8 +214,8 @@ final class DiskLogs {
     }
 
     /**
-     * Where a file ends that was to take the place of several, by the note that says so: those that begin in it, and
-     * come behind it by name, are superfluous. -1 for any other name, and where it was not put in its place yet.
+     * The end offset in a merge marker: later segments that start below it are superseded by the merged one. -1 for any
+     * other file, and if the merged segment is not in place yet.
      */
     private static long mergedEnd(SimulatedView view, String folder, String name) {
         String offset = name.endsWith(MERGED) ? name.substring(0, name.length() - MERGED.length()) : "";

@@ -15,25 +15,25 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
 
-/** One disk of a node, which holds one log directory. It can be replaced, and copied. Owned by its node. */
+/** One disk of a node, holding one log directory. It can be replaced and copied. Owned by its node. */
 public final class Drive {
     private static final long UNLIMITED = Long.MAX_VALUE;
 
     private final String name;
     private SimulatedDisk disk;
     private DiskLogs logs;
-    /** It fails now, or did since the process that uses it began. */
+    /** Whether it has failed at any time since the current process started. */
     private boolean failing;
 
     private boolean broken;
-    /** What was on it was taken away or changed at some time. */
+    /** Whether it was ever replaced or corrupted. */
     private boolean altered;
 
     private final TreeSet<PartitionId> spoiled = new TreeSet<>();
     private final List<Runnable> stalledFlushes = new ArrayList<>();
     private boolean stalled;
 
-    /** A disk as it was at some time, and the partitions that were spoiled on it. */
+    /** A snapshot of a disk, with the partitions that were corrupt on it. */
     public record Copy(SimulatedDisk disk, Set<PartitionId> spoiled) {}
 
     Drive(String name) {
@@ -57,7 +57,7 @@ public final class Drive {
         return Optional.ofNullable(folders.get(partition)).map(folder -> logs.log(folder, certain));
     }
 
-    /** Puts an empty disk, or an earlier copy, in its place; only while the node is down. */
+    /** Replaces the disk with an empty one or an earlier copy; only while the node is down. */
     public void replace(Optional<Copy> earlier) {
         altered = true;
         spoiled.clear();
@@ -66,12 +66,12 @@ public final class Drive {
         logs = new DiskLogs(disk);
     }
 
-    /** Everything that is on it now. */
+    /** A snapshot of its current contents. */
     public Copy backup() {
         return new Copy(disk.copy(), new TreeSet<>(spoiled));
     }
 
-    /** Partitions of which a stored bit was inverted on this disk, or on the one that it is a copy of. */
+    /** Partitions with a flipped bit on this disk, or on the disk that it was copied from. */
     public Set<PartitionId> spoiled() {
         return Collections.unmodifiableSet(spoiled);
     }
@@ -100,35 +100,35 @@ public final class Drive {
         }
     }
 
-    /** Lets every sync from now on fail, or no longer. */
+    /** Makes every fsync fail, or succeed again. */
     public void failSyncs(boolean fail) {
         failing |= fail;
         broken |= fail;
         disk.failSyncs(fail);
     }
 
-    /** Lets the next sync fail, and those after it succeed without what that one should have stored. */
+    /** Fails the next fsync; later ones succeed without persisting the data that it lost. */
     public void failNextSync() {
         failing = true;
         broken = true;
         disk.failNextSync();
     }
 
-    /** Lets every write from now on fail, or no longer. */
+    /** Makes every write fail, or succeed again. */
     public void failWrites(boolean fail) {
         failing |= fail;
         broken |= fail;
         disk.failWrites(fail);
     }
 
-    /** Leaves room for so many bytes. */
+    /** Limits the free space. */
     public void fill(long freeBytes) {
         failing = true;
         broken = true;
         disk.limitFreeBytes(freeBytes);
     }
 
-    /** Works again as a disk should. */
+    /** Clears the injected failures and the space limit. */
     public void repair() {
         disk.failSyncs(false);
         disk.failWrites(false);
@@ -137,8 +137,8 @@ public final class Drive {
     }
 
     /**
-     * A process begins to use it: what it meets from now on is of its own time. After a sync that failed once nobody
-     * starts one but with the machine: what memory alone has is gone.
+     * Called when a process starts, to forget failures that are already repaired. After a dropped fsync it also
+     * simulates a reboot, which discards the data that was only in the page cache.
      */
     void used(Random random) {
         if (disk.isForgetful()) {
@@ -148,28 +148,28 @@ public final class Drive {
         disk.restorePower();
     }
 
-    /** Lets the power of the machine fail in the middle of what a process does on it, after so many operations. */
+    /** Fails the machine's power after this many more disk operations. */
     void failPowerAfter(int operations, Runnable hook) {
         disk.failPowerAfter(operations, () -> {
-            failing = true; // whatever the process still says of it
+            failing = true; // the dying process may still report disk errors
             hook.run();
         });
     }
 
-    /** Whether an operation on it may fail in this run of the process. */
+    /** Whether disk errors are expected in the current process. */
     boolean mayFail() {
         return failing;
     }
 
-    /** Whether a log on it may be damaged or gone. */
+    /** Whether a log on it may be corrupt or missing. */
     boolean mayLoseLogs() {
         return failing || altered;
     }
 
     /**
-     * Inverts one bit in a stored batch of the partition, as bad memory of a device does.
+     * Flips one bit in a stored batch of the partition.
      *
-     * @return false when there is nothing to spoil
+     * @return false if there is nothing to corrupt
      */
     public boolean flipBit(PartitionId partition, Random random) {
         String folder = logs.folders().get(partition);
@@ -185,10 +185,10 @@ public final class Drive {
     }
 
     /**
-     * Inverts one bit of what is stored of the partition in its last segment, of batches that begin at the offset or
-     * later; the process that uses the disk may run.
+     * Flips one bit in the partition's last segment, in a batch that starts at or after the offset. The node may be
+     * running.
      *
-     * @return false when there is nothing to spoil
+     * @return false if there is nothing to corrupt
      */
     public boolean flipBitBehind(PartitionId partition, long offset, Random random) {
         String folder = logs.folders().get(partition);
@@ -206,10 +206,10 @@ public final class Drive {
     }
 
     /**
-     * Inverts one bit of a stored batch in the partition's last segment, so that the batch claims to reach many offsets
-     * further; not of the last batch. The process that uses the disk may run.
+     * Flips one bit in a batch of the partition's last segment, other than the last batch, so that its last offset
+     * becomes much larger. The node may be running.
      *
-     * @return false when there is nothing to spoil
+     * @return false if there is nothing to corrupt
      */
     public boolean stretchBatch(PartitionId partition, Random random) {
         String folder = logs.folders().get(partition);
@@ -232,7 +232,7 @@ public final class Drive {
         }
         StoredBatch batch = candidates.get(random.nextInt(candidates.size()));
         int body = batch.view().bodyPosition() - batch.view().position();
-        int thirdByte = BatchLayout.LAST_OFFSET_DELTA + 2; // the least that it adds are 65,536 offsets
+        int thirdByte = BatchLayout.LAST_OFFSET_DELTA + 2; // adds at least 65,536 offsets
         int position = size - (int) log.bytesIn(batch.baseOffset()) + body + thirdByte;
         flip(partition, path, position, random.nextInt(7));
         return true;

@@ -3,7 +3,7 @@ package io.flotilla.sim.node;
 import io.flotilla.broker.partition.loop.PartitionLoop;
 import io.flotilla.sim.world.OsProcess;
 
-/** The thread of a partition loop: lets it take a turn some time after there is something to do. */
+/** Simulates a partition loop's thread: schedules an iteration shortly after the loop has work. */
 final class LoopDriver {
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -14,7 +14,7 @@ final class LoopDriver {
     private boolean blocked;
     private long wakeNanos = NEVER;
 
-    /** @param onTurn runs after each turn in which something was done */
+    /** @param onTurn runs after each iteration that did work */
     LoopDriver(OsProcess process, PartitionLoop loop, Runnable onTurn) {
         this.process = process;
         this.loop = loop;
@@ -31,7 +31,7 @@ final class LoopDriver {
         look();
     }
 
-    /** Something may have been handed to the loop. */
+    /** Schedules an iteration if the loop has queued tasks, and a wakeup for its next timer. */
     void look() {
         if (blocked) {
             return;

@@ -22,13 +22,11 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One machine: its disks, its clock, and the run of the node's process, if there is one. Owned by its world's thread.
- */
+/** One machine: its disks, its clock and, while it is up, the node's process. Confined to the simulation's thread. */
 public final class Node implements NodeView {
     private static final int INTERNAL_PORT = 9093;
     private static final int CLIENT_PORT = 9092;
-    /** For so long it waits for a write to come between. */
+    /** How long {@link #crashBetweenWrites} waits for disk operations before it crashes anyway. */
     private static final long WRITES_NANOS = 2 * World.SECOND;
 
     private static final IncarnationId NEVER_RAN = new IncarnationId(new UUID(0, 0));
@@ -66,9 +64,9 @@ public final class Node implements NodeView {
         return Wire.endpoint(id, CLIENT_PORT);
     }
 
-    // ---- what happens to it --------------------------------------------------------------------------------------
+    // ---- lifecycle and faults ---------------------------------------------------------------------------------------
 
-    /** Starts the process, unless it runs or there is no power. */
+    /** Starts the process, unless it is running or the machine is powered off. */
     public void start() {
         if (run == null && !around.network().links().isDark(id)) {
             drives.forEach(drive -> drive.used(random));
@@ -82,7 +80,7 @@ public final class Node implements NodeView {
         }
     }
 
-    /** Ends the process without a warning; what it wrote stays in the machine's memory and gets to the disks. */
+    /** Simulates kill -9: unsynced data stays in the page cache and reaches the disks. */
     public void kill() {
         if (end(false)) {
             say("is killed");
@@ -91,7 +89,7 @@ public final class Node implements NodeView {
         }
     }
 
-    /** Cuts the power: a part of what was not synced is lost, and nobody is told that the connections are gone. */
+    /** Cuts the power: part of the unsynced data is lost, and peers get no connection reset. */
     public void powerOff() {
         boolean ran = end(true);
         around.network().links().power(id, false);
@@ -102,7 +100,7 @@ public final class Node implements NodeView {
         }
     }
 
-    /** Ends the process by a crash of the machine that is back at once: as {@link #powerOff}, but peers are told. */
+    /** Crashes the machine, which reboots at once: as {@link #powerOff}, but peers get a connection reset. */
     public void crash() {
         if (end(false)) {
             say("crashes");
@@ -112,10 +110,9 @@ public final class Node implements NodeView {
     }
 
     /**
-     * Lets the machine crash in the middle of what its process does on a disk, between two operations; after a while in
-     * any case.
+     * Crashes the machine after this many more operations on one of its disks, or after a timeout.
      *
-     * @param afterwards happens once it has crashed
+     * @param afterwards runs after the crash
      */
     public void crashBetweenWrites(int operations, Runnable afterwards) {
         NodeRunWiring present = run;
@@ -157,7 +154,7 @@ public final class Node implements NodeView {
         return true;
     }
 
-    /** The process ends itself, for a reason, and is started again by whatever watches over it. */
+    /** The process halts itself, and is restarted after a delay, as by a supervisor. */
     void exit(NodeRunWiring who, String reason) {
         around.world().at(0, () -> {
             if (run == who) {
@@ -169,7 +166,7 @@ public final class Node implements NodeView {
         });
     }
 
-    /** The process has ended itself in good order. */
+    /** The process has completed a graceful shutdown. */
     void stopped(NodeRunWiring who) {
         if (run == who) {
             say("has stopped");
@@ -178,7 +175,7 @@ public final class Node implements NodeView {
         }
     }
 
-    /** Asks the process to stop in good order. */
+    /** Requests a graceful shutdown. */
     public void shutDown() {
         NodeRunWiring present = run;
         if (present != null && !leaving) {
@@ -197,7 +194,7 @@ public final class Node implements NodeView {
         }
     }
 
-    /** Lets a frozen process go on. */
+    /** Resumes a paused process. */
     public void thaw() {
         NodeRunWiring present = run;
         if (present != null) {
@@ -205,7 +202,7 @@ public final class Node implements NodeView {
         }
     }
 
-    /** Starts a process anew that goes on without a log directory, as its message asks an operator to. */
+    /** Restarts a process that has an offline log or log directory, as its error message tells the operator to. */
     public void restartIfDegraded() {
         NodeRunWiring present = run;
         if (present != null && present.isDegraded()) {
@@ -241,34 +238,34 @@ public final class Node implements NodeView {
         around.world().trace().say("node " + id, what);
     }
 
-    // ---- what it is made of --------------------------------------------------------------------------------------
+    // ---- accessors --------------------------------------------------------------------------------------------------
 
     public List<Drive> drives() {
         return List.copyOf(drives);
     }
 
-    /** Whether an operation on one of its disks may fail in this run of the process. */
+    /** Whether disk errors are expected in the current process. */
     boolean mayFailOnDisk() {
         return drives.stream().anyMatch(Drive::mayFail);
     }
 
-    /** Whether a log on one of its disks may be damaged or gone, by what was done to it. */
+    /** Whether injected faults may have corrupted or removed one of its logs. */
     public boolean mayLoseLogs() {
         return drives.stream().anyMatch(Drive::mayLoseLogs);
     }
 
-    /** Something happened that nobody has caused. */
+    /** Reports a violation that no injected fault explains. */
     void complain(String predicate, String what) {
         around.watch().complaints().add(predicate, this + ": " + what);
     }
 
-    /** Whether the process is through with its start, and serves or waits for a controller. */
+    /** Whether the process has opened its logs, and is serving or waiting for a controller. */
     public boolean hasOpened() {
         NodeRunWiring present = run;
         return present != null && present.hasOpened();
     }
 
-    /** How often the process has ended itself. */
+    /** How often the process has halted itself. */
     public long exits() {
         return exits;
     }
@@ -282,12 +279,15 @@ public final class Node implements NodeView {
         return cleanings;
     }
 
-    /** The run of the process, null while there is none. */
+    /** The running process, or null. */
     public @Nullable NodeRunWiring run() {
         return run;
     }
 
-    /** Has records of a partition deleted below an offset, and tells who asked and what he is told. */
+    /**
+     * Requests the deletion of a partition's records below an offset, and reports the request and its success to the
+     * observer.
+     */
     public boolean deleteRecords(PartitionId partition, long below, long nanos) {
         NodeRunWiring present = run;
         if (present == null) {
@@ -329,9 +329,9 @@ public final class Node implements NodeView {
         return skewMs;
     }
 
-    // ---- what checks see -----------------------------------------------------------------------------------------
+    // ---- the view for invariant checks ------------------------------------------------------------------------------
 
-    /** A turn of a loop is over: looks what it changed. */
+    /** Reports the changes of each replica after an iteration of a partition loop. */
     void look(NodeRunWiring who) {
         if (run == who) {
             who.partitions().forEach(partition -> view(partition).look());

@@ -54,7 +54,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** One run of a node's process, from its start to its end: broker, and on some nodes controller. */
+/** One incarnation of a node's process, from startup to exit: a broker and, on voters, a controller. */
 public final class NodeRunWiring {
     private static final long CHECKPOINT_NANOS = 5 * World.SECOND;
     private static final ScrubScheduler.Settings SCRUB = new ScrubScheduler.Settings(1 << 20, 5 * World.SECOND);
@@ -69,7 +69,7 @@ public final class NodeRunWiring {
     /** Far longer than a run, so only a wrong clock can expire a record. */
     private static final long RETENTION_MS = 86_400_000;
 
-    /** Name of the rule that nobody finds fault with a disk that has none. */
+    /** Name of the invariant that a node reports no disk failure or corruption unless one was injected. */
     static final String SOUND_DISK = "SoundDisk";
 
     /** Name of the invariant that the gateway releases exactly the memory that it takes. */
@@ -97,7 +97,7 @@ public final class NodeRunWiring {
         process.lastResort(this::endsBy);
     }
 
-    /** What a thread lets through ends the process; that a disk fails is no bug, anything else is. */
+    /** Handles an uncaught exception. An injected disk failure halts the process; anything else is a bug. */
     private boolean endsBy(RuntimeException failure) {
         if (failure instanceof DiskException && node.mayFailOnDisk()) {
             node.exit(this, String.valueOf(failure.getMessage()));
@@ -110,7 +110,7 @@ public final class NodeRunWiring {
         return process;
     }
 
-    /** Starts: after a while it serves, unless its disks cannot be used. */
+    /** Opens the logs and starts serving after a delay; exits if the disks are unusable. */
     void begin() {
         process.at(node.delays().startNanos(), () -> {
             try {
@@ -269,11 +269,11 @@ public final class NodeRunWiring {
         }
     }
 
-    /** The logs of one directory: those on its disk, and those that it lists and that were never written. */
+    /** The logs of one directory: those on its disk, and those that it lists but has not written yet. */
     private List<PartitionId> logsOn(Drive drive) {
         Set<PartitionId> logs = new TreeSet<>(drive.partitions());
         int number = node.drives().indexOf(drive);
-        if (number < directories.size()) { // else it is being opened
+        if (number < directories.size()) { // otherwise it is still being opened
             logs.addAll(directories.get(number).logs());
         }
         return List.copyOf(logs);
@@ -283,7 +283,9 @@ public final class NodeRunWiring {
         around.watch().witness().droppedCommitted(node, partition, from, watermark);
     }
 
-    /** As the server: a failed directory's replicas fail over; without any directory left, the node is of no use. */
+    /**
+     * As in the server, a failed directory's replicas fail over, and the node halts once every directory has failed.
+     */
     private void onFailure(Drive drive, DiskException cause) {
         if (!process.isAlive()) {
             return;
@@ -312,7 +314,7 @@ public final class NodeRunWiring {
         });
     }
 
-    /** As often as there is something new, so that a run has many cleanings, and crashes in the middle of some. */
+    /** Compacts every few seconds, so that a run has many compactions, and crashes during some. */
     private void clean(Clock clock) {
         LogCleaner cleaner = new LogCleaner(directories, KEY_BYTES, bytes -> !stopping, clock);
         new TaskThread(process).every(CLEANING_NANOS, () -> {
@@ -340,9 +342,9 @@ public final class NodeRunWiring {
         }
     }
 
-    // ---- the end -------------------------------------------------------------------------------------------------
+    // ---- shutdown ---------------------------------------------------------------------------------------------------
 
-    /** Hands over what it leads, then stops. */
+    /** Runs a controlled shutdown, then stops. */
     void leave() {
         Broker present = broker;
         if (present == null) {
@@ -375,7 +377,7 @@ public final class NodeRunWiring {
         });
     }
 
-    // ---- what it shows -------------------------------------------------------------------------------------------
+    // ---- state ------------------------------------------------------------------------------------------------------
 
     boolean hasOpened() {
         return broker != null;
@@ -402,7 +404,7 @@ public final class NodeRunWiring {
         }
     }
 
-    /** Whether a log or a whole directory failed in this run: it stays offline until the next. */
+    /** Whether a log or directory has failed in this incarnation; it stays offline until a restart. */
     boolean isDegraded() {
         Broker present = broker;
         return degraded
@@ -411,7 +413,7 @@ public final class NodeRunWiring {
                                 .anyMatch(partition -> partition.status().role() == PartitionStatus.Role.OFFLINE));
     }
 
-    /** Submits a command where it would be decided; fails unless this node is the active controller. */
+    /** Submits a command; fails unless this node is the active controller. */
     public CompletableFuture<CommandResult> submit(Command command) {
         ControllerPartsWiring voter = controller;
         return voter == null
@@ -419,12 +421,14 @@ public final class NodeRunWiring {
                 : voter.submit(command);
     }
 
-    /** Has records of a partition deleted here; its loop answers, if it leads and the run lasts. */
+    /**
+     * Deletes records of a local partition. The callback succeeds only if this replica leads and the process survives.
+     */
     void deleteRecords(PartitionId id, DeleteRecordsParams question, ResultCallback<Long> reply) {
         partition(id).ifPresent(found -> process.at(0, () -> found.deleteRecords(question, reply)));
     }
 
-    /** Does something in the process, some time from now. */
+    /** Runs a task in the process after a delay. */
     public void at(long nanos, Runnable task) {
         process.at(nanos, task);
     }

@@ -9,17 +9,17 @@ import java.util.Random;
 import java.util.stream.Collectors;
 
 /**
- * How the nodes of one run are set up; all alike, as an operator would.
+ * The settings that all nodes of a run share.
  *
- * @param nodes ids of all nodes, which are brokers
- * @param voters those that are controllers, too
- * @param disks log directories of each node
- * @param loops partition loops of each node
- * @param segmentBytes so small that logs have many segments
- * @param scrub whether logs are read again by themselves; else only who needs bad bytes finds them
- * @param freeBytesMin with less free space a directory takes no new records; 0 for those that use up all of it
- * @param groupPartitions of the topic of consumer groups; 0 where nobody coordinates any
- * @param cleans whether logs of compacted topics are cleaned
+ * @param nodes the ids of all nodes; each is a broker
+ * @param voters the nodes that are also controllers
+ * @param disks log directories per node
+ * @param loops partition loops per node
+ * @param segmentBytes small, so that logs have many segments
+ * @param scrub whether logs are scrubbed; otherwise only a read detects corruption
+ * @param freeBytesMin with less free space, a directory rejects new records; 0 disables the check
+ * @param groupPartitions of the offsets topic; 0 in a run without groups
+ * @param cleans whether the log cleaner runs
  */
 public record NodeSettings(
         List<Integer> nodes,
@@ -83,23 +83,19 @@ public record NodeSettings(
         }
     }
 
-    /** The same nodes, which read their logs only when somebody needs them. */
     public NodeSettings withoutScrub() {
         return new NodeSettings(
                 nodes, voters, disks, loops, segmentBytes, false, freeBytesMin, groupPartitions, cleans);
     }
 
-    /** The same nodes, which keep a reserve of space. */
     public NodeSettings withReserve(long bytes) {
         return new NodeSettings(nodes, voters, disks, loops, segmentBytes, scrub, bytes, groupPartitions, cleans);
     }
 
-    /** The same nodes, which coordinate consumer groups, too. */
     public NodeSettings withGroups(int partitions) {
         return new NodeSettings(nodes, voters, disks, loops, segmentBytes, scrub, freeBytesMin, partitions, cleans);
     }
 
-    /** The same nodes, which compact logs, too. */
     public NodeSettings withCleaning() {
         return new NodeSettings(nodes, voters, disks, loops, segmentBytes, scrub, freeBytesMin, groupPartitions, true);
     }

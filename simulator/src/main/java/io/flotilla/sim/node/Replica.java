@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A replica as checks see it, and what it looked like when they last did. */
+/** Presents a replica to the invariant checks, and detects its changes by comparing with its previous state. */
 final class Replica implements ReplicaView {
     private record Numbers(
             PartitionStatus status, long logEnd, long durableEnd, List<Integer> maximalIsr, List<Long> reported) {}
@@ -40,7 +40,7 @@ final class Replica implements ReplicaView {
         return run == null ? Optional.empty() : run.partition(id);
     }
 
-    /** Tells what has changed since the last look. */
+    /** Reports what has changed since the last call. */
     void look() {
         Partition partition = partition(node).orElse(null);
         if (partition == null) {
@@ -117,7 +117,7 @@ final class Replica implements ReplicaView {
         }
     }
 
-    /** Whether it runs, or has files. */
+    /** Whether it is running or has files. */
     boolean exists() {
         return partition(node).isPresent()
                 || node.drives().stream().anyMatch(drive -> drive.partitions().contains(id));

@@ -9,14 +9,14 @@ import io.flotilla.sim.quorum.MetadataLog;
 import io.flotilla.sim.rpc.Wire;
 import io.flotilla.sim.world.World;
 
-/** What nodes live in: one for all of a cluster. */
+/** The environment that all nodes of a cluster share. */
 public record Surroundings(World world, Network network, Metadata metadata, NodeSettings settings, Watch watch) {
-    /** Hosts and what connects them. */
+    /** The links and connections between hosts. */
     public record Network(Links links, Wire wire) {}
 
-    /** The metadata log that the voters share, and what is committed there. */
+    /** The metadata log that the voters share, and its committed history. */
     public record Metadata(MetadataLog log, CommittedHistory history) {}
 
-    /** Who hears of what happens. */
+    /** The receivers of events, changes and violations. */
     public record Watch(Witness witness, Touches touches, Complaints complaints) {}
 }

@@ -6,13 +6,13 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.PartitionId;
 
 /**
- * What a node's partitions tell operators, passed on to what the server does with it; checks hear first.
+ * Forwards partition events to the server's listener, and first reports truncations of committed records to the checks.
  *
- * @param events the server's
- * @param dropped hears of committed records that are dropped
+ * @param events the server's listener
+ * @param dropped called when committed records are truncated
  */
 record WatchedEvents(PartitionListener events, Dropped dropped) implements PartitionListener {
-    /** A follower drops all records from the offset on, and had taken those below the watermark for committed. */
+    /** A follower truncates its log to {@code from}, below its high watermark. */
     interface Dropped {
         void on(PartitionId partition, long from, long watermark);
     }

@@ -5,7 +5,7 @@ import io.flotilla.broker.partition.replication.ReplicaRequestSender;
 import io.flotilla.model.id.PartitionId;
 import java.util.function.BiConsumer;
 
-/** The way to leaders, with somebody who hears each question first. */
+/** Passes each follower request to an observer before it is sent to the leader. */
 record WatchedLink(ReplicaRequestSender link, BiConsumer<PartitionId, ReplicaRequest> asked)
         implements ReplicaRequestSender {
     @Override

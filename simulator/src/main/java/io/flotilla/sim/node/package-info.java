@@ -1,6 +1,6 @@
 /**
- * A node as the server wires it, of real parts on simulated threads, disks and network: machines, the runs of the
- * process on them, and what checks see of both. Decides nothing.
+ * A node, wired as in the server from the real components on simulated threads, disks and network, and its view for the
+ * invariant checks. Contains no protocol logic.
  */
 @NullMarked
 package io.flotilla.sim.node;

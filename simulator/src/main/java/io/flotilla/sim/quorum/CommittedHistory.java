@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** Every revision of the metadata that was ever committed, and the leaderships that they began. One thread. */
+/** Keeps every committed revision of the metadata, and reports the elections in them. Not thread-safe. */
 public final class CommittedHistory implements DeltaListener {
     private static final IncarnationId NOBODY = new IncarnationId(new UUID(0, 0));
 
@@ -35,12 +35,12 @@ public final class CommittedHistory implements DeltaListener {
         this.trace = trace;
     }
 
-    /** After everything that is committed. */
+    /** The latest committed image. */
     public MetadataImage image() {
         return images.get(images.size() - 1);
     }
 
-    /** After the revision. */
+    /** The image at a revision. */
     public Optional<MetadataImage> at(long revision) {
         return revision >= 0 && revision < images.size() ? Optional.of(images.get((int) revision)) : Optional.empty();
     }

@@ -4,35 +4,34 @@ import io.flotilla.sim.world.World;
 import java.util.Random;
 
 /**
- * How a metadata log misbehaves in one run; a share of 0.01 is one in a hundred. Immutable but for its random.
+ * The fault rates of the simulated metadata log, as fractions of the submitted commands. Immutable.
  *
- * @param refused share of commands that are refused although they reached the leader
- * @param lost share of commands that vanish: their outcome is unknown, and they are never applied
- * @param doubtful share of commands whose outcome is called unknown although they are applied, now or later
- * @param doubled share of commands that are applied twice, the copy at once or up to two seconds later
- * @param sizes of snapshots and lag
+ * @param refused rejected although they reached the leader
+ * @param lost reported with an unknown outcome, and never applied
+ * @param doubtful reported with an unknown outcome, but applied, now or later
+ * @param doubled applied twice, the copy at once or up to two seconds later
  */
 public record LogFaults(double refused, double lost, double doubtful, double doubled, Sizes sizes) {
     /**
-     * Bounds of snapshots and lag.
+     * The limits on snapshots and lag.
      *
-     * @param snapshotEntries a voter takes a snapshot after so many entries
-     * @param keptEntries so many entries before the leader's snapshot are kept for those who lag
-     * @param lagNanosMax how long a voter may take until it applies what is committed
+     * @param snapshotEntries a voter takes a snapshot after this many entries
+     * @param keptEntries entries before the leader's snapshot that are kept for lagging voters
+     * @param lagNanosMax longest delay before a voter applies committed entries
      */
     public record Sizes(int snapshotEntries, int keptEntries, long lagNanosMax) {}
 
-    /** A log that does what it should. */
+    /** No faults. */
     public static LogFaults none() {
         return new LogFaults(0, 0, 0, 0, new Sizes(100, 50, 5 * World.MS));
     }
 
-    /** A log that does what it should, and forgets early what it was told, with voters that apply it late. */
+    /** No faulty commands, but entries are purged early and voters apply them late. */
     public static LogFaults lagging(Random random, long lagNanosMax) {
         return new LogFaults(0, 0, 0, 0, new Sizes(5 + random.nextInt(20), random.nextInt(5), lagNanosMax));
     }
 
-    /** Drawn; each kind of trouble is absent in half of the runs. */
+    /** Random rates; each is zero in half of the draws. */
     public static LogFaults drawn(Random random) {
         return new LogFaults(
                 share(random),
@@ -45,7 +44,7 @@ public record LogFaults(double refused, double lost, double doubtful, double dou
                         random.nextBoolean() ? 5 * World.MS : random.nextInt(400) * World.MS));
     }
 
-    /** Mostly few commands, and sometimes many, so that several in a row meet the same. */
+    /** Usually low, but sometimes high enough that several consecutive commands are affected. */
     private static double share(Random random) {
         return random.nextBoolean() ? 0 : random.nextDouble() * (random.nextInt(4) == 0 ? 0.25 : 0.05);
     }

@@ -17,8 +17,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one true order of commands, and who may add to it. A leader adds while it reaches a majority; one that does not
- * is replaced after a while, may believe in itself for longer, and adds nothing. Owned by its world's thread.
+ * The linearizable command log that replaces Raft, with its leader. A leader commits while it reaches a majority.
+ * Otherwise it commits nothing and is replaced after a timeout, which it may learn of later. Confined to the
+ * simulation's thread.
  */
 public final class MetadataLog {
     static final int NOBODY = -1;
@@ -28,7 +29,7 @@ public final class MetadataLog {
     /** One committed command and the term of its entry. */
     record Entry(long term, byte[] command) {}
 
-    /** A state as of so many entries. */
+    /** A snapshot that covers this many entries. */
     record Snapshot(long entries, byte[] bytes) {}
 
     private record Pending(byte[] command, Submission submission, long readyNanos) {}
@@ -42,9 +43,9 @@ public final class MetadataLog {
 
     private final List<Entry> entries = new ArrayList<>();
     private final TreeMap<Integer, Voter> running = new TreeMap<>();
-    /** What each voter's disk holds besides the log. */
+    /** Each voter's latest snapshot, which survives restarts. */
     private final TreeMap<Integer, Snapshot> snapshots = new TreeMap<>();
-    /** Commands that the leader has taken and not committed. */
+    /** Commands that the leader has accepted but not committed. */
     private final ArrayDeque<Pending> pending = new ArrayDeque<>();
 
     private final Set<Integer> hungDisks = new TreeSet<>();
@@ -56,7 +57,7 @@ public final class MetadataLog {
     private long patienceNanos;
     private long elections;
 
-    /** @param committed hears of everything that is committed, once */
+    /** @param committed receives each committed delta once */
     public MetadataLog(World world, Links links, List<Integer> voters, LogFaults faults, DeltaListener committed) {
         this.world = world;
         this.links = links;
@@ -72,7 +73,7 @@ public final class MetadataLog {
         return faults;
     }
 
-    /** From now on it misbehaves like this. */
+    /** Sets the fault rates from now on. */
     public void behave(LogFaults now) {
         faults = now;
     }
@@ -85,7 +86,7 @@ public final class MetadataLog {
         return voters;
     }
 
-    /** The voter that leads, {@code -1} for none. */
+    /** The leader's node id, or -1. */
     public int leader() {
         return leader;
     }
@@ -94,14 +95,14 @@ public final class MetadataLog {
         return term;
     }
 
-    /** Leaders that were elected. */
+    /** The number of elections. */
     public long elections() {
         return elections;
     }
 
     // ---- voters --------------------------------------------------------------------------------------------------
 
-    /** A voter's process runs; it knows what its last snapshot holds, and hears of the rest. */
+    /** Registers a started voter, which loads its last snapshot and later receives the remaining entries. */
     void started(Voter voter) {
         running.put(voter.node(), voter);
         Snapshot own = snapshots.get(voter.node());
@@ -114,7 +115,7 @@ public final class MetadataLog {
     public void ended(int node) {
         running.remove(node);
         if (node == leader) {
-            leader = NOBODY; // and no longer, should it be back before another is elected
+            leader = NOBODY; // even if it restarts before the next election
         }
     }
 
@@ -166,13 +167,13 @@ public final class MetadataLog {
         return entries.size();
     }
 
-    /** The entry with this number from 0, null when it is no longer kept. */
+    /** The entry at this zero-based index; null if it was purged. */
     @Nullable
     Entry entry(long number) {
         return number < purged ? null : entries.get((int) number);
     }
 
-    /** What somebody gets who needs entries that are not kept. */
+    /** The snapshot for a voter that needs purged entries. */
     Snapshot install() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try {
@@ -185,7 +186,7 @@ public final class MetadataLog {
 
     // ---- commands ------------------------------------------------------------------------------------------------
 
-    /** Takes a command from whoever takes itself for the leader; false when it does not lead. */
+    /** Accepts a command from the current leader; returns false if the sender has been deposed. */
     boolean propose(Voter from, byte[] command, Submission submission) {
         if (from.node() != leader || from.term() != term) {
             return false;
@@ -238,7 +239,10 @@ public final class MetadataLog {
         }
     }
 
-    /** Makes another voter the leader, as a transfer or a flapping network does; answers whether one could be. */
+    /**
+     * Elects another voter, as after a transfer or a network flap, or else the leader again. Returns false if none can
+     * win.
+     */
     public boolean electSomebody() {
         List<Voter> candidates = running.values().stream()
                 .filter(voter -> voter.node() != leader && canCommit(voter.node()))
@@ -297,7 +301,7 @@ public final class MetadataLog {
         patienceNanos = (500 + random.nextInt(700)) * World.MS;
     }
 
-    /** Whether a voter runs and reaches a majority. */
+    /** Whether a voter is running and reaches a majority. */
     private boolean isHealthy(int node) {
         Voter voter = running.get(node);
         if (voter == null || !works(voter)) {

@@ -4,14 +4,14 @@ import io.flotilla.quorum.raft.SubmitOutcome;
 import io.flotilla.sim.world.OsProcess;
 import java.util.concurrent.CompletableFuture;
 
-/** A command that waits for its outcome, at the voter that took it. */
+/** A submitted command that awaits its outcome on the voter that accepted it. */
 final class Submission {
-    /** It has no place in the log, yet or ever. */
+    /** The command is not in the log, and may never be. */
     static final long NOWHERE = -1;
 
     private final OsProcess process;
     private final CompletableFuture<SubmitOutcome> outcome = new CompletableFuture<>();
-    /** Number of the entry that carries it. */
+    /** The index of its log entry. */
     private long index = NOWHERE;
 
     Submission(OsProcess process) {
@@ -36,7 +36,7 @@ final class Submission {
         return outcome.isDone();
     }
 
-    /** Ends it soon, on a thread of the pool; the first end counts. */
+    /** Completes it asynchronously; the first outcome wins. */
     void end(SubmitOutcome how) {
         endAfter(process.delays().threadNanos(), how);
     }

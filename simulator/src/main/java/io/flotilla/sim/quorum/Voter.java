@@ -23,7 +23,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One voter's process: applies what is committed to its own core, in order and late, and takes commands if it leads.
+ * One voter's process: applies committed entries to its own state machine, in order and with a delay, and accepts
+ * commands while it leads.
  */
 public final class Voter implements CommandLog {
     private static final int ENTRIES_AT_ONCE_MAX = 50;
@@ -55,15 +56,15 @@ public final class Voter implements CommandLog {
 
     private long term;
     private int leader = MetadataLog.NOBODY;
-    /** Elected in this term, and not deposed as far as it knows. */
+    /** Elected in this term, and not aware of having been deposed. */
     private boolean elected;
-    /** Entries that must be applied before it may lead. */
+    /** Entries that must be applied before it may act as leader. */
     private long neededToLead;
 
     private boolean ready;
     private boolean applying;
 
-    /** Joins the log; {@code listener} hears when it leads. */
+    /** @param listener notified when this voter gains or loses the leadership */
     public Voter(MetadataLog log, OsProcess process, ReplicatedCore core, LeadershipListener listener) {
         this.log = log;
         this.process = process;
@@ -72,7 +73,7 @@ public final class Voter implements CommandLog {
         this.disk = new DiskStall(process.clock().nanos());
     }
 
-    /** Begins to work, with what its disk holds. */
+    /** Joins the log, starting from its stored snapshot. */
     public void start() {
         log.started(this);
         process.every(TICK_NANOS, this::tick);
@@ -134,7 +135,7 @@ public final class Voter implements CommandLog {
         return applied;
     }
 
-    /** The voter that leads, where this one knows it. */
+    /** The leader, if this voter knows it. */
     public OptionalInt leader() {
         return leader == MetadataLog.NOBODY ? OptionalInt.empty() : OptionalInt.of(leader);
     }
@@ -144,7 +145,7 @@ public final class Voter implements CommandLog {
         return elected && ready;
     }
 
-    /** Whether it knows a leader and has applied what it knows to be committed. */
+    /** Whether it knows a leader and has applied all entries that it knows to be committed. */
     public boolean isReady() {
         boolean hangUndetected = log.isHung(node()) && !disk.isStalled();
         return leader != MetadataLog.NOBODY && (applied >= known || hangUndetected);
@@ -183,7 +184,7 @@ public final class Voter implements CommandLog {
         return submission.outcome();
     }
 
-    /** A copy that comes at once, or when much may have changed. */
+    /** Proposes a duplicate, at once or after a delay in which the metadata may have changed. */
     private void proposeAgain(byte[] command) {
         long wait = log.random().nextBoolean() ? 0 : drawnNanos(COPY_MS_MAX);
         process.at(wait, () -> log.propose(this, command, new Submission(process)));
@@ -228,7 +229,7 @@ public final class Voter implements CommandLog {
         }
     }
 
-    /** The leader of a term says that so many entries are committed. */
+    /** Handles the commit index from the leader of a term. */
     void learn(long entries, int by, long inTerm) {
         if (inTerm < term) {
             return;
@@ -247,7 +248,7 @@ public final class Voter implements CommandLog {
         }
     }
 
-    // ---- the state -----------------------------------------------------------------------------------------------
+    // ---- the state machine ------------------------------------------------------------------------------------------
 
     private void plan() {
         if (!applying) {

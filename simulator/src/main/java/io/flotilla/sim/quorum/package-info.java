@@ -1,7 +1,6 @@
 /**
- * The metadata log as a simulated port: linearizable, with elections, lost and doubtful submits, lag, snapshots and
- * replay. It orders commands and decides nothing: the real controller state does, on every voter. Stands where Raft
- * stands in production.
+ * The simulated replacement for Raft: a linearizable metadata log with elections, lost and ambiguous submissions, lag,
+ * snapshots and replay. It only orders commands; the real controller state applies them on every voter.
  */
 @NullMarked
 package io.flotilla.sim.quorum;

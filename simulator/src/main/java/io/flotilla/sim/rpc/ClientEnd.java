@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** The client's end of one call. */
 final class ClientEnd<Q, A> extends ClientCall<Q, A> {
     private static final int READY_BYTES = 32 << 10;
-    /** gRPC's deadlines lie on the machine's clock: read back, they are rounded up to what their maker meant. */
+    /** gRPC's deadlines use the real clock, so the remaining time is rounded up to recover the caller's timeout. */
     private static final long DEADLINE_STEP_MS = 1_000;
 
     private final WireChannel channel;
@@ -159,7 +159,7 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
         }
     }
 
-    /** The call never got a connection; from inside its beginning. */
+    /** Fails a call without a connection; asynchronous, because the caller is still inside {@link #start}. */
     void failLater(Status status) {
         closeLater(status);
     }
@@ -205,7 +205,7 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
         }
     }
 
-    /** A message came. */
+    /** Receives a response. */
     void arrived(Payload payload) {
         if (!over) {
             inbox.add(payload);
@@ -213,10 +213,10 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
         }
     }
 
-    /** The server's last word came. */
+    /** Receives the server's status and trailers. */
     void ended(Status status, Metadata trailers) {
         if (!over) {
-            // The cause does not travel.
+            // As in gRPC, the cause is not transmitted.
             Status told = Status.fromCode(status.getCode()).withDescription(status.getDescription());
             ending = () -> close(told, trailers);
             deliver();

@@ -12,10 +12,10 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /**
- * A message between its two ends. One that both ends know by the same generated class travels as it is, since it cannot
- * change; any other as the bytes that one end's marshaller made, for the other's to read.
+ * A message in transit. A generated protobuf message is immutable, so it is passed by reference if both ends use the
+ * same class. Any other is serialized by one end's marshaller and parsed by the other's.
  *
- * @param content a message or an array of bytes
+ * @param content a message or a byte array
  */
 record Payload(Object content, int sizeBytes) {
     static <T> Payload of(Marshaller<T> marshaller, T message) {
@@ -54,7 +54,7 @@ record Payload(Object content, int sizeBytes) {
         return marshaller.parse(new Bytes((byte[]) content));
     }
 
-    /** Of a known length, as a transport's are. */
+    /** A stream of known length, as gRPC's transports provide. */
     private static final class Bytes extends ByteArrayInputStream implements KnownLength {
         Bytes(byte[] bytes) {
             super(bytes);

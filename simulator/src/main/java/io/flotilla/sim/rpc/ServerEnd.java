@@ -34,7 +34,7 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
         this.method = method;
     }
 
-    /** Begins the call at whoever serves the method; null when nobody does, which the client is told. */
+    /** Starts the server's handler for the method. Without one, fails the call with UNIMPLEMENTED and returns null. */
     static @Nullable ServerEnd<?, ?> accept(
             @Nullable WireListener server,
             WireConnection connection,
@@ -81,7 +81,7 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public void sendHeaders(Metadata headers) {
-        // Nothing that this product sends before its first answer matters.
+        // The product uses no response headers.
     }
 
     @Override
@@ -137,7 +137,7 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
         return method;
     }
 
-    /** A message came. */
+    /** Receives a request. */
     void arrived(Payload payload) {
         if (!cancelled && !closed) {
             inbox.add(payload);
@@ -145,7 +145,7 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
         }
     }
 
-    /** The client sends no more. */
+    /** The client has half-closed the call. */
     void halfClosed() {
         halfClosed = true;
         deliver();

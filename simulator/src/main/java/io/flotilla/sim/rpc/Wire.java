@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** All listeners and connections of a simulated network. Owned by its world's thread. */
+/** All listeners and connections of a simulated network. Confined to the simulation's thread. */
 public final class Wire {
     private final ApiCalls apiCalls = new ApiCalls();
     private static final String HOST = "node";
@@ -49,17 +49,17 @@ public final class Wire {
                 : -1;
     }
 
-    /** Lets a process serve at an endpoint of its host, until it ends. */
+    /** Serves the services at an endpoint until the process ends. */
     public void listen(Endpoint endpoint, OsProcess process, List<ServerServiceDefinition> services) {
         listeners.put(endpoint, new WireListener(process, services));
     }
 
-    /** A channel of a process; as with gRPC, it connects with its first call. */
+    /** Opens a channel from a process. As in gRPC, it connects on its first call. */
     public ManagedChannel channel(OsProcess from, Endpoint to) {
         return new WireChannel(this, from, to);
     }
 
-    /** A process has ended: its host closes its connections, unless it has no power. */
+    /** Closes the connections of a process that has ended, unless its host is powered off. */
     public void ended(OsProcess process) {
         listeners.values().removeIf(listener -> listener.process() == process);
         for (WireConnection connection : matching(open -> open.isOf(process))) {
@@ -72,12 +72,12 @@ public final class Wire {
         matching(open -> open.client() == client).forEach(connection -> connection.toServer(() -> {}));
     }
 
-    /** A host has power again: it knows nothing of connections from before, and says so. */
+    /** Resets the connections that a host had before its power loss. */
     public void rebooted(int host) {
         matching(open -> open.isDeadAt(host)).forEach(connection -> connection.reset("connection reset by peer"));
     }
 
-    /** Breaks all connections between two hosts, as a middlebox does that lost its memory. */
+    /** Resets all connections between two hosts, as a middlebox does after losing its state. */
     public void reset(int one, int other) {
         matching(open -> open.joins(one, other)).forEach(connection -> connection.reset("connection reset"));
     }
@@ -103,7 +103,7 @@ public final class Wire {
         return found;
     }
 
-    /** Whoever would take a connection there now; null when nobody listens. */
+    /** The live listener at the endpoint, or null. */
     @Nullable
     WireListener listener(Endpoint endpoint) {
         WireListener listener = listeners.get(endpoint);

@@ -18,10 +18,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A channel of one process to one endpoint: at most one connection, made when a call needs one. */
+/** A channel from one process to one endpoint. It has at most one connection, opened on demand. */
 final class WireChannel extends ManagedChannel {
     private static final long[] SYN_AGAIN_NANOS = {World.SECOND, 2 * World.SECOND, 4 * World.SECOND, 8 * World.SECOND};
-    /** After a failed attempt to connect, calls fail at once for so long. */
+    /** After a failed connection attempt, calls fail immediately for this long. */
     private static final long BACKOFF_NANOS = World.SECOND;
 
     private final Wire wire;
@@ -62,7 +62,7 @@ final class WireChannel extends ManagedChannel {
         return new ClientEnd<>(this, method, options);
     }
 
-    /** A call begins: it gets the connection now, later, or an end. */
+    /** Gives a new call the connection, queues it until there is one, or fails it. */
     void begin(ClientEnd<?, ?> call) {
         calls.add(call);
         WireConnection open = connection;
@@ -72,7 +72,7 @@ final class WireChannel extends ManagedChannel {
         } else if (open != null && !open.isBroken() && open.server().isAlive()) {
             call.connected(open);
         } else if (open != null && !open.isBroken() && wire.links().isDark(host)) {
-            call.connected(open); // nobody has noticed yet that the other end is gone
+            call.connected(open); // the client has not detected yet that the server is gone
         } else if (failure != null && wire.world().nowNanos() < failedUntilNanos) {
             call.failLater(failure);
         } else {

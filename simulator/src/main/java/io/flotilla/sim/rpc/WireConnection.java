@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * One TCP connection: both directions keep their order; while a way is cut, packets wait and are sent again; after long
- * enough the keepalive of the client gives it up.
+ * One TCP connection, ordered in each direction. While a link is cut, packets are retransmitted until the keepalive
+ * timeout resets the connection.
  */
 final class WireConnection {
     private static final long RETRY_NANOS = 60 * World.MS;
@@ -135,7 +135,7 @@ final class WireConnection {
         return (client.node() == host && !client.isAlive()) || (server.node() == host && !server.isAlive());
     }
 
-    /** What a process does after its machine has crashed under it gets nowhere. */
+    /** Drops anything that a process sends after its machine has crashed. */
     void toServer(Runnable arrival) {
         if (client.isAlive()) {
             toServer.send(arrival);
@@ -164,13 +164,13 @@ final class WireConnection {
         serverEnds.remove(end);
     }
 
-    /** The client closes it in good order: its calls have ended. */
+    /** Closes the connection gracefully, after the client's calls have ended. */
     void closeByClient() {
         toServer(this::breakServer);
         wire.closed(this);
     }
 
-    /** One end's process is gone: what it had sent still arrives, and then the end of the stream. */
+    /** One end's process has ended: the data that it had sent still arrives, and then the connection closes. */
     void ended(OsProcess process) {
         if (broken || wire.links().isDark(process.node())) {
             return;
@@ -188,7 +188,7 @@ final class WireConnection {
         }
     }
 
-    /** Breaks it for both ends, each as soon as it can hear of it. */
+    /** Resets the connection; each end learns of it after a network delay. */
     void reset(String why) {
         if (!broken) {
             gone();

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What a process serves at one endpoint. */
+/** The gRPC methods that a process serves at one endpoint. */
 final class WireListener {
     private final OsProcess process;
     private final Map<String, ServerMethodDefinition<?, ?>> methods = new TreeMap<>();

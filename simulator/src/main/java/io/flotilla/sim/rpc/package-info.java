@@ -1,6 +1,6 @@
 /**
- * gRPC over the simulated network: channels and calls as grpc-java's own classes want them, so that services and stubs
- * run as they are. The one place of the simulator that faces gRPC.
+ * gRPC over the simulated network: implementations of grpc-java's channels and calls, so that the real services and
+ * stubs run unchanged.
  */
 @NullMarked
 package io.flotilla.sim.rpc;

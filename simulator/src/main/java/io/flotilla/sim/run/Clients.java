@@ -14,7 +14,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Who uses the cluster of a run: some that write, and one that reads; in the end new ones, too. */
+/** The clients of a run: producers, a consumer, and optionally groups and gateway clients. More join at the end. */
 final class Clients {
     private static final int WRITERS_MAX = 3;
     private static final int HOST = 100;
@@ -26,7 +26,7 @@ final class Clients {
     private final Optional<GatewayClients> gateway;
     private int hosts;
 
-    /** @param groups those of the run, if it has any */
+    /** @param groups empty in a run without consumer groups */
     Clients(Load load, Random random, Optional<Groups> groups, Optional<GatewayClients> gateway) {
         this.gateway = gateway;
         this.groups = groups;
@@ -46,7 +46,7 @@ final class Clients {
         readers.add(new Reader(what, nextHost()));
     }
 
-    /** Machines that clients run on. */
+    /** The client hosts. */
     int[] machines() {
         return Stream.of(
                         IntStream.range(HOST, HOST + hosts),
@@ -64,19 +64,19 @@ final class Clients {
         return gateway;
     }
 
-    /** Of the partitions as clients name them. */
+    /** The partitions that the clients use. */
     List<PartitionName> names() {
         return load.names();
     }
 
-    /** Each client, and one that begins now, writes a last record to each of the partitions. */
+    /** Makes each producer, and one new one, write a final record to each of the partitions. */
     void lastWords(List<PartitionName> names) {
         writers.add(new Writer(load, nextHost()));
         writers.forEach(writer -> writer.lastWords(names));
         gateway.ifPresent(stubs -> stubs.finish(names));
     }
 
-    /** What of the last words is not acknowledged. */
+    /** Describes a final record that is not acknowledged, if any. */
     Optional<String> unheard() {
         return writers.stream()
                 .map(Writer::unheard)
@@ -85,7 +85,7 @@ final class Clients {
                 .or(() -> gateway.flatMap(GatewayClients::unpublished));
     }
 
-    /** A client that begins now reads the partitions from their beginning. */
+    /** Starts a new consumer that reads the partitions from their beginning. */
     FinalReading finalReading(List<PartitionName> names, List<PartitionId> ids) {
         FinalReading reading =
                 new FinalReading(load.judge().witness(), load.judge().ghosts(), ids);
@@ -98,7 +98,7 @@ final class Clients {
         return unanswered == 0 ? Optional.empty() : Optional.of(unanswered + " records have no response");
     }
 
-    /** Answers that did not match their checksums. */
+    /** The number of responses that failed their checksum. */
     long damaged() {
         return readers.stream().mapToLong(Reader::damaged).sum();
     }
@@ -107,7 +107,7 @@ final class Clients {
         return readers.stream().mapToLong(Reader::kafkaBatches).sum();
     }
 
-    /** Records that were given up. */
+    /** The number of records that failed. */
     long failed() {
         return writers.stream().mapToLong(Writer::failed).sum();
     }

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** All nodes of a run, what connects them, and the view of them that predicates get. One thread. */
+/** The nodes and network of a run, and their view for the invariant checks. Not thread-safe. */
 final class Cluster implements ClusterView, ControllerView {
     private final World world;
     private final Surroundings around;
@@ -53,7 +53,7 @@ final class Cluster implements ClusterView, ControllerView {
         settings.nodes().forEach(id -> nodes.add(new Node(around, id)));
     }
 
-    /** What the account of losses is kept by. */
+    /** Gives the loss budget access to the cluster's state. */
     private final class Sight implements Losses.Sight {
         private final CommittedHistory history;
 
@@ -82,7 +82,7 @@ final class Cluster implements ClusterView, ControllerView {
             if (replica == null) {
                 return false;
             }
-            // What it believes to hold may be committed next.
+            // Everything up to its log end may be committed next.
             long believed = replica.log().map(PartitionLog::logEnd).orElse(Long.MAX_VALUE);
             return replica.stored().end()
                     >= Math.max(believed, ghosts.of(partition).trueHighWatermark());

@@ -23,9 +23,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * What must come true once everything, or enough, is healed: soon all is in service, and stays so while clients write;
- * in some runs a follower is kept from its leader then, and leaves the ISR; every partition takes new records, from
- * clients that were there and from new ones; everything is answered, equal and committed; and a new reader gets all.
+ * Checks that the cluster recovers after the faults are healed. All brokers and replicas must return to service and
+ * stay stable under load. In some runs an isolated follower must then leave the ISR. Every partition must accept
+ * records from old and new producers, the logs must converge, and a new consumer must read everything.
  */
 final class Convergence {
     private static final long SERVICE_NANOS_MAX = 60 * World.SECOND;
@@ -44,9 +44,9 @@ final class Convergence {
     private final long healedNanos;
 
     /**
-     * Begins now.
+     * Starts the timeouts now.
      *
-     * @param passUntil lets time pass
+     * @param passUntil runs the simulation up to the given time
      * @param core the nodes that were healed
      */
     Convergence(Cluster cluster, Clients clients, LongConsumer passUntil, List<Integer> core) {
@@ -58,12 +58,12 @@ final class Convergence {
         this.healedNanos = cluster.nowNanos();
     }
 
-    /** Lets everything come into service, whatever clients are told meanwhile, or fails. */
+    /** Waits until all brokers and replicas are in service, ignoring client errors meanwhile; throws on timeout. */
     void awaitService() {
         await("Liveness", SERVICE_NANOS_MAX, this::unserved);
     }
 
-    /** Lets it come true, or fails. */
+    /** Waits until the cluster is stable and all records are acknowledged and replicated; throws on timeout. */
     void await() {
         awaitCalm();
         if (cluster.around().world().random("stragglers").nextInt(3) == 0) {
@@ -80,7 +80,7 @@ final class Convergence {
         await("Liveness", SERVICE_NANOS_MAX, this::unserved);
     }
 
-    /** What must hold at last: after the predicates have looked at everything. */
+    /** Runs the final reads, after the invariants have checked the healed cluster. */
     void read() {
         liveness.healed(cluster);
         boolean scrub = cluster.around().settings().scrub();
@@ -131,9 +131,9 @@ final class Convergence {
         }
     }
 
-    // ---- calm ----------------------------------------------------------------------------------------------------
+    // ---- stability --------------------------------------------------------------------------------------------------
 
-    /** Everything works, and for a while nothing changes under load. */
+    /** Waits until everything is in service, and no leader, ISR or broker epoch has changed for a while under load. */
     private void awaitCalm() {
         Map<String, Object> seen = new TreeMap<>();
         long sinceNanos = healedNanos;
@@ -163,7 +163,7 @@ final class Convergence {
                 .or(() -> liveness.brokersAndReplicas(cluster));
     }
 
-    /** Who leads and who is in sync, and the registrations. */
+    /** The current leaders, ISRs and broker epochs. */
     private Map<String, Object> roles() {
         Map<String, Object> roles = new TreeMap<>();
         for (PartitionId partition : liveness.expected(cluster)) {

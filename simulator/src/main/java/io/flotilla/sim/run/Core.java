@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** The nodes that are healed in the end: all, or all but one, where nothing depends on that one. */
+/** Chooses the nodes to heal at the end of a run: all, or all but one on which no partition depends. */
 final class Core {
     private static final int ALL_BUT_ONE_IN = 3;
 
@@ -18,10 +18,10 @@ final class Core {
     private final boolean recreating;
 
     /**
-     * A topic that is not there must be made first, which takes all nodes.
+     * Creating a topic may need every node, so all are healed while one is missing.
      *
-     * @param topics that there should be
-     * @param recreating whether one is about to go and to be made anew
+     * @param topics the number of topics that should exist
+     * @param recreating whether a topic is being recreated
      */
     Core(Cluster cluster, int topics, boolean recreating) {
         this.cluster = cluster;
@@ -40,8 +40,8 @@ final class Core {
     }
 
     /**
-     * Whether somebody else may lead the partition, and all such hold what was committed: one that is damaged is
-     * counted on until it says so, and whoever leaves the ISR before that is not counted on any more.
+     * Whether the partition has other electable replicas, all of them intact. A corrupt replica stays electable until
+     * it detects the corruption, and a replica that left the ISR before that is no longer electable.
      */
     private boolean goesWithout(int node, PartitionId partition) {
         PartitionState state = cluster.controller().partition(partition).orElseThrow();

@@ -12,13 +12,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Counts what happens in a run. */
+/** Counts the events of a run for its report. */
 final class Counts implements Witness {
     private final LossBudget losses;
     private final Map<String, Long> counts = new TreeMap<>();
     private final Map<PartitionId, Integer> leaders = new TreeMap<>();
 
-    /** @param losses what is promised at the moment */
+    /** @param losses which durability guarantees currently hold */
     Counts(LossBudget losses) {
         this.losses = losses;
     }

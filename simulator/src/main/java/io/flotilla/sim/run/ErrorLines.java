@@ -11,17 +11,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * What parts of the product log as an error: each simulation runs in one thread, and hears its own. An exception that
- * is caught and logged would be swallowed otherwise.
+ * Captures the errors that the product logs, so that a caught and logged exception still fails a seed. Each simulation
+ * runs on one thread and receives only its own.
  */
 final class ErrorLines extends AppenderBase<ILoggingEvent> {
     private static final String OURS = "io.flotilla";
     private static final ThreadLocal<Queue<Line>> HEARD = new ThreadLocal<>();
 
     /**
-     * One of them.
+     * One logged error.
      *
-     * @param part class that said it, without its package
+     * @param part the simple name of the logger
      */
     record Line(String part, String text) {}
 
@@ -32,7 +32,7 @@ final class ErrorLines extends AppenderBase<ILoggingEvent> {
             lines.start();
             if (logger.getEffectiveLevel().isGreaterOrEqual(Level.ERROR)) {
                 logger.setLevel(Level.ERROR);
-                logger.setAdditive(false); // nobody asked to read them
+                logger.setAdditive(false); // logging was off, so keep them off the console
             }
             logger.addAppender(lines);
         }
@@ -40,7 +40,7 @@ final class ErrorLines extends AppenderBase<ILoggingEvent> {
 
     private ErrorLines() {}
 
-    /** Collects what is logged in this thread from now on. */
+    /** Collects the errors that this thread logs from now on. */
     static Queue<Line> hear() {
         Queue<Line> lines = new ArrayDeque<>();
         HEARD.set(lines);

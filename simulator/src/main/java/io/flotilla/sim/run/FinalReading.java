@@ -13,18 +13,18 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /**
- * What a reader is served who begins at the beginning when all is over: everything, in order, without a gap, but for
- * what somebody wanted deleted, and what compaction may take.
+ * Checks the final read from the start of each log: a new consumer receives every record in order, except those that
+ * were deleted or compacted.
  */
 final class FinalReading implements Witness {
     private final Witness witness;
     private final TreeMap<PartitionId, TreeMap<Long, Long>> values = new TreeMap<>();
-    /** Offset that must come next. */
+    /** The next expected offset. */
     private final TreeMap<PartitionId, Long> next = new TreeMap<>();
 
     private final Ghosts ghosts;
 
-    /** @param witness hears all of it, too */
+    /** @param witness also receives every event */
     FinalReading(Witness witness, Ghosts ghosts, List<PartitionId> partitions) {
         this.witness = witness;
         this.ghosts = ghosts;
@@ -37,7 +37,7 @@ final class FinalReading implements Witness {
         Long due = next.get(partition);
         if (due != null) {
             PartitionGhost ghost = ghosts.of(partition);
-            boolean again = offset <= ghost.logStart(); // after an error it begins anew
+            boolean again = offset <= ghost.logStart(); // after an error, the consumer restarts from the log start
             long from = offset < due ? ghost.logStart() : Math.max(due, ghost.logStart());
             if (offset != due && !again && !LongStream.range(from, offset).allMatch(ghost::isSuperseded)) {
                 throw new Violation(
@@ -60,7 +60,7 @@ final class FinalReading implements Witness {
         witness.endTold(partition, server, end, ackedEnd);
     }
 
-    /** What of the partition is not read yet, which ends there. */
+    /** Describes how far the consumer is from {@code end}; empty once it has reached it. */
     Optional<String> missing(PartitionId partition, long end) {
         long read = next.getOrDefault(partition, 0L);
         return read >= end
@@ -69,9 +69,9 @@ final class FinalReading implements Witness {
     }
 
     /**
-     * Fails unless it saw what was acknowledged.
+     * Throws unless the consumer received every acknowledged record.
      *
-     * @param sinceNanos when it must have been acknowledged for that
+     * @param sinceNanos records acknowledged earlier are exempt
      */
     void judge(PartitionId partition, PartitionGhost ghost, long sinceNanos) {
         Map<Long, Long> all = values.getOrDefault(partition, new TreeMap<>());

@@ -6,18 +6,17 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What became of one seed.
+ * The result of one seed.
  *
- * @param extent how much ran
- * @param counts of what happened, by name
- * @param faults that struck, by kind
- * @param failure what was wrong; empty when nothing was
+ * @param counts event counts by name
+ * @param faults injected faults by kind
+ * @param failure empty if the seed passed
  */
 public record Outcome(
         long seed, Extent extent, Map<String, Long> counts, Map<String, Integer> faults, Optional<Failure> failure) {
     /** Name of the count of acknowledged records. */
     public static final String ACKED = "records acknowledged";
-    /** Name of the count of leaderships that another broker had had before. */
+    /** Name of the count of elections that moved a leadership to another broker. */
     public static final String LEADER_CHANGES = "leader changes, to another broker";
 
     static final String JUDGED = "records acknowledged for good";
@@ -37,16 +36,15 @@ public record Outcome(
         faults = new TreeMap<>(faults);
     }
 
-    /** How much ran: events, simulated time, and the hash of all that happened. */
+    /** The size of a run: its events, its simulated time and the hash of its trace. */
     public record Extent(long events, long simulatedNanos, long traceHash) {}
 
     /**
-     * What was wrong.
+     * Why a seed failed.
      *
-     * @param predicate that did not hold, or the kind of exception that a part let through
-     * @param seen what it saw
+     * @param predicate the violated invariant, or the type of an uncaught exception
+     * @param seen the message
      * @param atNanos simulated time
-     * @param cause where it was seen
      */
     public record Failure(String predicate, String seen, long atNanos, Throwable cause) {
         static Failure of(Throwable cause, long atNanos) {
@@ -57,7 +55,7 @@ public record Outcome(
         }
     }
 
-    /** Whether so much happened while faults struck that the seed says something. */
+    /** Whether enough happened during the faults for a pass to be meaningful. */
     public boolean isTelling() {
         return extent.events() >= EVENTS_MIN
                 && counts.getOrDefault(CHANGES_UNDER_FAULTS, 0L) >= CHANGES_MIN

@@ -36,20 +36,23 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** One seed: draws a cluster, its load and its faults; checks while it runs; heals, and expects it to converge. */
+/**
+ * Runs one seed: draws a cluster, load and faults, checks the invariants throughout, then heals the faults and expects
+ * the cluster to converge.
+ */
 public final class Simulation {
-    /** How long faults strike. */
+    /** How long faults are injected. */
     public static final long FAULTS_NANOS = 120 * World.SECOND;
 
     private static final long CALM_NANOS = 6 * World.SECOND;
     private static final int WHOLE_LOG_EVENTS = 100;
-    /** One in so many runs without groups has a compacted topic. */
+    /** One in this many runs without groups has a compacted topic. */
     private static final int COMPACTED_ONE_IN = 3;
 
-    /** More than a full disk is left with, so that those who keep a reserve stop before it is used up. */
+    /** More than the disk-full fault leaves free, so that a node with a reserve rejects writes before it runs out. */
     private static final long RESERVE_BYTES = 4_000;
 
-    /** Whose errors are about disks. */
+    /** The loggers that report disk failures. */
     private static final List<String> DISK_PARTS = List.of(
             ReplicaManager.class.getSimpleName(),
             LogManager.class.getSimpleName(),
@@ -57,10 +60,13 @@ public final class Simulation {
             "LogBatches",
             "OfflineReplicas",
             "LogDirectories");
-    /** A run that is over says so as an error: another run of the broker has registered, or its disks are refused. */
+    /** Loggers whose errors are expected: a broker logs one when it is superseded or its disks are rejected. */
     private static final List<String> EXPECTED_PARTS = List.of("BrokerLifecycle");
 
-    /** Said of elections that may lose records, and of what they lost: that this is allowed is checked elsewhere. */
+    /**
+     * Errors about elections that may lose records, and the resulting truncations. The invariants check that these are
+     * allowed.
+     */
     private static final Pattern LOSS = Pattern.compile("possible data loss:|partition .* was truncated to offset");
 
     private final long seed;
@@ -68,7 +74,7 @@ public final class Simulation {
     private final Cluster cluster;
     private final List<Predicate> predicates;
     private final Clients clients;
-    /** Of the groups, in runs that have some. */
+    /** Empty in a run without groups. */
     private final Optional<GroupJudge> judge;
 
     private final Optional<StaleCoordinator> staleCoordinator;
@@ -78,12 +84,12 @@ public final class Simulation {
     private final Site site;
     private final Swarm swarm;
     private final Counts counts;
-    /** Events that changed something that predicates look at. */
+    /** The number of events that changed state that the invariants check. */
     private long changes;
 
     private Queue<ErrorLines.Line> errors = new ArrayDeque<>();
 
-    /** @param lines takes a readable trace; null when nobody reads */
+    /** @param lines receives a readable trace; null for none */
     public Simulation(long seed, @Nullable Consumer<String> lines) {
         this.seed = seed;
         this.world = new World(seed, new Trace(lines));
@@ -138,7 +144,9 @@ public final class Simulation {
         this.swarm = new Swarm(site);
     }
 
-    /** Predicates hear before the ghosts note, so that they can tell what is new; counts and budget in between. */
+    /**
+     * Invariants are notified before the history is updated, so that they can compare an event with the earlier state.
+     */
     private void listen() {
         for (Predicate predicate : predicates) {
             if (predicate instanceof Witness witness) {
@@ -151,7 +159,7 @@ public final class Simulation {
         cluster.witnesses().add(cluster.ghosts());
     }
 
-    /** Draws a seed's run and runs it; that it could not even be drawn is a failure as any other. */
+    /** Builds and runs a seed. An exception during setup is also reported as a failure. */
     public static Outcome outcome(long seed, @Nullable Consumer<String> lines) {
         try {
             return new Simulation(seed, lines).run();
@@ -161,7 +169,7 @@ public final class Simulation {
         }
     }
 
-    /** Runs it; a failure is part of the outcome, whoever caused it. */
+    /** Runs the seed. Any violation or exception becomes the outcome's failure. */
     public Outcome run() {
         Optional<Outcome.Failure> failure = Optional.empty();
         errors = ErrorLines.hear();
@@ -219,8 +227,8 @@ public final class Simulation {
     }
 
     /**
-     * What counts is what happened while faults struck, not before and not in the calm afterwards; of what was
-     * acknowledged, what was promised to stay.
+     * Records the activity during the fault phase only. Acknowledged records count only if their durability was
+     * guaranteed.
      */
     private void noteSince(Mark calm) {
         Mark now = mark();
@@ -233,11 +241,11 @@ public final class Simulation {
     }
 
     /**
-     * In every second run everything is mended once in between, and has to work: what is stuck then must not wait for
-     * the next fault to set it going.
+     * In half of the runs, heals all faults once midway and requires recovery, so that a later fault cannot hide a
+     * stuck cluster by unblocking it.
      *
-     * @param endNanos when faults are to end
-     * @return when they are to end now, so that they have the time that they would have had
+     * @param endNanos when the faults were to end
+     * @return the new end, postponed by the length of the pause
      */
     private long lull(long endNanos) {
         Random random = world.random("lulls");
@@ -255,7 +263,7 @@ public final class Simulation {
         return endNanos + world.nowNanos() - begunNanos;
     }
 
-    /** Mends everything but, in some runs, one node that may be missed; answers who must work again. */
+    /** Heals everything except, in some runs, one dispensable node. Returns the healed nodes. */
     private List<Integer> heal() {
         wholeLogs();
         swarm.end();
@@ -322,7 +330,7 @@ public final class Simulation {
         }
     }
 
-    /** That a disk fails is an error to an operator, too; anything else nobody broke. */
+    /** Fails the seed on a logged error, unless an injected fault explains it. */
     private void hear(ErrorLines.Line line) {
         counts.add("errors logged by " + line.part());
         world.trace().say("error", "%s: %s", line.part(), line.text());

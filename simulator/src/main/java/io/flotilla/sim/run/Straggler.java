@@ -13,11 +13,11 @@ import java.util.Random;
 import java.util.function.LongConsumer;
 
 /**
- * A follower that is in service and does not reach its leader, in a cluster where all else works: it must leave the ISR
- * in about {@code replica.lag.time.max.ms}, or acks=all waits for it as long as it likes (R17).
+ * Isolates an in-sync follower from its leader in an otherwise healthy cluster. It must leave the ISR within about
+ * {@code replica.lag.time.max.ms}, or acks=all would wait for it indefinitely (R17).
  */
 final class Straggler {
-    /** 3 s, and what looking, proposing and a slow moment of the leader's take. */
+    /** The lag limit of 3 s, plus time to detect the lag and commit the proposal on a briefly slow leader. */
     private static final long LEAVES_NANOS_MAX = 8 * World.SECOND;
 
     private static final long QUIET_NANOS_MAX = 20 * World.SECOND;
@@ -34,7 +34,7 @@ final class Straggler {
         this.follower = follower;
     }
 
-    /** One of those who follow; neither he nor his leader is the active controller, whom both must reach. */
+    /** Picks a random follower. Neither it nor its leader is the active controller, which both must reach. */
     static Optional<Straggler> drawn(Cluster cluster, Random random) {
         int controller = cluster.leader().orElse(-1);
         List<Straggler> all = new ArrayList<>();
@@ -52,7 +52,7 @@ final class Straggler {
         return all.isEmpty() ? Optional.empty() : Optional.of(all.get(random.nextInt(all.size())));
     }
 
-    /** Keeps him from his leader until he has left, or fails; after that they reach each other again. */
+    /** Cuts the link until the follower has left the ISR, then restores it; throws on timeout. */
     void mustLeave(LongConsumer passUntil) {
         Links links = cluster.around().network().links();
         links.cut(leader, follower);
@@ -62,9 +62,9 @@ final class Straggler {
         long sinceNanos = begunNanos;
         while (remains()) {
             if (!lags()) {
-                sinceNanos = cluster.nowNanos(); // nobody has written yet
+                sinceNanos = cluster.nowNanos(); // no record has been written yet
                 if (sinceNanos - begunNanos >= QUIET_NANOS_MAX) {
-                    break; // nor will anybody: he misses nothing
+                    break; // the partition is idle, so the follower does not lag
                 }
             }
             if (cluster.nowNanos() - sinceNanos >= LEAVES_NANOS_MAX) {

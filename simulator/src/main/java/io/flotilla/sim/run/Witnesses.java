@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Tells each witness in turn. */
+/** Forwards each event to all observers, in order. */
 final class Witnesses implements Witness {
     private final List<Witness> all = new ArrayList<>();
 

@@ -1,4 +1,4 @@
-/** One seed from its beginning to its verdict: a cluster under faults, then healed and expected to converge. */
+/** Runs one seed from start to result: a cluster under faults, then healed and expected to converge. */
 @NullMarked
 package io.flotilla.sim.run;
 

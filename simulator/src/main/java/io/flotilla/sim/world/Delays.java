@@ -3,8 +3,8 @@ package io.flotilla.sim.world;
 import java.util.Random;
 
 /**
- * How long things take on one machine: threads until they run, disks until they have synced. Mostly short, sometimes
- * long; a machine can be made slow for a while. Owned by its world's thread.
+ * One machine's random latencies for thread scheduling, fsync and startup: usually short, sometimes long. Confined to
+ * the simulation's thread.
  */
 public final class Delays {
     private static final long MICRO = 1_000L;
@@ -16,13 +16,13 @@ public final class Delays {
     private int slowness = 1;
     private long slowSyncNanos;
 
-    /** @param random of this machine alone */
+    /** @param random used only by this machine */
     public Delays(Random random) {
         this.random = random;
         this.syncMicrosMax = 500L + random.nextInt(6_000);
     }
 
-    /** Everything takes so many times as long from now on; 1 for normal. */
+    /** Multiplies thread and fsync latencies from now on; 1 for normal. */
     public void slowBy(int factor) {
         slowness = factor;
     }
@@ -32,14 +32,14 @@ public final class Delays {
         slowSyncNanos = nanos;
     }
 
-    /** Until a thread that was given work runs. */
+    /** The delay before a woken thread runs. */
     public long threadNanos() {
         boolean late = random.nextInt(LATE_ONE_IN) == 0;
         long micros = late ? random.nextInt(LATE_MICROS_MAX) : 1 + random.nextInt(40);
         return micros * MICRO * slowness;
     }
 
-    /** Until a sync is through. */
+    /** The duration of an fsync. */
     public long syncNanos() {
         if (slowSyncNanos > 0) {
             return random.nextLong(slowSyncNanos, 3 * slowSyncNanos);
@@ -49,7 +49,7 @@ public final class Delays {
         return micros * MICRO * slowness;
     }
 
-    /** Until a process that is started serves. */
+    /** The startup time of a process. */
     public long startNanos() {
         return (100 + random.nextInt(1_500)) * World.MS;
     }

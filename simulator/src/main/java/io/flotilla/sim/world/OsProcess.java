@@ -7,11 +7,11 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * One run of a process: what it plans happens only while it lives, and not while it is frozen. Owned by its world's
- * thread; whoever started it ends it.
+ * A simulated process. Its tasks run only while it is alive, and are deferred while it is paused. Confined to the
+ * simulation's thread; ended by its creator.
  */
 public final class OsProcess {
-    /** Where the wall clocks begin, milliseconds since the Unix epoch. */
+    /** The wall clock at the start of a run, in milliseconds since the Unix epoch. */
     private static final long WALL_MS = 1_700_000_000_000L;
 
     private final World world;
@@ -22,14 +22,12 @@ public final class OsProcess {
     private Predicate<RuntimeException> lastResort = failure -> false;
     private boolean alive = true;
     private long frozenUntilNanos;
-    /** What would have happened while it was frozen, in order. */
+    /** The tasks that became due while it was paused, in order. */
     private final ArrayDeque<Runnable> missed = new ArrayDeque<>();
 
     /**
-     * Starts one.
-     *
-     * @param node where it runs
-     * @param skewMs of the machine's wall clock at the moment
+     * @param node its host
+     * @param skewMs the current skew of the host's wall clock
      */
     public OsProcess(World world, int node, Delays delays, LongSupplier skewMs) {
         this.world = world;
@@ -72,27 +70,27 @@ public final class OsProcess {
         return alive && world.nowNanos() < frozenUntilNanos;
     }
 
-    /** Does this after each of its events from now on. */
+    /** Sets an action to run after each of its tasks. */
     public void afterwards(Runnable action) {
         afterwards = action;
     }
 
-    /** Asks this what to do about an exception that a task lets through; false lets it through to the world. */
+    /** Sets the handler of uncaught exceptions. If it returns false, the exception fails the seed. */
     public void lastResort(Predicate<RuntimeException> judge) {
         lastResort = judge;
     }
 
-    /** Ends it: nothing that it planned happens any more. */
+    /** Ends the process; its scheduled tasks never run. */
     public void end() {
         alive = false;
     }
 
-    /** Stops it for so long; what would have happened meanwhile happens then, in order. */
+    /** Pauses the process; tasks that become due meanwhile run afterwards, in order. */
     public void freeze(long nanos) {
         frozenUntilNanos = Math.max(frozenUntilNanos, world.nowNanos() + nanos);
     }
 
-    /** Lets it go on now. */
+    /** Resumes the process now. */
     public void thaw() {
         if (isFrozen()) {
             frozenUntilNanos = world.nowNanos();
@@ -100,12 +98,12 @@ public final class OsProcess {
         }
     }
 
-    /** Plans something. */
+    /** Schedules a task. */
     public void at(long delayNanos, Runnable task) {
         world.at(delayNanos, () -> happen(task));
     }
 
-    /** Plans something again and again, the first time after one pause. */
+    /** Runs a task periodically, starting after one interval. */
     public void every(long pauseNanos, Runnable task) {
         at(pauseNanos, () -> {
             task.run();
@@ -113,7 +111,7 @@ public final class OsProcess {
         });
     }
 
-    /** Something happens to it now; if it is frozen, when it goes on. */
+    /** Runs a task now, or when the process resumes if it is paused. */
     public void happen(Runnable task) {
         if (!alive) {
             return;

@@ -4,7 +4,7 @@ import io.flotilla.broker.metadata.ControlLoop;
 import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 
-/** One thread of a simulated process, with timers: runs its tasks one after another, some time after they came. */
+/** One thread of a simulated process, with timers. It runs its tasks in order, after a scheduling delay. */
 public final class TaskThread implements ControlLoop {
     private static final int TASKS_AT_ONCE_MAX = 1_024;
 
@@ -13,12 +13,12 @@ public final class TaskThread implements ControlLoop {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private boolean planned;
 
-    /** A thread that needs a moment to begin. */
+    /** A thread with the machine's usual scheduling delay. */
     public TaskThread(OsProcess process) {
         this(process, process.delays()::threadNanos);
     }
 
-    /** @param delayNanos until it begins with what it was given while it had nothing to do */
+    /** @param delayNanos the delay before an idle thread starts a new task */
     public TaskThread(OsProcess process, LongSupplier delayNanos) {
         this.process = process;
         this.delayNanos = delayNanos;
@@ -54,7 +54,7 @@ public final class TaskThread implements ControlLoop {
         return alarm::cancel;
     }
 
-    /** Runs a task again and again, the first time after one pause. */
+    /** Runs a task periodically, starting after one interval. */
     public void every(long pauseNanos, Runnable task) {
         process.every(pauseNanos, task);
     }

@@ -5,8 +5,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happened: always as a hash, by which two runs are compared, and where somebody wants to read it, as lines. Owned
- * by its world's thread.
+ * The trace of a run: always a hash, by which two runs are compared, and optionally readable lines. Confined to the
+ * simulation's thread.
  */
 public final class Trace {
     private static final long MULTIPLIER = 0x100000001B3L;
@@ -15,7 +15,7 @@ public final class Trace {
     private long hash = 0xCBF29CE484222325L;
     private long nowNanos;
 
-    /** @param lines takes readable lines; null when nobody reads */
+    /** @param lines receives readable lines; null for none */
     public Trace(@Nullable Consumer<String> lines) {
         this.lines = lines;
     }
@@ -25,7 +25,7 @@ public final class Trace {
         return hash;
     }
 
-    /** Whether {@link #say} is read by anybody. */
+    /** Whether readable lines are enabled. */
     public boolean isRead() {
         return lines != null;
     }
@@ -36,13 +36,13 @@ public final class Trace {
         mix(order);
     }
 
-    /** Takes a number into the hash. */
+    /** Mixes a number into the hash. */
     public void mix(long value) {
         hash = (hash ^ value) * MULTIPLIER;
         hash ^= hash >>> 29;
     }
 
-    /** Takes something worth reading in; who it happened to, and a format for the values. */
+    /** Records an event; {@code who} names its component, and {@code what} is a format string for the values. */
     public void say(String who, String what, Object... values) {
         mix(who.hashCode());
         mix(what.hashCode());

@@ -4,8 +4,8 @@ import java.util.PriorityQueue;
 import java.util.Random;
 
 /**
- * Everything that happens, in order: one thread, one queue, one seed. Two worlds of one seed whose users ask the same
- * do the same, to the last event.
+ * The single-threaded event queue and clock of a simulation. With the same seed and the same calls, two runs are
+ * identical to the last event.
  */
 public final class World {
     public static final long MS = 1_000_000L;
@@ -26,18 +26,17 @@ public final class World {
     private long order;
     private long ran;
 
-    /** @param trace takes in what happens */
     public World(long seed, Trace trace) {
         this.seed = seed;
         this.trace = trace;
     }
 
-    /** Simulated nanoseconds since the beginning. */
+    /** Simulated time since the start of the run. */
     public long nowNanos() {
         return nowNanos;
     }
 
-    /** Events that ran. */
+    /** The number of events that have run. */
     public long events() {
         return ran;
     }
@@ -46,7 +45,7 @@ public final class World {
         return trace;
     }
 
-    /** A stream of chance of its own for each purpose, so that one more draw for one does not change all others. */
+    /** A separate random generator for each purpose, so that an extra draw for one does not shift the others. */
     public Random random(String purpose) {
         long mixed = seed * 0x9E3779B97F4A7C15L;
         for (int i = 0; i < purpose.length(); i++) {
@@ -55,12 +54,12 @@ public final class World {
         return new Random(mixed ^ (mixed >>> 31));
     }
 
-    /** Lets something happen after the delay, which may be 0. */
+    /** Schedules an action after the delay, which may be 0. */
     public void at(long delayNanos, Runnable action) {
         events.add(new Event(nowNanos + Math.max(0, delayNanos), order++, action));
     }
 
-    /** Runs the next event unless it lies after the end; answers whether one ran. */
+    /** Runs the next event unless it is due after {@code endNanos}; returns whether one ran. */
     public boolean step(long endNanos) {
         Event next = events.peek();
         if (next == null || next.atNanos() > endNanos) {

@@ -1,6 +1,6 @@
 /**
- * Simulated time: one queue of events, processes that can be killed and frozen, their threads, and chance from one
- * seed. Knows nothing of clusters.
+ * Simulated time: one event queue, processes that can be killed and paused, their threads, and random generators
+ * derived from one seed. Knows nothing of clusters.
  */
 @NullMarked
 package io.flotilla.sim.world;

@@ -8,9 +8,7 @@ import io.flotilla.model.image.Durability;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * What predicates make of logs of which a cleaning took something: what is superseded may be gone, and nothing else.
- */
+/** The invariants on compacted logs: superseded records may be missing, but no others. */
 class CompactedTopicTest {
     private static final int COMMITTED = 5;
 
@@ -54,9 +52,9 @@ class CompactedTopicTest {
         return cluster.ghosts.of(HandMadeCluster.PARTITION);
     }
 
-    /** Of other keys everything is asked for as before. */
+    /** Records of other keys are still required. */
     @Test
-    void aRecordIsSupersededByOneThatItsLeaderRightlyCommittedAfterItsTime() {
+    void recordIsSupersededByOneThatADeposedLeaderCommitted() {
         cluster.ghosts.committedUnheard(cluster.replica(1), 6);
         assertThat(ghost().isSuperseded(3)).isTrue();
         assertThat(ghost().isSuperseded(2)).isFalse();
@@ -75,7 +73,7 @@ class CompactedTopicTest {
     }
 
     @Test
-    void whatIsSupersededMayBeMissing() {
+    void supersededRecordsMayBeMissing() {
         cluster.replica(2)
                 .stores(new WrittenBatches()
                         .gap(1, 2)
@@ -88,7 +86,7 @@ class CompactedTopicTest {
     }
 
     @Test
-    void theLastCommittedRecordOfAKeyMayNot() {
+    void missingLatestRecordOfAKeyIsAViolation() {
         cluster.replica(2)
                 .stores(new WrittenBatches()
                         .gap(1, 2)
@@ -102,7 +100,7 @@ class CompactedTopicTest {
     }
 
     @Test
-    void theGapIsOfTheEpochThatWasThere() {
+    void fillerWithAnotherEpochIsAViolation() {
         cluster.replica(2)
                 .stores(new WrittenBatches()
                         .gap(2, 2)
@@ -115,7 +113,7 @@ class CompactedTopicTest {
     }
 
     @Test
-    void whatIsThereIsWhatWasThere() {
+    void changedSurvivingRecordIsAViolation() {
         cluster.replica(2)
                 .stores(new WrittenBatches()
                         .gap(1, 1)
@@ -140,7 +138,7 @@ class CompactedTopicTest {
     }
 
     @Test
-    void nobodyIsServedAnotherValue() {
+    void servingAnotherValueIsAViolation() {
         assertThatThrownBy(() -> reads.served(HandMadeCluster.PARTITION, 2, 0, 999, COMMITTED))
                 .isInstanceOf(Violation.class);
         assertThatCode(() -> reads.served(HandMadeCluster.PARTITION, 2, 0, 100, COMMITTED))

@@ -19,24 +19,24 @@ class ConsistentReadTest {
     }
 
     @Test
-    void theSameIsServedTwice() {
+    void sameRecordMayBeServedTwice() {
         served(1, 3, 77, 4);
         assertThatCode(() -> served(2, 3, 77, 9)).doesNotThrowAnyException();
     }
 
     @Test
-    void somethingElseIsServed() {
+    void servingTwoValuesAtOneOffsetIsAViolation() {
         served(1, 3, 77, 4);
         assertThatThrownBy(() -> served(2, 3, 78, 9)).isInstanceOf(Violation.class);
     }
 
     @Test
-    void anOffsetAtTheHighWatermarkIsServed() {
+    void servingAtTheHighWatermarkIsAViolation() {
         assertThatThrownBy(() -> served(1, 4, 77, 4)).isInstanceOf(Violation.class);
     }
 
     @Test
-    void somethingElseWasCommitted() {
+    void servingAnUncommittedValueIsAViolation() {
         cluster.replica(1).stores(new WrittenBatches().batch(1, 5, 6).log());
         cluster.ghosts.committed(cluster.replica(1), 0, 2);
         assertThatCode(() -> served(1, 1, 6, 2)).doesNotThrowAnyException();
@@ -44,7 +44,7 @@ class ConsistentReadTest {
     }
 
     @Test
-    void whatWasServedIsGoneInTheEnd() {
+    void servedRecordMissingFromTheFinalLogIsAViolation() {
         served(1, 0, 5, 1);
         cluster.replica(1)
                 .leads(1, List.of(1, 2), 1, 1)
@@ -55,12 +55,12 @@ class ConsistentReadTest {
     }
 
     @Test
-    void aReaderIsToldThatTheLogEndsWhereItWasServedTo() {
+    void outOfRangeAfterServedRecordsIsAViolation() {
         assertThatThrownBy(() -> predicate.outOfRange(PARTITION, 1, 4)).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aReaderStoodAtWhatSomebodyDeleted() {
+    void outOfRangeBelowDeletedRecordsIsAllowed() {
         cluster.ghosts.deleting(PARTITION, 5);
         assertThatCode(() -> predicate.outOfRange(PARTITION, 1, 4)).doesNotThrowAnyException();
     }

@@ -18,43 +18,43 @@ class ControllerShapeTest {
     }
 
     @Test
-    void oneInSyncAndTheOthersEligibleIsFine() {
+    void elrBelowMinIsrIsValid() {
         assertThatCode(after(1, List.of(1), List.of(2, 3))).doesNotThrowAnyException();
     }
 
     @Test
-    void nobodyLeadsAndOneIsEligible() {
+    void leaderlessPartitionWithAnElrIsValid() {
         assertThatCode(after(PartitionState.NO_LEADER, List.of(), List.of(2))).doesNotThrowAnyException();
     }
 
     @Test
-    void theLeaderIsNotInSync() {
+    void leaderOutsideTheIsrIsAViolation() {
         assertThatThrownBy(after(3, List.of(1, 2), List.of())).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aMemberOfBoth() {
+    void replicaInBothIsrAndElrIsAViolation() {
         assertThatThrownBy(after(1, List.of(1), List.of(1, 2))).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aMemberThatIsNoReplica() {
+    void elrMemberThatIsNotAReplicaIsAViolation() {
         assertThatThrownBy(after(1, List.of(1), List.of(4))).isInstanceOf(Violation.class);
     }
 
     @Test
-    void eligibleReplicasBesideEnoughInSync() {
+    void elrAtMinIsrIsAViolation() {
         assertThatThrownBy(after(1, List.of(1, 2), List.of(3))).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aFencedBrokerInSync() {
+    void fencedBrokerInTheIsrIsAViolation() {
         cluster.registered(2, 1, true);
         assertThatThrownBy(after(1, List.of(1, 2), List.of())).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aFencedBrokerMayBeEligible() {
+    void fencedBrokerMayBeInTheElr() {
         cluster.registered(2, 1, true);
         assertThatCode(after(1, List.of(1), List.of(2))).doesNotThrowAnyException();
     }

@@ -12,7 +12,7 @@ class DeletedStaysDeletedTest {
     private final DeletedStaysDeleted predicate = new DeletedStaysDeleted();
 
     @BeforeEach
-    void aLogThatBeginsAtTheBeginning() {
+    void requestDeletionBelowOffsetTwo() {
         cluster.replica(1).leads(1, List.of(1, 2), 3, 3);
         cluster.replica(2).follows(1, 3, 3);
         cluster.ghosts.deleting(HandMadeCluster.PARTITION, 2);
@@ -23,18 +23,18 @@ class DeletedStaysDeletedTest {
     }
 
     @Test
-    void untilSomebodyIsToldItMayBeThere() {
+    void recordsMayRemainUntilTheDeletionSucceeds() {
         assertThatCode(this::look).doesNotThrowAnyException();
     }
 
     @Test
-    void thenNoLeaderMayHaveIt() {
+    void leaderWithDeletedRecordsIsAViolation() {
         cluster.ghosts.deleted(HandMadeCluster.PARTITION, 2);
         assertThatThrownBy(this::look).isInstanceOf(Violation.class).hasMessageContaining("all below 2 was deleted");
     }
 
     @Test
-    void thenSomebodyElseMay() {
+    void followerMayStillHaveDeletedRecords() {
         cluster.ghosts.deleted(HandMadeCluster.PARTITION, 2);
         cluster.replica(1).follows(1, 3, 3);
         assertThatCode(this::look).doesNotThrowAnyException();

@@ -10,19 +10,19 @@ class EndOffsetCurrentTest {
     private final EndOffsetCurrent predicate = new EndOffsetCurrent(cluster);
 
     @Test
-    void theEndCoversWhatWasAcknowledged() {
+    void latestOffsetThatCoversAcknowledgedRecordsIsValid() {
         assertThatCode(() -> predicate.endTold(HandMadeCluster.PARTITION, 1, 5, 5))
                 .doesNotThrowAnyException();
     }
 
     @Test
-    void theEndOfADeposedLeader() {
+    void staleLatestOffsetIsAViolation() {
         assertThatThrownBy(() -> predicate.endTold(HandMadeCluster.PARTITION, 1, 4, 5))
                 .isInstanceOf(Violation.class);
     }
 
     @Test
-    void afterMoreLossesThanPromisedItMayGoBack() {
+    void latestOffsetMayRegressAfterPermittedDataLoss() {
         cluster.mustKeep = false;
         assertThatCode(() -> predicate.endTold(HandMadeCluster.PARTITION, 1, 4, 5))
                 .doesNotThrowAnyException();

@@ -20,13 +20,13 @@ class EpochHistoryTest {
     }
 
     @Test
-    void whatIsRememberedIsWhatIsStored() {
+    void historyThatMatchesTheBatchesIsValid() {
         cluster.replica(1).follows(4, 4, 0).stores(threeEpochs().log()).log = Optional.of(RealLog.with(threeEpochs()));
         assertThatCode(this::look).doesNotThrowAnyException();
     }
 
     @Test
-    void anEpochIsRememberedWhoseBatchIsGone() {
+    void epochWithoutABatchIsAViolation() {
         cluster.replica(1)
                         .follows(4, 4, 0)
                         .stores(new WrittenBatches()
@@ -41,7 +41,7 @@ class EpochHistoryTest {
     }
 
     @Test
-    void aTruncationForgetsTheEpochs() {
+    void truncationRemovesLaterEpochs() {
         PartitionLog log = RealLog.with(threeEpochs());
         cluster.replica(1).follows(4, 4, 0).stores(threeEpochs().log()).log = Optional.of(log);
         look();
@@ -51,7 +51,7 @@ class EpochHistoryTest {
     }
 
     @Test
-    void aBatchOfALaterEpochThanTheReplicaKnows() {
+    void batchFromAFutureEpochIsAViolation() {
         cluster.replica(1).follows(4, 4, 0).log = Optional.of(RealLog.with(threeEpochs()));
         assertThatCode(() -> predicate.afterEvent(cluster, cluster.replicasTouched(1)))
                 .doesNotThrowAnyException();

@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Broker 1 leads epoch 2, which began at 10; broker 3 is to join. */
+/** Broker 1 leads epoch 2, which started at offset 10; broker 3 joins the ISR. */
 class ExpansionLegalTest {
     private final HandMadeCluster cluster = new HandMadeCluster();
     private final ExpansionLegal predicate = new ExpansionLegal();
@@ -35,32 +35,32 @@ class ExpansionLegalTest {
     }
 
     @Test
-    void itHasAllThatTheEpochBeganWith() {
+    void followerAtTheEpochStartMayJoin() {
         follows(2, 10);
         assertThatCode(this::joins).doesNotThrowAnyException();
     }
 
     @Test
-    void itHasOneTooFew() {
+    void joiningBelowTheEpochStartIsAViolation() {
         follows(2, 9);
         assertThatThrownBy(this::joins).isInstanceOf(Violation.class);
     }
 
     @Test
-    void itHasNotFollowedInThisEpoch() {
+    void joiningWithoutFetchingInThisEpochIsAViolation() {
         follows(1, 10);
         assertThatThrownBy(this::joins).isInstanceOf(Violation.class);
     }
 
     @Test
-    void itHasRestartedSince() {
+    void joiningAfterARestartIsAViolation() {
         follows(2, 10);
         cluster.registered(3, 2, false);
         assertThatThrownBy(this::joins).isInstanceOf(Violation.class);
     }
 
     @Test
-    void itHasRestartedAndFollowedAgain() {
+    void restartedFollowerMayJoinAfterFetchingAgain() {
         follows(2, 10);
         cluster.registered(3, 2, false);
         cluster.node(3).run = 2;
@@ -69,7 +69,7 @@ class ExpansionLegalTest {
     }
 
     @Test
-    void itHasRestartedAndTheLeaderHasNotHeardItSince() {
+    void joiningBeforeTheLeaderSeesTheNewBrokerEpochIsAViolation() {
         follows(2, 10);
         cluster.registered(3, 2, false);
         cluster.node(3).run = 2;
@@ -78,14 +78,14 @@ class ExpansionLegalTest {
     }
 
     @Test
-    void itIsFenced() {
+    void joiningWhileFencedIsAViolation() {
         follows(2, 10);
         cluster.registered(3, 1, true);
         assertThatThrownBy(this::joins).isInstanceOf(Violation.class);
     }
 
     @Test
-    void moreIsCommittedThanItHas() {
+    void joiningBelowTheHighWatermarkIsAViolation() {
         follows(2, 10);
         cluster.replica(1)
                 .stores(new WrittenBatches()
@@ -96,7 +96,7 @@ class ExpansionLegalTest {
     }
 
     @Test
-    void anElectionIsNoExpansion() {
+    void isrChangeByAnElectionIsNotChecked() {
         cluster.committed(HandMadeCluster.state(3, 3, 3, List.of(1, 2, 3), List.of()));
         assertThatCode(() -> predicate.afterEvent(cluster, cluster.controllerTouched()))
                 .doesNotThrowAnyException();

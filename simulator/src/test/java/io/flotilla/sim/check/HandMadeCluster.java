@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** A cluster of three brokers and one partition with three replicas, whose state a test writes down. */
+/** A fake cluster of three brokers and one partition with three replicas, whose state the test sets. */
 final class HandMadeCluster implements ClusterView, ControllerView, LossBudget {
     static final TopicId TOPIC = new TopicId(new UUID(1, 1));
     static final PartitionId PARTITION = new PartitionId(TOPIC, 0);
@@ -40,7 +40,6 @@ final class HandMadeCluster implements ClusterView, ControllerView, LossBudget {
         committed(state(1, 1, 1, List.of(1, 2, 3), List.of()));
     }
 
-    /** One state of the partition. */
     static PartitionState state(int leader, int leaderEpoch, int partitionEpoch, List<Integer> isr, List<Integer> elr) {
         List<Replica> replicas =
                 Stream.of(1, 2, 3).map(id -> new Replica(id, 1)).toList();
@@ -63,13 +62,13 @@ final class HandMadeCluster implements ClusterView, ControllerView, LossBudget {
         return next(image.withTopics(image.topics().with(topic)));
     }
 
-    /** All nodes have applied what is committed. */
+    /** All nodes apply the committed metadata. */
     HandMadeCluster applied() {
         nodes.values().forEach(node -> node.applied = image);
         return this;
     }
 
-    /** The controller commits a registration of the n-th run of a broker. */
+    /** The controller commits the registration of a broker's n-th incarnation. */
     HandMadeCluster registered(int id, int run, boolean fenced) {
         BrokerRegistration registration = new BrokerRegistration(
                 id,
@@ -100,7 +99,7 @@ final class HandMadeCluster implements ClusterView, ControllerView, LossBudget {
         return nodes.get(node).replica;
     }
 
-    /** What the predicate hears when only the controller changed. */
+    /** The changes of an event that changed only the metadata. */
     Touched controllerTouched() {
         return new Touched(true, List.of(), List.of());
     }

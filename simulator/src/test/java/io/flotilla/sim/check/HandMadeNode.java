@@ -6,7 +6,7 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.List;
 import java.util.Optional;
 
-/** A running broker whose state a test writes down. */
+/** A fake running broker, whose state the test sets. */
 final class HandMadeNode implements NodeView {
     private final int id;
     final HandMadeReplica replica;

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A replica whose state a test writes down. */
+/** A fake replica, whose state the test sets. */
 final class HandMadeReplica implements io.flotilla.sim.check.ReplicaView {
     private static final int MIN_ISR = 2;
 
@@ -31,13 +31,13 @@ final class HandMadeReplica implements io.flotilla.sim.check.ReplicaView {
         this.node = node;
     }
 
-    /** Follows in the epoch and holds all below the offset. */
+    /** Becomes a follower in the epoch, with log end {@code holds}. */
     HandMadeReplica follows(int epoch, long holds, long highWatermark) {
         leadership = Optional.empty();
         return is(Role.FOLLOWER, epoch, holds, highWatermark);
     }
 
-    /** Begins to lead in the epoch, with the log end of before, and holds it all. */
+    /** Becomes the leader in the epoch, with a fully durable log. */
     HandMadeReplica leads(int epoch, List<Integer> isr, long logEnd, long highWatermark) {
         LeaderStart start = new LeaderStart(node.id(), node.brokerEpoch(), logEnd, logEnd, highWatermark);
         leadership = Optional.of(new LeaderState(start, view(epoch, 1, isr), IsrSettings.defaults(), 0));
@@ -54,19 +54,19 @@ final class HandMadeReplica implements io.flotilla.sim.check.ReplicaView {
         return new CommittedPartition(leaderEpoch, partitionEpoch, replicas, isr, minIsr);
     }
 
-    /** The leader takes a fetch for true. */
+    /** The leader accepts a follower's reported offset. */
     HandMadeReplica hears(int follower, long reported) {
         return hears(follower, 1, reported);
     }
 
-    /** As {@link #hears(int, long)}, of the n-th run of the follower. */
+    /** As {@link #hears(int, long)}, from the follower's n-th incarnation. */
     HandMadeReplica hears(int follower, int run, long reported) {
         long brokerEpoch = 100L * run + follower;
         leadership.orElseThrow().onFetch(new ReplicaReport(follower, brokerEpoch, 1, 1, reported, 0), 1);
         return publishes();
     }
 
-    /** The leader appends up to the offset and holds it all. */
+    /** The leader appends durably up to the offset. */
     HandMadeReplica appends(long logEnd) {
         leadership.orElseThrow().onAppended(logEnd, 1);
         leadership.orElseThrow().onOwnReported(logEnd, 1);

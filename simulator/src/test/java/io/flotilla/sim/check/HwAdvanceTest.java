@@ -23,7 +23,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void whatAllHoldIsCommitted() {
+    void advanceToAnOffsetThatTheIsrHoldsIsValid() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).follows(1, 10, 0);
         touched(2);
@@ -32,7 +32,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void aMemberHoldsLess() {
+    void advancePastAnIsrMemberIsAViolation() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).follows(1, 9, 0);
         touched(2);
@@ -41,7 +41,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void aMemberHeldItInAnEarlierEpochOnly() {
+    void reportFromAnEarlierEpochDoesNotCount() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).follows(0, 10, 0);
         touched(2);
@@ -50,7 +50,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void aMemberHeldOtherBatchesBeforeItsTruncation() {
+    void reportFromBeforeATruncationDoesNotCount() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).follows(1, 10, 0);
         touched(2);
@@ -60,7 +60,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void aMembersDiskFailedInTheTurnInWhichItReportedAll() {
+    void reportInTheSameEventAsADiskFailureCounts() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).follows(1, 9, 0);
         touched(2);
@@ -71,7 +71,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void aMemberThatWasOfflineAllTheTimeReportedNothing() {
+    void replicaThatWasAlwaysOfflineDoesNotCount() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).is(Role.OFFLINE, 1, 10, 0);
         touched(2);
@@ -80,7 +80,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void aReplicaThatIsNotCountedMayHoldLess() {
+    void replicaOutsideTheIsrMayLag() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).follows(1, 10, 0);
         cluster.replica(3).follows(1, 1, 0);
@@ -91,7 +91,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void aLeaderBelowTheMinimumMoves() {
+    void advanceBelowMinIsrIsAViolation() {
         cluster.replica(1).leads(1, List.of(1), 5, 0);
         touched(1);
         cluster.replica(1).leads(1, List.of(1), 5, 5);
@@ -99,7 +99,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void aLeaderBelowTheMinimumStandsStill() {
+    void appendBelowMinIsrWithoutAnAdvanceIsValid() {
         cluster.replica(1).leads(1, List.of(1), 5, 5);
         touched(1);
         cluster.replica(1).appends(10);
@@ -107,7 +107,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void aShrinkInTheSameEventIsNoCrime() {
+    void advanceBeforeAShrinkInTheSameEventIsValid() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).follows(1, 10, 0);
         touched(2);
@@ -115,9 +115,7 @@ class HwAdvanceTest {
         assertThatCode(() -> touched(1)).doesNotThrowAnyException();
     }
 
-    /**
-     * A leader with two in sync of three needed, at 0 of 5, whose minimum is lowered before one of the two is fenced.
-     */
+    /** A leader with two in-sync replicas, min.insync.replicas=3, log end 5 and high watermark 0. */
     private void leaderOfThreeNeeded() {
         cluster.minIsr(3).committed(HandMadeCluster.state(1, 1, 2, List.of(1, 2), List.of()));
         cluster.applied();
@@ -129,7 +127,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void theMinimumWasLoweredBeforeTheIsrShrankInTheSameEvent() {
+    void advanceIsValidIfMinIsrWasLoweredBeforeTheShrink() {
         leaderOfThreeNeeded();
         cluster.minIsr(2).committed(HandMadeCluster.state(1, 1, 3, List.of(1), List.of(2)));
         cluster.applied();
@@ -140,13 +138,13 @@ class HwAdvanceTest {
     }
 
     @Test
-    void theMinimumWasLoweredAfterTheIsrShrankInTheSameEvent() {
+    void advanceIsAViolationIfMinIsrWasLoweredAfterTheShrink() {
         leaderOfThreeNeeded();
         cluster.committed(HandMadeCluster.state(1, 1, 3, List.of(1), List.of(2)))
                 .minIsr(2)
                 .applied();
         cluster.replica(1)
-                .applies(HandMadeReplica.view(1, 2, List.of(1, 2), 2)) // which was never so
+                .applies(HandMadeReplica.view(1, 2, List.of(1, 2), 2)) // a state that was never committed
                 .applies(HandMadeReplica.view(1, 3, List.of(1), 2));
         assertThatThrownBy(() -> touched(1)).isInstanceOf(Violation.class);
     }

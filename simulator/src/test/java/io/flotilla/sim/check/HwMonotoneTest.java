@@ -21,25 +21,25 @@ class HwMonotoneTest {
     }
 
     @Test
-    void itRises() {
+    void increaseIsValid() {
         cluster.replica(2).follows(1, 9, 6);
         assertThatCode(this::touched).doesNotThrowAnyException();
     }
 
     @Test
-    void itGoesBack() {
+    void decreaseIsAViolation() {
         cluster.replica(2).follows(1, 9, 4);
         assertThatThrownBy(this::touched).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aNewEpochMayBeginLower() {
+    void newEpochMayStartLower() {
         cluster.replica(2).follows(2, 9, 4);
         assertThatCode(this::touched).doesNotThrowAnyException();
     }
 
     @Test
-    void aNewRunMayBeginLower() {
+    void newIncarnationMayStartLower() {
         cluster.node(2).run = 2;
         cluster.replica(2).follows(1, 9, 4);
         assertThatCode(this::touched).doesNotThrowAnyException();

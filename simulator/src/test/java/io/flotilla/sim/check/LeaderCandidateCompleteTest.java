@@ -28,32 +28,32 @@ class LeaderCandidateCompleteTest {
     }
 
     @Test
-    void aCandidateHasAllAndMore() {
+    void candidateWithAllCommittedRecordsIsValid() {
         cluster.replica(3).stores(committed().batch(1, 10).log());
         assertThatCode(this::look).doesNotThrowAnyException();
     }
 
     @Test
-    void aCandidateEndsBefore() {
+    void candidateWithAShortLogIsAViolation() {
         cluster.replica(3).stores(new WrittenBatches().batch(1, 7).log());
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aCandidateHasOthersThere() {
+    void candidateWithDifferentRecordsIsAViolation() {
         cluster.replica(3)
                 .stores(new WrittenBatches().batch(1, 7).batch(1, 8, 10).log());
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aCandidateLostItsBeginning() {
+    void candidateWithoutTheFirstRecordsIsAViolation() {
         cluster.replica(3).stores(committed().logFrom(1));
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
     @Test
-    void whoMayNotLeadMayLackThem() {
+    void unelectableReplicaMayLackCommittedRecords() {
         cluster.replica(2).stores(StoredLog.EMPTY);
         cluster.replica(3).stores(committed().log());
         assertThatCode(this::look).doesNotThrowAnyException();

@@ -26,7 +26,7 @@ class LeaderCompleteTest {
     }
 
     @Test
-    void theNextLeaderHasThemAndMore() {
+    void newLeaderWithAllCommittedRecordsIsValid() {
         cluster.replica(2).leads(2, List.of(2, 3), 4, 3);
         cluster.replica(2)
                 .stores(new WrittenBatches()
@@ -38,14 +38,14 @@ class LeaderCompleteTest {
     }
 
     @Test
-    void theNextLeaderEndsBeforeThem() {
+    void newLeaderWithAShortLogIsAViolation() {
         cluster.replica(2).leads(2, List.of(2, 3), 1, 1);
         cluster.replica(2).stores(new WrittenBatches().batch(1, 7).log());
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
     @Test
-    void theNextLeaderHasOthersThere() {
+    void newLeaderWithDifferentRecordsIsAViolation() {
         cluster.replica(2).leads(2, List.of(2, 3), 3, 1);
         cluster.replica(2)
                 .stores(new WrittenBatches().batch(1, 7).batch(1, 8, 10).log());
@@ -53,7 +53,7 @@ class LeaderCompleteTest {
     }
 
     @Test
-    void theNextLeaderLostItsBeginning() {
+    void newLeaderWithoutTheFirstRecordsIsAViolation() {
         cluster.replica(2).leads(2, List.of(2, 3), 3, 3);
         cluster.replica(2)
                 .stores(new WrittenBatches().batch(1, 7).batch(1, 8, 9).logFrom(1));
@@ -61,14 +61,14 @@ class LeaderCompleteTest {
     }
 
     @Test
-    void theLeaderBeforeMayBeShort() {
+    void deposedLeaderMayHaveAShortLog() {
         cluster.replica(1).leads(1, List.of(1, 2), 1, 1);
         cluster.replica(1).stores(new WrittenBatches().batch(1, 7).log());
         assertThatCode(this::look).doesNotThrowAnyException();
     }
 
     @Test
-    void afterMoreLossesThanPromisedNothingIsPromised() {
+    void leaderMayLackRecordsAfterPermittedDataLoss() {
         cluster.mustKeep = false;
         cluster.replica(2).leads(2, List.of(2, 3), 0, 0);
         assertThatCode(this::look).doesNotThrowAnyException();

@@ -25,14 +25,14 @@ class LogMatchingTest {
     }
 
     @Test
-    void theSameEpochAtOneOffsetWithOtherRecords() {
+    void differentRecordsAtTheSameOffsetAndEpochAreAViolation() {
         cluster.replica(1).stores(new WrittenBatches().batch(1, 1).batch(1, 2).log());
         cluster.replica(2).stores(new WrittenBatches().batch(1, 1).batch(1, 3).log());
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
     @Test
-    void theSameBatchAfterADifference() {
+    void matchingBatchAfterADivergenceIsAViolation() {
         cluster.replica(1)
                 .stores(new WrittenBatches().batch(1, 1).batch(1, 2).batch(3, 9).log());
         cluster.replica(2)
@@ -41,7 +41,7 @@ class LogMatchingTest {
     }
 
     @Test
-    void aDifferenceThatBothTakeForCommitted() {
+    void divergenceBelowBothHighWatermarksIsAViolation() {
         cluster.replica(1)
                 .follows(3, 2, 2)
                 .stores(new WrittenBatches().batch(1, 1).batch(1, 2).log());
@@ -51,9 +51,9 @@ class LogMatchingTest {
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
-    /** What agreed at an earlier look is not compared again; what came since is. */
+    /** A prefix that matched earlier is not compared again, but batches appended since are. */
     @Test
-    void aDifferenceInWhatLogsGrewBy() {
+    void divergenceInAppendedBatchesIsDetected() {
         StoredLog begun = new WrittenBatches().batch(1, 1).batch(1, 2).log();
         StoredLog other = new WrittenBatches().batch(1, 1).batch(1, 2).log();
         cluster.replica(1).stores(begun);
@@ -70,7 +70,7 @@ class LogMatchingTest {
     }
 
     @Test
-    void aLogThatIsReplacedAfterBothAgreed() {
+    void replacedLogIsComparedAgain() {
         cluster.replica(1)
                 .stores(new WrittenBatches().batch(1, 1).batch(1, 2).batch(1, 3).log());
         cluster.replica(2)
@@ -85,9 +85,9 @@ class LogMatchingTest {
         return log.grown(0, Arrays.copyOfRange(all.bytes(), (int) log.bytesIn(0), all.bytes().length));
     }
 
-    /** It was not held against them as long as nobody took it for committed. */
+    /** The difference is allowed until both high watermarks pass it. */
     @Test
-    void aDifferenceThatIsTakenForCommittedLater() {
+    void divergenceIsDetectedOnceItIsCommitted() {
         StoredLog one = new WrittenBatches().batch(1, 1).batch(1, 2).log();
         StoredLog other = new WrittenBatches().batch(1, 1).batch(2, 4).log();
         cluster.replica(1).follows(3, 2, 1).stores(one);
@@ -99,7 +99,7 @@ class LogMatchingTest {
     }
 
     @Test
-    void aDifferenceThatOneTakesForCommitted() {
+    void divergenceBelowOnlyOneHighWatermarkIsAllowed() {
         cluster.replica(1)
                 .follows(3, 2, 1)
                 .stores(new WrittenBatches().batch(1, 1).batch(1, 2).log());

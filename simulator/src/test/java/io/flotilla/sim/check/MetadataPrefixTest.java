@@ -15,14 +15,14 @@ class MetadataPrefixTest {
     }
 
     @Test
-    void aBrokerMayLieBehind() {
+    void brokerMayLag() {
         cluster.node(2).applied = cluster.image();
         cluster.committed(HandMadeCluster.state(1, 1, 2, List.of(1), List.of()));
         assertThatCode(this::touched).doesNotThrowAnyException();
     }
 
     @Test
-    void aBrokerHasWhatNeverWas() {
+    void imageThatWasNeverCommittedIsAViolation() {
         cluster.committed(HandMadeCluster.state(1, 1, 2, List.of(1), List.of()));
         cluster.node(2).applied = cluster.at(cluster.image().revision() - 1)
                 .orElseThrow()
@@ -31,13 +31,13 @@ class MetadataPrefixTest {
     }
 
     @Test
-    void aBrokerIsAheadOfTheController() {
+    void revisionAheadOfTheControllerIsAViolation() {
         cluster.node(2).applied = cluster.image().withRevision(cluster.image().revision() + 1);
         assertThatThrownBy(this::touched).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aBrokerGoesBack() {
+    void regressingRevisionIsAViolation() {
         cluster.node(2).applied = cluster.image();
         touched();
         cluster.node(2).applied = cluster.at(cluster.image().revision() - 1).orElseThrow();
@@ -45,7 +45,7 @@ class MetadataPrefixTest {
     }
 
     @Test
-    void anotherRunBeginsAnew() {
+    void newIncarnationMayStartAtALowerRevision() {
         cluster.node(2).applied = cluster.image();
         touched();
         cluster.node(2).run = 2;

@@ -15,14 +15,14 @@ class MonotoneEpochsTest {
     }
 
     @Test
-    void epochsThatRiseOrStayAreFine() {
+    void nonDecreasingEpochsAreValid() {
         controllerChanged();
         cluster.committed(HandMadeCluster.state(1, 1, 2, List.of(1, 2), List.of()));
         assertThatCode(this::controllerChanged).doesNotThrowAnyException();
     }
 
     @Test
-    void aLeaderEpochGoesBack() {
+    void decreasingLeaderEpochIsAViolation() {
         cluster.committed(HandMadeCluster.state(1, 3, 2, List.of(1), List.of()));
         controllerChanged();
         cluster.committed(HandMadeCluster.state(1, 2, 3, List.of(1), List.of()));
@@ -30,7 +30,7 @@ class MonotoneEpochsTest {
     }
 
     @Test
-    void aPartitionEpochGoesBack() {
+    void decreasingPartitionEpochIsAViolation() {
         cluster.committed(HandMadeCluster.state(1, 1, 3, List.of(1), List.of()));
         controllerChanged();
         cluster.committed(HandMadeCluster.state(1, 1, 2, List.of(1), List.of()));
@@ -38,7 +38,7 @@ class MonotoneEpochsTest {
     }
 
     @Test
-    void aBrokerEpochGoesBack() {
+    void decreasingBrokerEpochIsAViolation() {
         cluster.registered(2, 2, true);
         controllerChanged();
         cluster.registered(2, 1, true);
@@ -46,7 +46,7 @@ class MonotoneEpochsTest {
     }
 
     @Test
-    void aRestartedReplicaTakesARoleOfAnEarlierEpoch() {
+    void earlierEpochAfterARestartIsAViolation() {
         cluster.replica(2).follows(5, 0, 0);
         predicate.afterEvent(cluster, cluster.replicasTouched(2));
         cluster.node(2).run = 2;

@@ -36,24 +36,24 @@ class NoAckedLostTest {
     }
 
     @Test
-    void allHaveAll() {
+    void completeReplicasAreValid() {
         assertThatCode(this::look).doesNotThrowAnyException();
     }
 
     @Test
-    void aMemberOfTheIsrLacksOne() {
+    void isrMemberWithoutTheLastRecordIsAViolation() {
         cluster.replica(2).stores(half());
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aMemberOfTheIsrLostItsBeginning() {
+    void isrMemberWithoutTheFirstRecordIsAViolation() {
         cluster.replica(2).stores(new WrittenBatches().batch(1, 7).batch(1, 8).logFrom(1));
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
     @Test
-    void whatSomebodyWantedDeletedMayBeGoneAndNoMore() {
+    void onlyDeletedRecordsMayBeMissing() {
         cluster.ghosts.deleting(HandMadeCluster.PARTITION, 1);
         cluster.replica(2).stores(new WrittenBatches().batch(1, 7).batch(1, 8).logFrom(1));
         assertThatCode(this::look).doesNotThrowAnyException();
@@ -61,7 +61,7 @@ class NoAckedLostTest {
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
-    /** The only one in sync lost its directory, and nobody leads the others on. */
+    /** The only in-sync replica lost its directory, so the others have no leader to catch up with. */
     @Test
     void aReplicaThatIsOutOfSyncMayLag() {
         cluster.committed(HandMadeCluster.state(PartitionState.NO_LEADER, 2, 2, List.of(), List.of()));
@@ -71,14 +71,14 @@ class NoAckedLostTest {
     }
 
     @Test
-    void noReplicaAtAllHasIt() {
+    void recordMissingFromEveryReplicaIsAViolation() {
         cluster.committed(HandMadeCluster.state(PartitionState.NO_LEADER, 2, 2, List.of(), List.of()));
         List.of(1, 2, 3).forEach(id -> cluster.replica(id).stores(half()));
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
     @Test
-    void theDiskThatHadItWasTakenAway() {
+    void recordOfALeaderlessPartitionMayBeLostWithAReplacedDisk() {
         cluster.replaced = true;
         cluster.committed(HandMadeCluster.state(PartitionState.NO_LEADER, 2, 2, List.of(), List.of()));
         List.of(1, 2, 3).forEach(id -> cluster.replica(id).stores(half()));

@@ -24,14 +24,14 @@ class ProducerStateTest {
     }
 
     @Test
-    void allThatIsStoredIsKnown() {
+    void producerStateThatMatchesTheLogIsValid() {
         cluster.replica(1).follows(1, 15, 0).stores(twoProducers().log()).log =
                 Optional.of(RealLog.with(twoProducers()));
         assertThatCode(this::look).doesNotThrowAnyException();
     }
 
     @Test
-    void aBatchIsStoredThatTheLogDoesNotKnow() {
+    void batchMissingFromTheProducerStateIsAViolation() {
         cluster.replica(1)
                 .follows(1, 17, 0)
                 .stores(twoProducers().from(7, 14, 14, 15).log())
@@ -40,28 +40,28 @@ class ProducerStateTest {
     }
 
     @Test
-    void theLogKnowsAProducerWhoseBatchesAreGone() {
+    void producerWithoutBatchesIsAViolation() {
         cluster.replica(1).follows(1, 16, 0).stores(twoProducers().batch(1, 200).log()).log =
                 Optional.of(RealLog.with(twoProducers().from(9, 0, 200)));
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aSequenceIsLeftOut() {
+    void sequenceGapIsAViolation() {
         cluster.replica(1)
                 .stores(new WrittenBatches().from(7, 0, 1, 2).from(7, 3, 4).log());
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aSequenceStandsTwice() {
+    void duplicateSequenceIsAViolation() {
         cluster.replica(1)
                 .stores(new WrittenBatches().from(7, 0, 1, 2).from(7, 0, 1, 2).log());
         assertThatThrownBy(this::look).isInstanceOf(Violation.class);
     }
 
     @Test
-    void producersDoNotDisturbEachOther() {
+    void producersMayInterleave() {
         cluster.replica(1)
                 .stores(new WrittenBatches()
                         .from(7, 0, 1)

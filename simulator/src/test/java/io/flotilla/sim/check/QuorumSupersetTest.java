@@ -15,14 +15,14 @@ class QuorumSupersetTest {
     }
 
     @Test
-    void aLeaderMayCountMoreThanAreCommitted() {
+    void maximalIsrMayExceedTheCommittedIsr() {
         cluster.replica(1).leads(1, List.of(1, 2, 3), 10, 10);
         cluster.committed(HandMadeCluster.state(1, 1, 2, List.of(1, 2), List.of()));
         assertThatCode(this::controllerChanged).doesNotThrowAnyException();
     }
 
     @Test
-    void aCommittedMemberIsNotCounted() {
+    void committedMemberOutsideTheMaximalIsrIsAViolation() {
         cluster.replica(1).leads(1, List.of(1, 2), 10, 10);
         cluster.committed(HandMadeCluster.state(1, 1, 2, List.of(1, 2, 3), List.of()));
         assertThatThrownBy(this::controllerChanged).isInstanceOf(Violation.class);
@@ -31,21 +31,21 @@ class QuorumSupersetTest {
     }
 
     @Test
-    void anEligibleReplicaIsNotCountedThoughTheHighWatermarkMoves() {
+    void uncountedElrMemberIsAViolationAtMinIsr() {
         cluster.replica(1).leads(1, List.of(1, 2), 10, 10);
         cluster.committed(HandMadeCluster.state(1, 1, 2, List.of(1), List.of(3)));
         assertThatThrownBy(this::controllerChanged).isInstanceOf(Violation.class);
     }
 
     @Test
-    void anEligibleReplicaNeedNotCountWhileTheHighWatermarkStandsStill() {
+    void elrMemberNeedNotBeCountedBelowMinIsr() {
         cluster.replica(1).leads(1, List.of(1), 10, 10);
         cluster.committed(HandMadeCluster.state(1, 1, 2, List.of(1), List.of(3)));
         assertThatCode(this::controllerChanged).doesNotThrowAnyException();
     }
 
     @Test
-    void aLeaderThatIsDeposedCountsWhomItLikes() {
+    void deposedLeaderIsNotChecked() {
         cluster.replica(1).leads(1, List.of(1, 2), 10, 10);
         cluster.committed(HandMadeCluster.state(3, 2, 2, List.of(2, 3), List.of()));
         assertThatCode(this::controllerChanged).doesNotThrowAnyException();

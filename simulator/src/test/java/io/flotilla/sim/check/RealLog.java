@@ -10,11 +10,11 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.UUID;
 
-/** A log of the product, on a simulated disk. */
+/** A real {@link PartitionLog} on a simulated disk. */
 final class RealLog {
     private RealLog() {}
 
-    /** One that a follower has filled with these batches. */
+    /** A log to which a follower has appended these batches. */
     static PartitionLog with(WrittenBatches batches) {
         DirectoryId id = new DirectoryId(new UUID(9, 9));
         LogDirectory directory = LogDirectory.open(

@@ -28,27 +28,27 @@ class ReportedIsStoredTest {
     }
 
     @Test
-    void whatIsOnDiskIsReported() {
+    void reportingADurableOffsetIsValid() {
         assertThatCode(() -> reports(3)).doesNotThrowAnyException();
     }
 
     @Test
-    void moreThanThatIsReported() {
+    void reportingBeyondTheDurableEndIsAViolation() {
         assertThatThrownBy(() -> reports(4)).isInstanceOf(Violation.class);
     }
 
     @Test
-    void aLeaderCommitsWhatItHasOnDisk() {
+    void committingADurableOffsetIsValid() {
         assertThatCode(() -> commits(3)).doesNotThrowAnyException();
     }
 
     @Test
-    void aLeaderCommitsMoreThanThat() {
+    void committingBeyondTheDurableEndIsAViolation() {
         assertThatThrownBy(() -> commits(4)).isInstanceOf(Violation.class);
     }
 
     @Test
-    void ofAPartitionThatWasGivenUpNothingIsExpected() {
+    void partitionIsNotCheckedAfterPermittedDataLoss() {
         cluster.mustKeep = false;
         assertThatCode(() -> reports(4)).doesNotThrowAnyException();
     }

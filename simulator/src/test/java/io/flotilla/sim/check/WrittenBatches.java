@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 
-/** Writes a log's file down, batch by batch. */
+/** Builds the bytes of a segment, batch by batch. */
 final class WrittenBatches {
     private final ByteArrayOutputStream file = new ByteArrayOutputStream();
     private long next;
@@ -40,7 +40,7 @@ final class WrittenBatches {
                                         .array()));
     }
 
-    /** What compaction leaves of so many records, each a batch. */
+    /** The filler batch that compaction leaves in place of this many single-record batches. */
     WrittenBatches gap(int epoch, int records) {
         ByteBuffer one = new RecordBatchBuilder(Codec.NONE, 64)
                 .add(1, new byte[] {1}, new byte[Long.BYTES])
@@ -74,7 +74,7 @@ final class WrittenBatches {
         return file.toByteArray();
     }
 
-    /** The same without what lies below an offset at which a batch begins. */
+    /** The log from an offset at which a batch starts. */
     StoredLog logFrom(long start) {
         int position = 0;
         while (BatchView.at(ByteBuffer.wrap(bytes()), position).baseOffset() < start) {

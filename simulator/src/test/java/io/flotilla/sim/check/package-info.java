@@ -1,4 +1,4 @@
-/** Each predicate before hand-made clusters: one where it does not hold, and the nearest one where it does. */
+/** Tests each invariant on a fake cluster, with a state that violates it and the nearest one that does not. */
 @NullMarked
 package io.flotilla.sim.check;
 

@@ -31,7 +31,7 @@ class LossesTest {
     private final Map<Long, MetadataImage> history = new TreeMap<>();
     private MetadataImage image = MetadataImage.EMPTY;
     private long nowNanos;
-    /** Whether the files that are looked at have what was committed. */
+    /** Whether the replicas' files hold all committed records. */
     private boolean holdsAll = true;
 
     private int begunAnew;
@@ -88,7 +88,7 @@ class LossesTest {
         losses.look();
     }
 
-    /** In the middle of an event. */
+    /** Commits a revision without updating the budget, as in the middle of an event. */
     private void commitUnseen(MetadataImage changed) {
         image = changed.withRevision(image.revision() + 1);
         history.put(image.revision(), image);
@@ -111,7 +111,7 @@ class LossesTest {
         return image.withTopics(image.topics().with(topic));
     }
 
-    /** A run of the broker begins to serve. */
+    /** Registers a new, unfenced incarnation of the broker. */
     private void registers(int node) {
         long epoch = image.revision() + 1;
         commit(image.withBrokers(image.brokers()
@@ -135,7 +135,7 @@ class LossesTest {
     }
 
     @Test
-    void oneDiskMayBeLostAndNoSecondBesideIt() {
+    void budgetAllowsOneLostDiskButNotTwo() {
         assertThat(losses.mayDestroy(1, PARTITION)).isTrue();
         losses.replace(1, PARTITION);
         assertThat(losses.mayDestroy(2, PARTITION)).isFalse();
@@ -144,7 +144,7 @@ class LossesTest {
     }
 
     @Test
-    void aReplicaIsCompleteOnceItsNextRunIsInSync() {
+    void replicaRecoversOnceItsNextIncarnationIsInSync() {
         losses.replace(3, PARTITION);
         inSync(1, List.of(1, 2), List.of());
         registers(3);
@@ -154,15 +154,15 @@ class LossesTest {
     }
 
     @Test
-    void whoStillCountsOnTheRunBeforeProvesNothing() {
+    void isrMembershipOfTheOldIncarnationIsNotRecovery() {
         losses.replace(3, PARTITION);
         inSync(1, ALL, List.of());
         assertThat(losses.isDestroyed(3, PARTITION)).isTrue();
     }
 
-    /** Were it not complete then, it could be elected without what was committed. */
+    /** An electable replica must hold all committed records, so the invariants check it again. */
     @Test
-    void whoMayBeElectedAfterComingBackIsTakenForComplete() {
+    void restartedElrMemberCountsAsRecovered() {
         inSync(1, List.of(1), List.of(3));
         losses.replace(3, PARTITION);
         assertThat(losses.isDestroyed(3, PARTITION)).isTrue();
@@ -171,7 +171,7 @@ class LossesTest {
     }
 
     @Test
-    void aBitOfARunningReplicaIsMendedOnceItHasLeftAndIsBack() {
+    void corruptReplicaRecoversByLeavingAndRejoiningTheIsr() {
         losses.spoil(1, PARTITION);
         inSync(1, ALL, List.of());
         assertThat(losses.isDestroyed(1, PARTITION)).isTrue();
@@ -181,7 +181,7 @@ class LossesTest {
     }
 
     @Test
-    void aBitThatNobodyHasNoticedStaysInverted() {
+    void undetectedCorruptionStillCountsAsALoss() {
         holdsAll = false;
         losses.spoil(1, PARTITION);
         inSync(2, List.of(2, 3), List.of());
@@ -190,14 +190,14 @@ class LossesTest {
     }
 
     @Test
-    void aMinimumLoweredAfterALossMayLeaveNobody() {
+    void loweringMinIsrAfterALossMayLeaveNoCandidate() {
         losses.replace(1, PARTITION);
         minIsr(1);
         assertThat(losses.mayStall(PARTITION)).isTrue();
     }
 
     @Test
-    void aMinimumThatWasLowForPartOfAnEventCountsToo() {
+    void minIsrLoweredWithinOneEventAlsoCounts() {
         losses.replace(1, PARTITION);
         commitUnseen(withMinIsr(1));
         commit(withMinIsr(2));

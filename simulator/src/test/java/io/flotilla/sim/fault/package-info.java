@@ -1,4 +1,4 @@
-/** Tests of the faults' own bookkeeping. */
+/** Tests of the loss budget. */
 @NullMarked
 package io.flotilla.sim.fault;
 

@@ -14,7 +14,7 @@ import java.util.UUID;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** Each predicate of groups takes what is right and refuses what is not; members are "a" and "b". */
+/** Each group invariant accepts a valid history and rejects an invalid one. The members are "a" and "b". */
 class GroupPredicatesTest {
     private static final String GROUP = "group";
     private static final TopicId TOPIC = new TopicId(new UUID(1, 1));
@@ -64,7 +64,7 @@ class GroupPredicatesTest {
     // ---- members -------------------------------------------------------------------------------------------------
 
     @Test
-    void aPartitionIsGivenOnce() {
+    void partitionIsAssignedToOneMemberAtATime() {
         OneOwner predicate = new OneOwner();
         knows(header(1), member("a", 1, FIRST));
         holds(() -> predicate.committed(page, member("a", 1, FIRST)));
@@ -75,7 +75,7 @@ class GroupPredicatesTest {
     }
 
     @Test
-    void aMemberBeginsWhenNobodyBelievesToHaveIt() {
+    void memberStartsReadingOnlyAfterThePreviousOwnerStops() {
         OneOwner predicate = new OneOwner();
         knows(member("a", 1), member("b", 1));
         holds(() -> predicate.begins(page, "b", FIRST, Set.of(), true));
@@ -85,7 +85,7 @@ class GroupPredicatesTest {
     }
 
     @Test
-    void epochsGoForward() {
+    void epochsNeverDecrease() {
         GroupEpochs predicate = new GroupEpochs();
         knows(header(5), member("a", 4));
         holds(() -> predicate.committed(page, header(5)));
@@ -119,7 +119,7 @@ class GroupPredicatesTest {
     }
 
     @Test
-    void nobodyCommitsWhatAnotherHas() {
+    void commitForAnotherMembersPartitionIsAViolation() {
         CommitsByOwners predicate = new CommitsByOwners();
         knows(member("a", 1, FIRST), member("b", 1));
         violates(predicate, () -> predicate.committed(page, offset(FIRST, 3, "b")));
@@ -127,7 +127,7 @@ class GroupPredicatesTest {
     }
 
     @Test
-    void committedOffsetsGoForward() {
+    void committedOffsetsNeverDecrease() {
         CommitsGoForward predicate = new CommitsGoForward(FIRST::equals);
         knows(offset(FIRST, 7, "a"), offset(SECOND, 7, "a"));
         holds(() -> predicate.committed(page, offset(FIRST, 7, "a")));
@@ -139,7 +139,7 @@ class GroupPredicatesTest {
     }
 
     @Test
-    void whatTheLivingCommittedStays() {
+    void offsetsOfANonEmptyGroupAreKept() {
         LiveOffsetsKept predicate = new LiveOffsetsKept(TOPIC::equals);
         PartitionId deleted = new PartitionId(new TopicId(new UUID(2, 2)), 0);
         knows(member("a", 1), offset(FIRST, 7, "a"));
@@ -161,7 +161,7 @@ class GroupPredicatesTest {
     }
 
     @Test
-    void whatIsAcknowledgedDuringAFailoverIsCommittedInTheEnd() {
+    void commitAcknowledgedDuringAFailoverMustEventuallyBeInTheLog() {
         AckedCommitsStand predicate = new AckedCommitsStand();
         holds(() -> predicate.acknowledged(page, FIRST, new GroupPage.Stand(7, "a", 0), false));
         violates(predicate, () -> predicate.healed(page));
@@ -169,14 +169,14 @@ class GroupPredicatesTest {
         holds(() -> predicate.healed(page));
     }
 
-    // ---- what members are told -----------------------------------------------------------------------------------
+    // ---- offset fetches and deliveries ------------------------------------------------------------------------------
 
     private static GroupPage.Stand told(long offset, long askedNanos) {
         return new GroupPage.Stand(offset, "", askedNanos);
     }
 
     @Test
-    void whoAsksIsToldWhatWasCommittedThenOrLater() {
+    void offsetFetchReturnsTheCurrentOrALaterCommit() {
         FetchedOffsetsCurrent predicate = new FetchedOffsetsCurrent();
         knowsAt(10, offset(FIRST, 5, "a"));
         knowsAt(20, offset(FIRST, 7, "a"));
@@ -190,7 +190,7 @@ class GroupPredicatesTest {
     }
 
     @Test
-    void duringAFailoverMoreMayBeCommittedThanIsKnown() {
+    void offsetFetchDuringAFailoverMayBeAheadOfTheHistory() {
         FetchedOffsetsCurrent predicate = new FetchedOffsetsCurrent();
         knowsAt(10, offset(FIRST, 5, "a"));
         violates(predicate, () -> predicate.told(page, FIRST, told(9, 20), true));

@@ -1,4 +1,4 @@
-/** Tests of what is held against consumer groups. */
+/** Tests of the group invariants. */
 @NullMarked
 package io.flotilla.sim.group;
 

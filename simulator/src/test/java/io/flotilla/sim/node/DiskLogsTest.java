@@ -62,12 +62,12 @@ class DiskLogsTest {
         log.completeSync(ticket);
     }
 
-    /** What it remembers of the last look must not show. */
+    /** The cache of earlier reads must not change the result. */
     @RepeatedTest(20)
-    void whoLooksAgainAndAgainSeesWhatALookForTheFirstTimeSees(RepetitionInfo repetition) {
+    void incrementalReadsMatchAFreshRead(RepetitionInfo repetition) {
         Random random = new Random(repetition.getCurrentRepetition());
         DiskLogs lasting = new DiskLogs(disk);
-        append(1, 1); // before that it has no folder
+        append(1, 1); // the first append creates the folder
         int epoch = 1;
         for (int i = 0; i < 200; i++) {
             switch (random.nextInt(20)) {
@@ -103,16 +103,16 @@ class DiskLogsTest {
     }
 
     @Test
-    void whatIsNotSyncedIsNotCertain() {
+    void unsyncedBatchesAreNotDurable() {
         append(1, 2);
         sync();
         append(1, 1);
         assertThat(certainEnd()).isEqualTo(2);
     }
 
-    /** The segment that was cut takes nothing more, so that no later write has it synced. */
+    /** The truncated segment gets no more appends, so no later write fsyncs it. */
     @Test
-    void whatTheLogTakesForDurableBehindACutIsCertain() {
+    void durableEndAfterATruncationMatchesTheDisk() {
         append(1, 3);
         sync();
         log.truncateTo(1);

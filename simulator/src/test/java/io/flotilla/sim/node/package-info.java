@@ -1,4 +1,4 @@
-/** Tests of the faults' own bookkeeping. */
+/** Tests of parsing logs from a simulated disk. */
 @NullMarked
 package io.flotilla.sim.node;
 

@@ -35,7 +35,7 @@ class FinalReadingTest {
     }
 
     @Test
-    void everythingInOrder() {
+    void completeReadInOrderIsValid() {
         acked(1, 8, 1);
         served(0, 7);
         served(1, 8);
@@ -44,7 +44,7 @@ class FinalReadingTest {
     }
 
     @Test
-    void whatSomebodyWantedDeletedMayBeGone() {
+    void deletedRecordsMayBeSkipped() {
         acked(0, 7, 1);
         acked(2, 9, 1);
         ghosts.deleting(PARTITION, 2);
@@ -55,38 +55,38 @@ class FinalReadingTest {
     }
 
     @Test
-    void notAtTheEnd() {
+    void incompleteReadIsReported() {
         served(0, 7);
         assertThat(reading.missing(PARTITION, 2)).isPresent();
     }
 
     @Test
-    void anOffsetIsLeftOut() {
+    void skippedOffsetIsAViolation() {
         served(0, 7);
         assertThatThrownBy(() -> served(2, 9)).isInstanceOf(Violation.class);
     }
 
     @Test
-    void theBeginningIsGone() {
+    void missingFirstRecordIsAViolation() {
         assertThatThrownBy(() -> served(1, 8)).isInstanceOf(Violation.class);
     }
 
     @Test
-    void anErrorLetsItBeginAnew() {
+    void consumerMayRestartFromTheLogStart() {
         served(0, 7);
         served(0, 7);
         assertThatCode(() -> served(1, 8)).doesNotThrowAnyException();
     }
 
     @Test
-    void anotherValueThanAcknowledged() {
+    void valueThatDiffersFromTheAcknowledgedOneIsAViolation() {
         acked(0, 6, 1);
         served(0, 7);
         assertThatThrownBy(() -> judge(0)).isInstanceOf(Violation.class);
     }
 
     @Test
-    void afterTooManyLossesOnlyWhatIsNewCounts() {
+    void onlyLaterRecordsAreCheckedAfterPermittedDataLoss() {
         acked(0, 6, HEALED_NANOS - 1);
         acked(1, 9, HEALED_NANOS + 1);
         served(0, 7);

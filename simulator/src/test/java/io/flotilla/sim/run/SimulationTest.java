@@ -32,7 +32,7 @@ class SimulationTest {
     }
 
     @Test
-    void readersMeetKafkaEncodedBatches() {
+    void consumersReceiveKafkaEncodedBatches() {
         assertThat(List.of(outcome(1), outcome(2), outcome(3)))
                 .anyMatch(outcome -> outcome.counts().get("batches read in Kafka's encoding") > 0);
     }
@@ -55,7 +55,7 @@ class SimulationTest {
     }
 
     @Test
-    void anotherSeedIsAnotherStory() {
+    void differentSeedsGiveDifferentTraces() {
         assertThat(outcome(2).extent().traceHash())
                 .isNotEqualTo(outcome(1).extent().traceHash());
     }

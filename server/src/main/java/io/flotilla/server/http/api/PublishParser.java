@@ -65,7 +65,7 @@ final class PublishParser {
         this.base64 = base64;
     }
 
-    /** Throws an HttpException that names the place of the first defect. */
+    /** Throws an HttpException with the position of the first error. */
     static PublishRequest parse(String topic, ByteString body, boolean base64) {
         if (!body.isValidUtf8()) {
             ByteBuffer bytes = body.asReadOnlyByteBuffer().slice();

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ApiAvailabilityTest {
     @ParameterizedTest
     @CsvSource({"false, 403, set http.api.enable=true", "true, 503, Retry-After: 1"})
-    void aDisabledOrStartingApiGivesTheRemedy(boolean enabled, int status, String remedy) throws Exception {
+    void disabledOrStartingApiTellsTheClientWhatToDo(boolean enabled, int status, String remedy) throws Exception {
         Endpoint endpoint;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             endpoint = new Endpoint("127.0.0.1", free.getLocalPort());

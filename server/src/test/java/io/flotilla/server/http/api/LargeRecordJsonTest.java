@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LargeRecordJsonTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void smallPiecesAddUpToTheJsonOfAnyOtherRecord(boolean base64) {
+    void chunksConcatenateToTheUnchunkedJson(boolean base64) {
         ByteString binary = ByteString.fromHex("ff00".repeat(40_000));
         ConsumedRecord record = ConsumedRecord.newBuilder()
                 .setPartition(2)

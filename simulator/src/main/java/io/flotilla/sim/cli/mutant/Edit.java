@@ -3,11 +3,11 @@ package io.flotilla.sim.cli.mutant;
 import java.util.List;
 
 /**
- * One place in one source file where a mutant differs. Immutable.
+ * One hunk of a mutant. Immutable.
  *
  * @param file path from the root of the source tree
- * @param search whole lines as the file has them now
- * @param replacement the lines that the mutant has there
+ * @param search whole lines of the original file
+ * @param replacement the mutant's lines
  */
 record Edit(String file, List<String> search, List<String> replacement) {
     Edit {
@@ -21,7 +21,7 @@ record Edit(String file, List<String> search, List<String> replacement) {
         replacement = List.copyOf(replacement);
     }
 
-    /** The source with the edit; refused unless its lines stand there exactly once. */
+    /** Returns the edited source; throws unless the search lines occur exactly once. */
     String applyTo(String source) {
         String text = "\n" + source;
         String wanted = "\n" + String.join("\n", search) + "\n";

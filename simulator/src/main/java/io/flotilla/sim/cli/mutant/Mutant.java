@@ -7,13 +7,12 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * A known bug, as a patch of the product's sources. Its file has three lines of head ({@code bug:}, {@code rule:},
- * {@code predicate:}), then for each place a line {@code @ PATH} and lines as in a unified diff: a first character of
- * {@code -} for what the file has, {@code +} for what the mutant has, a space for both. Immutable.
+ * A known bug, as a patch of the product's sources. Its file has three header lines ({@code bug:}, {@code rule:},
+ * {@code predicate:}). Each hunk is a line {@code @ PATH} followed by lines as in a unified diff. Immutable.
  *
- * @param bug what it does wrong
- * @param rule which rule of docs/design/replication.md it breaks, and who learned it
- * @param predicate which predicate should notice
+ * @param bug describes the bug
+ * @param rule the rule of docs/design/replication.md that it breaks, and its precedent in Kafka
+ * @param predicate the invariant that should catch it
  */
 record Mutant(String name, String bug, String rule, String predicate, List<Edit> edits) {
     Mutant {
@@ -77,7 +76,7 @@ record Mutant(String name, String bug, String rule, String predicate, List<Edit>
         return new Edit(file, search, replacement);
     }
 
-    /** The mutant's sources by their paths; {@code present} reads a file of the tree. */
+    /** The patched sources by path; {@code present} reads an original file. */
     Map<String, String> sources(UnaryOperator<String> present) {
         Map<String, String> sources = new TreeMap<>();
         for (Edit edit : edits) {

@@ -21,12 +21,12 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
 /**
- * Compiles the changed files of mutants against the classes that this process runs on; all in memory. One thread at a
- * time; closed by whoever made it.
+ * Compiles the patched files of mutants in memory, against this process's class path. Not thread-safe; closed by its
+ * creator.
  */
 final class MutantCompiler implements AutoCloseable {
     private final JavaCompiler compiler;
-    /** Remembers what the jars of the class path hold, from one mutant to the next. */
+    /** Caches the contents of the class path's jars across mutants. */
     private final StandardJavaFileManager classes;
 
     MutantCompiler() {
@@ -80,7 +80,7 @@ final class MutantCompiler implements AutoCloseable {
         }
     }
 
-    /** Keeps what the compiler writes. */
+    /** Collects the compiled classes in memory. */
     private static final class Output extends ForwardingJavaFileManager<StandardJavaFileManager> {
         private final Map<String, ByteArrayOutputStream> written = new TreeMap<>();
 

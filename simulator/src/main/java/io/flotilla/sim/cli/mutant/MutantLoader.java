@@ -6,8 +6,8 @@ import java.io.UncheckedIOException;
 import java.util.Map;
 
 /**
- * The product and the simulator once more, with the changed classes of a mutant in place of the product's own.
- * Libraries and generated messages are shared with the rest of the process.
+ * Loads a separate copy of the product and the simulator, with a mutant's classes in place of the originals. Libraries
+ * and generated messages are shared with the rest of the process.
  */
 final class MutantLoader extends ClassLoader {
     private static final String OURS = "io.flotilla.";

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Runs mutants in two rounds: a few seeds of each, which most do not survive, then each of the others to its end. Its
- * classes are loaded, and compiled, once in a round, which takes as long as several seeds.
+ * Runs mutants in two rounds: a few seeds for each, which catch most, then all remaining seeds for the survivors. There
+ * are only two rounds because loading and warming up a mutant's classes costs as much as several seeds.
  */
 final class MutantRounds {
     private static final long FIRST_ROUND_SEEDS = 4;
@@ -19,7 +19,7 @@ final class MutantRounds {
     private final int threads;
     private final LongSupplier nanosLeft;
 
-    /** @param nanosLeft no further seed begins once this is not positive */
+    /** @param nanosLeft no further seed starts once this is not positive */
     MutantRounds(List<MutantTrial> trials, int threads, LongSupplier nanosLeft) {
         this.trials = List.copyOf(trials);
         this.threads = threads;
@@ -27,9 +27,9 @@ final class MutantRounds {
     }
 
     /**
-     * Runs until all are caught, have had their seeds, or the time is over.
+     * Runs until every mutant is caught or has run all its seeds, or time runs out.
      *
-     * @param caught hears of each as it is caught
+     * @param caught called for each mutant as it is caught
      */
     void run(long seedsMax, Consumer<MutantTrial> caught) throws InterruptedException {
         ExecutorService pool = Executors.newFixedThreadPool(threads);
@@ -43,7 +43,7 @@ final class MutantRounds {
         }
     }
 
-    /** Runs each until it is caught or has had so many seeds in all. */
+    /** Runs each mutant until it is caught or has run {@code seeds} seeds in total. */
     private void runRound(ExecutorService pool, List<MutantTrial> left, long seeds, Consumer<MutantTrial> caught)
             throws InterruptedException {
         ExecutorCompletionService<MutantTrial> running = new ExecutorCompletionService<>(pool);

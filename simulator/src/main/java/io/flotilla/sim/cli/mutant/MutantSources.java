@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The source tree: the mutants that it has, and the files that they change. Reads only. */
+/** Reads the mutants, and the files that they patch, from the source tree. */
 final class MutantSources {
     private static final String FOLDER = "simulator/src/main/mutants";
     private static final String SUFFIX = ".mutant";
@@ -20,7 +20,7 @@ final class MutantSources {
         this.root = root;
     }
 
-    /** Every mutant, by name. */
+    /** Every mutant, sorted by name. */
     List<Mutant> all() {
         try (Stream<Path> files = Files.list(root.resolve(FOLDER))) {
             return files.filter(file -> file.toString().endsWith(SUFFIX))

@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 
-/** One mutant before the simulator: seed after seed, until one fails that holds without it. One thread at a time. */
+/** Runs seeds with one mutant until one fails that passes without it. Not thread-safe. */
 final class MutantTrial {
-    /** The same seeds without a mutant: what fails there, too, says nothing about one. */
+    /** Runs a seed without a mutant: a seed that fails there too proves nothing about the mutant. */
     private static final LongFunction<List<String>> UNCHANGED = new MutatedSeed();
 
     private final Mutant mutant;
@@ -18,7 +18,7 @@ final class MutantTrial {
 
     /**
      * @param changed the mutant's classes
-     * @param first seed to begin with
+     * @param first the first seed
      */
     MutantTrial(Mutant mutant, Map<String, byte[]> changed, long first) {
         this.mutant = mutant;
@@ -26,7 +26,7 @@ final class MutantTrial {
         this.first = first;
     }
 
-    /** Runs seeds until one fails, there were so many in all, or there is no time for another. */
+    /** Runs seeds until one catches the mutant, {@code seedsMax} have run in total, or time runs out. */
     void run(long seedsMax, BooleanSupplier timeLeft) {
         if (seeds >= seedsMax || !timeLeft.getAsBoolean()) {
             return;
@@ -41,7 +41,7 @@ final class MutantTrial {
         }
     }
 
-    /** A run of seeds that sees the mutant's classes; only types of the JDK pass between there and here. */
+    /** A seed runner that uses the mutant's classes. Only JDK types can cross between the class loaders. */
     @SuppressWarnings("unchecked")
     private static LongFunction<List<String>> seedRun(MutantLoader loader) {
         try {
@@ -57,7 +57,7 @@ final class MutantTrial {
         return mutant;
     }
 
-    /** How many seeds were run; the last of them failed, if it is caught. */
+    /** The number of seeds run; if the mutant is caught, the last one failed. */
     long seeds() {
         return seeds;
     }
@@ -66,7 +66,7 @@ final class MutantTrial {
         return !predicate.isEmpty();
     }
 
-    /** What caught it: a predicate, or the kind of exception that a part let through; empty while nothing has. */
+    /** The invariant or the type of uncaught exception that caught the mutant; empty if none has. */
     String predicate() {
         return predicate;
     }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Runs known bugs under the simulator, each until a seed catches it; or writes one's classes for a closer look. */
+/** Runs each mutant in the simulator until a seed catches it, or writes a mutant's classes for debugging. */
 @Command(
         name = "mutants",
         description = "Run known bugs of replication under the simulator until each is caught.",

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.function.LongFunction;
 
 /**
- * Runs one seed of the simulator, among whatever classes it was loaded with: answers what failed and what was seen, or
- * nothing. A class loader of a mutant's makes one; each is one thread's.
+ * Runs one seed with the classes of its own class loader. Returns the violated invariant and its message, or an empty
+ * list. Instantiated by reflection for each mutant; not thread-safe.
  */
 public final class MutatedSeed implements LongFunction<List<String>> {
     @Override

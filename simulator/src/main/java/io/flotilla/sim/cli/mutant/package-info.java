@@ -1,6 +1,6 @@
 /**
- * Known bugs of replication, kept as patches outside the product, and the machinery that runs them under the simulator:
- * a simulator that does not catch them proves nothing. Knows of the simulator only what it needs to run a seed.
+ * Known bugs, kept as patches outside the product, and the command that checks that the simulator catches them. Depends
+ * on the simulator only to run a seed.
  */
 @NullMarked
 package io.flotilla.sim.cli.mutant;

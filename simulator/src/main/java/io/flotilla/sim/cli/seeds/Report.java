@@ -13,7 +13,7 @@ import java.util.TreeSet;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 
-/** What all seeds of a run showed, for people: as each failure comes, and altogether at the end. */
+/** Prints each failing seed as it finishes, and a summary at the end. */
 final class Report {
     private static final double NANOS_PER_SECOND = 1e9;
     private static final double NANOS_PER_HOUR = 3_600e9;
@@ -25,14 +25,14 @@ final class Report {
     private final List<Outcome> failed = new ArrayList<>();
     private final List<Long> different = new ArrayList<>();
 
-    /** @param clock nanoseconds of the machine */
+    /** @param clock real time in nanoseconds */
     Report(PrintWriter out, LongSupplier clock) {
         this.out = out;
         this.clock = clock;
         this.begunNanos = clock.getAsLong();
     }
 
-    /** A seed is through. */
+    /** Records a finished seed. */
     void take(Outcome outcome) {
         outcomes.add(outcome);
         if (outcome.failure().isPresent()) {
@@ -41,18 +41,17 @@ final class Report {
         }
     }
 
-    /** A seed's second run was not like its first. */
+    /** Records a seed whose second run differed from its first. */
     void differs(Outcome outcome) {
         different.add(outcome.seed());
         out.println("seed " + outcome.seed() + ": two runs differ, so it is not reproducible");
     }
 
-    /** Seeds in which something did not hold. */
     List<Outcome> failed() {
         return failed;
     }
 
-    /** Whether each seed that was run twice did the same. */
+    /** Whether any seed ran, and every repeated seed was deterministic. */
     boolean holds() {
         return !outcomes.isEmpty() && different.isEmpty();
     }
@@ -61,7 +60,7 @@ final class Report {
         return outcomes.stream().filter(Outcome::isTelling).count();
     }
 
-    /** One seed in a few lines. */
+    /** Describes one seed in a few lines. */
     static List<String> describe(Outcome outcome) {
         List<String> lines = new ArrayList<>();
         String extent = String.format(
@@ -87,7 +86,7 @@ final class Report {
         return lines;
     }
 
-    /** All of them together. */
+    /** Prints the summary. */
     void print(int threads) {
         double seconds = (clock.getAsLong() - begunNanos) / NANOS_PER_SECOND;
         long events = sum(outcome -> outcome.extent().events());

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs seeds on some threads, each seed on one; some of them twice, to see that they do the same. */
+/** Runs seeds in parallel, each on one thread. It repeats some to check that they are deterministic. */
 final class SeedRun {
     private final Seeds seeds;
     private final int threads;
@@ -18,7 +18,7 @@ final class SeedRun {
     private final LongSupplier nanosLeft;
     private final AtomicReference<@Nullable Throwable> broken = new AtomicReference<>();
 
-    /** @param nanosLeft no further seed begins once this is not positive */
+    /** @param nanosLeft no further seed starts once this is not positive */
     SeedRun(Seeds seeds, int threads, int twiceOneIn, LongSupplier nanosLeft) {
         this.seeds = seeds;
         this.threads = threads;
@@ -27,11 +27,11 @@ final class SeedRun {
     }
 
     /**
-     * Runs them; both hearers are called by one thread at a time.
+     * Runs the seeds. The callbacks are called by one thread at a time.
      *
-     * @param done hears of each seed's outcome
-     * @param differs hears of a seed whose second run was another
-     * @throws IllegalStateException when a worker broke off, so that seeds were left out
+     * @param done receives each seed's outcome
+     * @param differs receives a seed whose second run differed
+     * @throws IllegalStateException if a worker failed, so that seeds were skipped
      */
     void run(Consumer<Outcome> done, Consumer<Outcome> differs) throws InterruptedException {
         List<Thread> workers = new ArrayList<>();
@@ -59,7 +59,7 @@ final class SeedRun {
             }
             Outcome outcome = Simulation.outcome(seed.getAsLong(), null);
             boolean same = true;
-            if (++count % twiceOneIn == 1 + twiceOneIn / 2) { // when the code for it is loaded
+            if (++count % twiceOneIn == 1 + twiceOneIn / 2) { // not the first, which loads classes
                 Outcome again = Simulation.outcome(seed.getAsLong(), null);
                 same = again.extent().equals(outcome.extent())
                         && again.counts().equals(outcome.counts())

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Which seeds a run takes: those that once failed, then so many in order, and then more until enough of them were
- * telling, or too many were not. Any thread.
+ * Hands out the seeds of a run: previously failing seeds, then consecutive ones until enough were non-vacuous or too
+ * many were vacuous. Thread-safe.
  */
 final class Seeds {
-    /** At most so many times as many are drawn as must be telling. */
+    /** At most this multiple of the wanted number is drawn. */
     private static final int TIMES_MAX = 2;
 
     private final List<Long> known;
@@ -20,11 +20,9 @@ final class Seeds {
     private long telling;
 
     /**
-     * Begins.
-     *
-     * @param known seeds that once failed; they count, too
-     * @param first seed after those
-     * @param wanted how many must be telling
+     * @param known previously failing seeds, which count towards {@code wanted}
+     * @param first the first of the consecutive seeds
+     * @param wanted the required number of non-vacuous seeds
      */
     Seeds(List<Long> known, long first, long wanted) {
         this.known = List.copyOf(known);
@@ -33,7 +31,7 @@ final class Seeds {
         this.wanted = wanted;
     }
 
-    /** The next one; empty when there need be no more. */
+    /** The next seed; empty when the run is complete. */
     synchronized OptionalLong next() {
         if (knownLeft.hasNext()) {
             return OptionalLong.of(knownLeft.next());
@@ -47,12 +45,12 @@ final class Seeds {
         return OptionalLong.empty();
     }
 
-    /** One of them, or none, said something. */
+    /** Counts a finished seed. */
     synchronized void ran(boolean isTelling) {
         telling += isTelling ? 1 : 0;
     }
 
-    /** Whether so many were telling as had to be. */
+    /** Whether enough seeds were non-vacuous. */
     synchronized boolean enough() {
         return telling >= wanted;
     }

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Runs seeds of the simulator and says what they showed. */
+/** Runs seeds of the simulator and reports their results. */
 @Command(
         name = "simulate",
         description = "Run a cluster in simulated time with seeded faults, and check its invariants.",

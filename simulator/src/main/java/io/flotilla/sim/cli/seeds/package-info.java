@@ -1,6 +1,4 @@
-/**
- * Runs the simulator over many seeds: the command, its threads, its report, and the corpus of seeds that once failed.
- */
+/** Runs the simulator over many seeds: the command, its worker threads and its report. */
 @NullMarked
 package io.flotilla.sim.cli.seeds;
 

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** The mutants follow the code: each of them can still be made of it. */
+/** Every mutant still applies to the current sources. */
 class MutantsTest {
     /** The tests run in the module's folder. */
     private static final MutantSources SOURCES = new MutantSources(
@@ -48,14 +48,14 @@ class MutantsTest {
     }
 
     @Test
-    void aPatchWhoseLinesAreGoneIsRefused() {
+    void patchThatNoLongerMatchesIsRejected() {
         Mutant mutant = Mutant.parse("test", PATCH);
         assertThatThrownBy(() -> mutant.sources(file -> "one\ntwo and a half\nthree\n"))
                 .hasMessageContaining("a/B.java no longer contains these lines");
     }
 
     @Test
-    void aPatchWhoseLinesStandTwiceIsRefused() {
+    void patchThatMatchesTwiceIsRejected() {
         Mutant mutant = Mutant.parse("test", PATCH);
         assertThatThrownBy(() -> mutant.sources(file -> "one\ntwo\nthree\none\ntwo\nthree\n"))
                 .hasMessageContaining("more than once");
@@ -68,13 +68,13 @@ class MutantsTest {
     }
 
     @Test
-    void aPatchSaysWhatItBreaks() {
+    void patchWithoutABugLineIsRejected() {
         assertThatThrownBy(() -> Mutant.parse("test", PATCH.subList(1, PATCH.size())))
                 .hasMessageContaining("'bug: ...'");
     }
 
     @Test
-    void aMutantLivesBesideTheProduct() throws ReflectiveOperationException {
+    void mutantClassesAreIsolatedFromTheOriginals() throws ReflectiveOperationException {
         String file = "broker/src/main/java/io/flotilla/broker/isr/EpochEnd.java";
         Mutant mutant = Mutant.parse(
                 "test",

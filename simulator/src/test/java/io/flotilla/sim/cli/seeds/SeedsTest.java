@@ -19,21 +19,21 @@ class SeedsTest {
     }
 
     @Test
-    void thoseThatOnceFailedComeFirstAndOnce() {
+    void previouslyFailingSeedsRunFirstAndOnlyOnce() {
         Seeds seeds = new Seeds(List.of(77L, 2L), 1, 4);
         assertThat(run(seeds, seed -> true)).containsExactly(77L, 2L, 1L, 3L, 4L);
         assertThat(seeds.enough()).isTrue();
     }
 
     @Test
-    void moreAreDrawnUntilEnoughSaidSomething() {
+    void vacuousSeedIsReplacedByAnother() {
         Seeds seeds = new Seeds(List.of(), 1, 4);
         assertThat(run(seeds, seed -> seed != 2)).containsExactly(1L, 2L, 3L, 4L, 5L);
         assertThat(seeds.enough()).isTrue();
     }
 
     @Test
-    void tooManyThatSayNothingAreNotEnough() {
+    void runFailsWithTooManyVacuousSeeds() {
         Seeds seeds = new Seeds(List.of(), 1, 4);
         assertThat(run(seeds, seed -> seed == 1)).hasSize(8);
         assertThat(seeds.enough()).isFalse();
