@@ -60,7 +60,7 @@ public final class Admin implements AutoCloseable {
     private final GroupAdmin groups;
     private final LogDirAdmin logDirs;
     private final SecurityAdmin security;
-    /** The newest revision that a change of ours has made. */
+    /** The highest metadata revision produced by this client's changes; its reads wait for it. */
     private final AtomicLong revision = new AtomicLong();
 
     /** Creates an admin client from key-value pairs, such as {@link java.util.Properties}. */
@@ -88,7 +88,7 @@ public final class Admin implements AutoCloseable {
         engine.start();
     }
 
-    /** Runs the search for offsets on the loop. */
+    /** Drives metadata and offset lookups on the client loop. */
     private final class Body implements ClientLoop.Body {
         private static final long STUCK_NANOS = 500_000_000;
 

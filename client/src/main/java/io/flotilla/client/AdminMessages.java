@@ -34,9 +34,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Administrative messages to and from the values of the API. */
+/** Converts between admin protocol messages and the API's types. */
 final class AdminMessages {
-    /** No topic has this id: asking for it keeps an answer about the cluster small. */
+    /** Matches no topic, so a Describe response that requests it contains only the cluster and its brokers. */
     static final TopicRef NO_TOPIC =
             TopicRef.newBuilder().setId(Ids.bytes(new TopicId(new UUID(0, 0)))).build();
 
@@ -67,7 +67,7 @@ final class AdminMessages {
         return new TopicResult(message.getName(), Optional.empty(), error);
     }
 
-    /** By name. */
+    /** Keyed by topic name. */
     static Map<String, TopicDescription> topics(MetadataServiceDescribeResponse message) {
         Map<String, TopicDescription> topics = new TreeMap<>();
         message.getTopicsList().forEach(topic -> topics.put(topic.getName(), topic(topic)));
@@ -216,7 +216,7 @@ final class AdminMessages {
         return ByteString.copyFrom(id);
     }
 
-    /** Where a broker listens; throws BROKER_ID_NOT_REGISTERED when the cluster has none of that id. */
+    /** Returns a broker's client listener; throws BROKER_ID_NOT_REGISTERED for an unknown id. */
     static Endpoint endpoint(ClusterDescription cluster, String broker) {
         return cluster.brokers().stream()
                 .filter(known -> broker.equals(Integer.toString(known.id())))

@@ -16,12 +16,11 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** One partition as the application's thread sees it: its position, and the region that is being read. */
+/** The application thread's state of one assigned partition: its position and the fetched region being read. */
 final class AssignedPartition {
-    /** No position is known yet. */
     static final long NOWHERE = -1;
 
-    /** The leader epoch of the record before the position is not known. */
+    /** The leader epoch of the record before the position is unknown. */
     static final int NO_EPOCH = -1;
 
     private final GroupPartition identity;
@@ -30,17 +29,17 @@ final class AssignedPartition {
     private final boolean checkCrcs;
     private long position;
     private int lastEpoch = NO_EPOCH;
-    /** The offset that was last handed to a commit that did not fail, {@link #NOWHERE} where there was none. */
+    /** The last offset submitted to a commit that has not failed; {@link #NOWHERE} if none. */
     private long submitted = NOWHERE;
 
     private boolean paused;
-    /** It is about to be given up: nothing of it is returned any more. */
+    /** The partition is being revoked, so poll returns no more of its records. */
     private boolean leaving;
-    /** Records that were fetched while it was paused, and moves of its position after them, oldest first. */
+    /** Regions fetched while the partition was paused, and the events that followed them, oldest first. */
     private final Deque<FetchEvent> held = new ArrayDeque<>();
 
     private long heldBytes;
-    /** What was fetched was dropped while it was paused: fetching must begin anew. */
+    /** Fetched records were discarded during a pause, so resuming must fetch again from the position. */
     private boolean dropped;
 
     /** Why the partition cannot be read from its position. A seek replaces this object, which clears the failure. */
@@ -69,7 +68,7 @@ final class AssignedPartition {
         return name;
     }
 
-    /** With the life of its topic where a group says which one is meant. */
+    /** Includes the topic id if the group assigned the partition. */
     GroupPartition identity() {
         return identity;
     }
@@ -82,7 +81,7 @@ final class AssignedPartition {
         return position;
     }
 
-    /** Leader epoch of the last record before the position, {@link #NO_EPOCH} where that is not known. */
+    /** The leader epoch of the last record before the position; {@link #NO_EPOCH} if unknown. */
     int lastEpoch() {
         return lastEpoch;
     }
@@ -92,7 +91,7 @@ final class AssignedPartition {
         lastEpoch = epoch;
     }
 
-    /** Whether its position was moved since it was last committed. */
+    /** Whether the position has moved since it was last committed. */
     boolean hasNews() {
         return position != NOWHERE && position != submitted;
     }
@@ -117,23 +116,22 @@ final class AssignedPartition {
         leaving = true;
     }
 
-    /** Keeps a region for later. */
+    /** Holds a region until the partition is resumed. */
     void hold(FetchEvent.Region fetched) {
         held.add(fetched);
         heldBytes += fetched.sizeBytes();
     }
 
-    /** Keeps a move or a failure for later, if it must not overtake what is kept already; false if it need not. */
+    /** Queues a position change or failure behind held records, to preserve order. Returns false if none are held. */
     boolean holdBehindRecords(FetchEvent event) {
         return !held.isEmpty() && held.add(event);
     }
 
-    /** Bytes of what is kept. */
     long heldBytes() {
         return heldBytes;
     }
 
-    /** What was kept, oldest first; nothing is any more. */
+    /** Removes and returns the held events, oldest first. */
     List<FetchEvent> release() {
         List<FetchEvent> all = List.copyOf(held);
         held.clear();
@@ -149,7 +147,7 @@ final class AssignedPartition {
         dropped = true;
     }
 
-    /** Starts reading a region, unless it is the one that is being read; the one before must have been read. */
+    /** Starts reading a region, unless it is already open. The previous region must be finished. */
     void open(FetchEvent.Region fetched) {
         if (region == fetched) {
             return;

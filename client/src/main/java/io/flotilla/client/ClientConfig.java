@@ -35,7 +35,7 @@ public record ClientConfig(
 
     private static final String PLAINTEXT = "PLAINTEXT";
 
-    /** The pauses are shorter than Kafka's 50, 100 and 1000 ms: a dead leader is replaced within a few hundred. */
+    /** Backoffs are shorter than Kafka's 50, 100 and 1000 ms because a leader fails over in a few hundred ms. */
     private static final Map<String, String> DEFAULTS = Map.of(
             BOOTSTRAP_SERVERS, "",
             CLIENT_ID, "",
@@ -50,7 +50,7 @@ public record ClientConfig(
         bootstrap = List.copyOf(bootstrap);
     }
 
-    /** Without TLS. */
+    /** Creates a config without TLS. */
     public ClientConfig(
             List<Endpoint> bootstrap,
             String clientId,

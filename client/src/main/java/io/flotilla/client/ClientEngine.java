@@ -15,8 +15,8 @@ import io.flotilla.client.internal.rpc.TransportWiring;
 import java.util.random.RandomGenerator;
 
 /**
- * What every client runs on: one loop with its thread, one network, and what reaches brokers over it. The client that
- * makes it starts it when all its parts are there, and closes it. Any thread.
+ * The loop thread, channels and transports of one client. The owning client starts it once fully constructed, and
+ * closes it. Thread-safe.
  */
 final class ClientEngine {
     private static final long JOIN_MS = 5_000;
@@ -25,7 +25,7 @@ final class ClientEngine {
     private final TransportWiring network;
     private final ClientLoop loop;
 
-    /** @param name of the thread */
+    /** @param name the thread name */
     ClientEngine(String name, ClientConfig config, ClientLoop.Body body) {
         this.config = config;
         this.network = ClientWiring.transport(config);
@@ -40,7 +40,7 @@ final class ClientEngine {
         return network.channels();
     }
 
-    /** A picture of the cluster, of which nothing is followed yet. */
+    /** Creates a metadata follower that tracks no topics yet. */
     MetadataFollower metadata(RandomGenerator random) {
         return new MetadataFollower(
                 new GrpcWatchTransport(network.channels(), loop), config.bootstrap(), config.reconnects(), random);
@@ -64,7 +64,7 @@ final class ClientEngine {
         loop.start();
     }
 
-    /** Ends the loop after its tasks and a last one, waits for that at most 5 s, and closes the network. */
+    /** Runs the queued tasks and then {@code last}, waits up to 5 s for the loop to stop, and closes the channels. */
     void close(Runnable last) {
         loop.execute(() -> {
             last.run();

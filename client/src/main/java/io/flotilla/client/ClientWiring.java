@@ -10,7 +10,7 @@ import java.util.UUID;
 import java.util.concurrent.ThreadFactory;
 import java.util.random.RandomGenerator;
 
-/** What a client is built from: its clock, its thread, its network. */
+/** Creates a client's clock, threads, random sources and network transport. */
 final class ClientWiring {
     private ClientWiring() {}
 
@@ -18,12 +18,12 @@ final class ClientWiring {
         return new SystemClock();
     }
 
-    /** Chance for pauses and for the choice of brokers and partitions; nothing secret depends on it. */
+    /** For backoff jitter and the choice of brokers and partitions. Not cryptographically secure. */
     static RandomGenerator random() {
         return new SplittableRandom();
     }
 
-    /** 16 random bytes that make the attempts of one change recognisable. */
+    /** 16 random bytes by which the controller recognizes retries of a change. */
     static byte[] requestId() {
         UUID id = UUID.randomUUID();
         return ByteBuffer.allocate(2 * Long.BYTES)
@@ -32,7 +32,6 @@ final class ClientWiring {
                 .array();
     }
 
-    /** An id that no other member of a group has. */
     static String memberId() {
         return UUID.randomUUID().toString();
     }

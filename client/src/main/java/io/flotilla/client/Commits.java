@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the application commits, or has committed for it. For the application's thread, on which callbacks run. */
+/** A consumer's manual and automatic offset commits. Used on the application thread, which also runs the callbacks. */
 final class Commits {
     private static final Logger LOG = LoggerFactory.getLogger(Commits.class);
 
@@ -32,19 +32,19 @@ final class Commits {
     private final Positions positions;
     private final IntSupplier life;
     private final long timeoutMs;
-    /** Nanoseconds between automatic commits; empty for none. */
+    /** The auto-commit interval; empty if auto-commit is disabled. */
     private final Optional<Long> autoNanos;
 
     private final Queue<Runnable> callbacks = new ConcurrentLinkedQueue<>();
-    /** Commits that have not ended. */
+    /** The number of commits in flight. */
     private final AtomicInteger pending = new AtomicInteger();
 
     private long nextAutoNanos;
     private CompletableFuture<Void> auto = CompletableFuture.completedFuture(null);
-    /** Of the last commit; the others end before it. */
+    /** The latest commit. Commits complete in order. */
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
-    /** @param life of the member, {@link OffsetCommits#NO_LIFE} while a group does not say what to read */
+    /** @param life the member's incarnation; {@link OffsetCommits#NO_LIFE} without a subscription */
     Commits(ConsumerCore core, ConsumerConfig config, Positions positions, IntSupplier life) {
         this.core = core;
         this.positions = positions;
@@ -54,7 +54,7 @@ final class Commits {
         this.nextAutoNanos = core.clock().nanos() + autoNanos.orElse(0L);
     }
 
-    /** The position of every assigned partition that has one: behind the records that poll has returned. */
+    /** Returns each known position: the offset after the last record that poll returned. */
     Map<TopicPartition, OffsetAndMetadata> consumed() {
         Map<TopicPartition, OffsetAndMetadata> offsets = new TreeMap<>();
         for (AssignedPartition partition : positions.all()) {
@@ -73,8 +73,8 @@ final class Commits {
     }
 
     /**
-     * Commits; what is committed later waits for it. The future fails with what commitSync throws, and completes on the
-     * loop, before a nudge.
+     * Queues a commit behind earlier ones. The future fails with the exception that commitSync throws. The loop
+     * completes it and then signals the application thread.
      */
     CompletableFuture<Void> submit(Map<TopicPartition, OffsetAndMetadata> offsets, long patienceMs) {
         core.groupOrRefuse();
@@ -132,7 +132,7 @@ final class Commits {
                 : new GroupPartition(new PartitionName(partition.topic(), partition.partition()), Optional.empty());
     }
 
-    /** Commits without waiting; the callback runs in a later call of the application. */
+    /** Commits without blocking. The callback runs in a later poll, commitSync or close. */
     void async(Map<TopicPartition, OffsetAndMetadata> offsets, OffsetCommitCallback callback) {
         Map<TopicPartition, OffsetAndMetadata> copy = new TreeMap<>(offsets);
         submit(copy, timeoutMs).whenComplete((nothing, failure) -> {
@@ -140,7 +140,7 @@ final class Commits {
         });
     }
 
-    /** Runs the callbacks of commits that ended. */
+    /** Runs the callbacks of completed commits. */
     void runCallbacks() {
         Runnable callback = callbacks.poll();
         while (callback != null) {
@@ -149,7 +149,7 @@ final class Commits {
         }
     }
 
-    /** Commits what was consumed when the interval is over; answers nanoseconds until it will be. */
+    /** Auto-commits if the interval has elapsed; returns nanoseconds until the next is due. */
     long autoCommit() {
         if (autoNanos.isEmpty()) {
             return Long.MAX_VALUE;
@@ -163,7 +163,7 @@ final class Commits {
         return Math.max(autoNanos.get(), TimeUnit.MILLISECONDS.toNanos(1));
     }
 
-    /** Commits at once what was consumed of these partitions, where that is done automatically at all. */
+    /** Commits these partitions' positions now, if auto-commit is enabled. */
     CompletableFuture<Void> autoCommit(Collection<TopicPartition> partitions, long patienceMs) {
         Map<TopicPartition, OffsetAndMetadata> offsets = new TreeMap<>();
         for (TopicPartition name : partitions) {
@@ -190,20 +190,20 @@ final class Commits {
                 : partition.hasNews();
     }
 
-    /** As {@link #autoCommit(Collection, long)}; ends once every commit so far has ended, however it was made. */
+    /** Like {@link #autoCommit(Collection, long)}, but completes after all earlier commits, including manual ones. */
     CompletableFuture<Void> settle(Collection<TopicPartition> partitions, long patienceMs) {
         autoCommit(partitions, patienceMs);
         return last;
     }
 
-    /** Commits at once what was consumed of partitions that are about to be read no more, without waiting. */
+    /** Auto-commits partitions that are about to be unassigned, without waiting. */
     void autoCommitOf(Collection<TopicPartition> partitions) {
         if (autoNanos.isPresent()) {
             auto = autoCommit(partitions, timeoutMs);
         }
     }
 
-    /** Commits what was consumed where that is automatic, and waits until every commit has ended, or time is up. */
+    /** Auto-commits if enabled, then waits until all commits complete or the deadline passes. */
     void finish(Waits waits, long deadline) {
         if (core.group().isEmpty()) {
             return;
@@ -223,7 +223,7 @@ final class Commits {
         }
     }
 
-    /** Asks for the group's committed offsets; null where there is none. */
+    /** Fetches the group's committed offsets; null for a partition that has none. */
     CompletableFuture<Map<TopicPartition, @Nullable OffsetAndMetadata>> committed(
             Collection<TopicPartition> partitions, long patienceMs) {
         core.groupOrRefuse();

@@ -21,8 +21,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What runs on a consumer's loop: the fetcher and, where there is one, the group; and what the loop shares with the
- * application's thread. The consumer that makes it closes it.
+ * The parts of a consumer that run on its loop (the fetcher and, with group.id, the group), and the state that they
+ * share with the application thread. Closed by its consumer.
  */
 final class ConsumerCore {
     private static final long MS = 1_000_000;
@@ -57,7 +57,7 @@ final class ConsumerCore {
                 .orElse(null);
     }
 
-    /** After everything of the consumer is there. */
+    /** Call once the consumer is fully constructed. */
     void start() {
         engine.start();
     }
@@ -73,7 +73,7 @@ final class ConsumerCore {
         buffer.nudge();
     }
 
-    /** Drives the cores. */
+    /** Drives the fetcher and the group on the loop. */
     private final class Body implements ClientLoop.Body {
         @Override
         public long advance(long nowNanos) {
@@ -108,23 +108,23 @@ final class ConsumerCore {
         return buffer;
     }
 
-    /** Touched by the loop only. */
+    /** Loop thread only. */
     Fetcher fetcher() {
         return fetcher;
     }
 
-    /** Touched by the loop only. */
+    /** Loop thread only. */
     OffsetLookup lookup() {
         return lookup;
     }
 
-    /** Touched by the loop only; empty without group.id. */
+    /** Loop thread only. Empty without group.id. */
     Optional<GroupCore> group() {
         return Optional.ofNullable(group);
     }
 
     /**
-     * Touched by the loop only.
+     * Loop thread only.
      *
      * @throws io.flotilla.model.error.FlotillaException INVALID_GROUP_ID without group.id
      */
@@ -143,7 +143,7 @@ final class ConsumerCore {
         return polls;
     }
 
-    /** Where the membership stands. */
+    /** The latest membership state published by the loop. */
     GroupSnapshot membership() {
         return membership;
     }

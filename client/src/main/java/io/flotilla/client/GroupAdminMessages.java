@@ -19,7 +19,7 @@ import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Messages about consumer groups to and from the values of the API. */
+/** Converts between consumer group messages and the API's types. */
 final class GroupAdminMessages {
     private GroupAdminMessages() {}
 

@@ -18,9 +18,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The application's side of a membership: takes and gives up partitions as the coordinator says, calls the listener,
- * and tells what it holds. It gives up first, after committing where that is automatic, and only what moves. For the
- * application's thread.
+ * The application thread's side of group membership. Reconciles the owned partitions with the coordinator's target
+ * assignment, calls the rebalance listener and reports the result. Only partitions that move are revoked: after their
+ * auto-commit, and before new ones are assigned.
  */
 final class GroupMember {
     private static final ConsumerRebalanceListener NOBODY = new ConsumerRebalanceListener() {
@@ -37,10 +37,10 @@ final class GroupMember {
     private ConsumerRebalanceListener listener = NOBODY;
     private boolean subscribed;
     private int life;
-    /** The newest snapshot when the subscription began: failures up to it are of an earlier one. */
+    /** The snapshot revision at the time of subscribing. Failures up to it belong to an earlier subscription. */
     private long since;
 
-    /** The last snapshot that was followed. */
+    /** The revision of the last reconciled snapshot. */
     private long followed = -1;
 
     private final Map<TopicPartition, GroupPartition> owned = new TreeMap<>();
@@ -49,7 +49,7 @@ final class GroupMember {
     /** The member has joined or revoked partitions, and onPartitionsAssigned has not been called since. */
     private boolean rebalancing;
 
-    /** Partitions that go once their positions are committed. */
+    /** Partitions to revoke once their positions are committed. */
     private record Revocation(Set<TopicPartition> going, CompletableFuture<Void> commit) {}
 
     GroupMember(ConsumerCore core, ConsumerConfig config, Positions positions) {
@@ -58,7 +58,7 @@ final class GroupMember {
         this.timeoutMs = config.apiTimeoutMs();
     }
 
-    /** The life in which commits are made. */
+    /** The member incarnation to which commits belong. */
     int life() {
         return subscribed ? life : OffsetCommits.NO_LIFE;
     }
@@ -78,9 +78,9 @@ final class GroupMember {
     }
 
     /**
-     * Follows the coordinator as far as that goes without waiting.
+     * Moves towards the target assignment as far as possible without blocking.
      *
-     * @throws io.flotilla.model.error.FlotillaException why it is a member no more and will not be again
+     * @throws io.flotilla.model.error.FlotillaException if the group has rejected the member permanently
      */
     void reconcile(Commits commits) {
         while (subscribed) {
@@ -101,7 +101,7 @@ final class GroupMember {
         }
     }
 
-    /** Faces what is over; false when there is nothing to follow. */
+    /** Handles a lost or failed membership. Returns false if the member must rejoin before it has a target. */
     private boolean catchUp(GroupSnapshot latest) {
         if (latest.life() != life) {
             try {
@@ -135,7 +135,7 @@ final class GroupMember {
         }
     }
 
-    /** Begins to give up what is not wanted any more; false when there is nothing such. */
+    /** Starts revoking the partitions that are not in the target. Returns false if there are none. */
     private boolean revoke(NavigableSet<GroupPartition> target, Commits commits) {
         Set<TopicPartition> going = new TreeSet<>();
         owned.forEach((name, partition) -> {
@@ -193,7 +193,7 @@ final class GroupMember {
         tell(membership -> membership.own(told, seen, holds));
     }
 
-    /** Gives everything up and goes; waits for the goodbye until the deadline. */
+    /** Revokes all partitions and leaves the group, waiting for the coordinator's response until the deadline. */
     void leave(Commits commits, Waits waits, long deadline) {
         if (!subscribed) {
             return;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A producer's interceptors, none of which can break it. As thread-safe as they are. */
+/** Calls a producer's interceptors, and logs and ignores their exceptions. Thread-safe if they are. */
 final class InterceptorChain {
     private static final Logger LOG = LoggerFactory.getLogger(InterceptorChain.class);
 
@@ -17,7 +17,7 @@ final class InterceptorChain {
         this.interceptors = List.copyOf(interceptors);
     }
 
-    /** The record as the last of them wants it sent; one that throws is passed over. */
+    /** Passes the record through each interceptor, skipping any that throws. */
     ProducerRecord onSend(ProducerRecord record) {
         ProducerRecord current = record;
         for (ProducerInterceptor interceptor : interceptors) {

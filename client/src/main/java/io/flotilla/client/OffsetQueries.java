@@ -18,7 +18,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Asks the loop for offsets and waits for the answers on the caller's thread. */
+/** Runs offset lookups on the loop and blocks the caller until they complete. */
 final class OffsetQueries {
     private static final long GRACE_MS = 1_000;
 
@@ -54,7 +54,7 @@ final class OffsetQueries {
         return offsets;
     }
 
-    /** Asks all at once; throws the first failure. */
+    /** Looks up all partitions concurrently; throws the first failure. */
     Map<TopicPartition, FoundOffset> ask(Map<TopicPartition, OffsetQuestion> questions) {
         Map<TopicPartition, CompletableFuture<FoundOffset>> answers = new TreeMap<>();
         questions.forEach((partition, question) -> answers.put(partition, ask(partition, question)));

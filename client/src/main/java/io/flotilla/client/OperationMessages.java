@@ -27,7 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Operations on a running cluster to and from the values of the API. */
+/** Converts between the API's types and the messages for elections, configs, reassignments and features. */
 final class OperationMessages {
     private OperationMessages() {}
 

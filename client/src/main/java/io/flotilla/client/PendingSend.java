@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The future that send returns; the producer's loop completes it after the callback has run. */
+/** The future that send returns. The producer's loop completes it after the callback has run. */
 final class PendingSend extends CompletableFuture<RecordMetadata> implements PendingRecord.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(PendingSend.class);
 

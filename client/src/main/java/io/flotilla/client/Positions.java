@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The partitions that are read, where each stands, and how the fetcher hears of that. For the application's thread. */
+/** The assigned partitions and their positions. Forwards each change to the fetcher. For the application's thread. */
 final class Positions {
     private static final long SEARCH_MS = Integer.MAX_VALUE;
 
@@ -53,7 +53,7 @@ final class Positions {
         return found;
     }
 
-    /** Starts partitions at the group's committed offsets, and where the reset policy says if there is none. */
+    /** Starts partitions at the group's committed offsets, or according to auto.offset.reset if there are none. */
     void begin(Collection<GroupPartition> partitions) {
         if (partitions.isEmpty()) {
             return; // an empty FetchOffsets request would return every offset of the group
@@ -113,7 +113,7 @@ final class Positions {
         });
     }
 
-    /** Goes on at the first or next offset of a partition. */
+    /** Seeks to the log start offset or the high watermark. */
     void seek(TopicPartition partition, OffsetSpec where) {
         AssignedPartition fresh = replace(get(partition), AssignedPartition.NOWHERE);
         start(fresh, (fetcher, name) -> {
@@ -139,7 +139,7 @@ final class Positions {
         return partition.identity().topic().orElse(null);
     }
 
-    /** Drops what was fetched beyond the position, and fetches no more before the partition is started anew. */
+    /** Discards records fetched beyond the position, and stops fetching until the next seek. */
     AssignedPartition stop(AssignedPartition owner) {
         AssignedPartition fresh = replace(owner, owner.position());
         fresh.moveTo(owner.position(), owner.lastEpoch());
@@ -147,7 +147,7 @@ final class Positions {
         return fresh;
     }
 
-    /** Fetches no more of a partition until the next seek. */
+    /** Stops fetching a partition until the next seek. */
     void stopFetching(AssignedPartition partition) {
         long stopped = ++generation;
         core.loop().execute(() -> core.fetcher().stop(partition.identity().name(), stopped));
@@ -165,7 +165,7 @@ final class Positions {
         return fresh;
     }
 
-    /** Reads these no more. */
+    /** Unassigns these partitions. */
     void end(Collection<TopicPartition> partitions) {
         for (TopicPartition partition : new ArrayList<>(partitions)) {
             AssignedPartition gone = assigned.remove(partition);
@@ -176,7 +176,7 @@ final class Positions {
         }
     }
 
-    /** Stops or resumes fetching a partition; what was fetched is kept. */
+    /** Pauses or resumes fetching a partition. Fetched records are kept. */
     void pause(AssignedPartition partition, boolean paused) {
         partition.pause(paused);
         core.loop().execute(() -> core.fetcher().pause(partition.identity().name(), paused));

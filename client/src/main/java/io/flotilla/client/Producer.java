@@ -140,7 +140,7 @@ public final class Producer implements AutoCloseable {
         refuseOversized(pending);
         pending.enqueuedAt(clock.nanos());
         try {
-            // The loop itself sends from callbacks: it must not wait for itself.
+            // A callback may send from the loop thread, which must not block: only that thread frees memory.
             inbox.offer(
                     pending,
                     loop.isLoopThread() ? 0 : config.settings().batching().maxBlockMs());
@@ -233,7 +233,7 @@ public final class Producer implements AutoCloseable {
             } catch (InterruptedException e) {
                 interrupt = e;
             } catch (ExecutionException | TimeoutException e) {
-                // What is left fails below.
+                // The remaining records are failed below.
             }
         }
         boolean outstanding = inbox.usedBytes() > 0;

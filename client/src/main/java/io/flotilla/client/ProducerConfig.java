@@ -42,7 +42,7 @@ public record ProducerConfig(
 
     private static final int REQUEST_BYTES_MAX = 16 << 20;
 
-    /** Users know it by Kafka's name. */
+    /** Kafka's class names, which select the built-in round-robin partitioner. */
     private static final Set<String> ROUND_ROBIN =
             Set.of("RoundRobinPartitioner", "org.apache.kafka.clients.producer.RoundRobinPartitioner");
 

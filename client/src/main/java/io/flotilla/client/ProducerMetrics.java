@@ -5,7 +5,7 @@ import io.flotilla.client.internal.batch.SendCounters;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A producer's figures by the names of Kafka's {@code producer-metrics}; totals and means since it was made. */
+/** A producer's totals and averages since its creation, under the names of Kafka's {@code producer-metrics}. */
 final class ProducerMetrics {
     private static final double MS = 1e6;
 

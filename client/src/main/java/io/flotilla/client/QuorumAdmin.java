@@ -92,7 +92,7 @@ public final class QuorumAdmin {
         return AdminMessages.bytes(ClientWiring.requestId());
     }
 
-    /** The server answers every second or two with how far it is: no pause is needed in between. */
+    /** The server holds each request for a second or two before it reports progress, so this needs no backoff. */
     private QuorumStep await(Patience patience, Supplier<QuorumStep> attempt) {
         long beganNanos = clock.nanos();
         while (true) {

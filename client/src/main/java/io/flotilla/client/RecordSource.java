@@ -12,21 +12,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes records of what the loop has fetched. What belongs to a partition that is read no more is dropped; what belongs
- * to a paused one is kept aside, so that it holds nobody up. For the application's thread.
+ * Decodes fetched regions into records for poll. Regions of unassigned partitions are dropped; those of paused
+ * partitions are held separately so that they do not block the others. For the application's thread.
  */
 final class RecordSource {
     private final ConsumerCore core;
     private final FetchBuffer buffer;
     private final Positions positions;
     private final int recordsMax;
-    /** So much may be kept aside: the rest of the buffer belongs to those that are read. */
+    /** The limit on bytes held for paused partitions. The rest of the buffer is reserved for active ones. */
     private final long heldBytesMax;
 
-    /** The region that is being read; the events behind it are still in the buffer. */
+    /** The region being read. Later events are still in the buffer. */
     private FetchEvent.@Nullable Region reading;
 
-    /** Was kept aside for partitions that are read again; comes before the buffer. */
+    /** Events held for partitions that have since resumed. Read before the buffer. */
     private final Deque<FetchEvent> resumed = new ArrayDeque<>();
 
     /** Partitions that cannot be read, in the order in which their failures are thrown next. */
@@ -83,7 +83,7 @@ final class RecordSource {
         return failure;
     }
 
-    /** Reads on, or takes the next event; false when there is none. */
+    /** Continues with the current region, or takes the next event. Returns false if there is none. */
     private boolean collectNext(PolledRecords records) {
         FetchEvent.Region region = reading;
         if (region != null) {
@@ -180,7 +180,7 @@ final class RecordSource {
         }
     }
 
-    /** The partition's position; waits until it is known. */
+    /** Returns the partition's position, blocking until it is known. */
     long position(TopicPartition partition, Waits waits, long deadline) {
         List<FetchEvent> later = new ArrayList<>();
         try {
@@ -192,7 +192,7 @@ final class RecordSource {
                 if (event == null) {
                     awaitPosition(partition, waits, deadline);
                 } else if (event instanceof FetchEvent.Region || current(event) != positions.get(partition)) {
-                    later.add(event); // each partition's in their order: a moved position must not overtake records
+                    later.add(event); // put back in order: a position change must not overtake records
                 } else {
                     apply(positions.get(partition), event);
                 }

@@ -15,13 +15,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Has brokers digest the replicas of a topic, in pieces of which each is answered in time however large the topic is,
- * and joins what they say.
+ * Fetches the digests of a topic's replicas in chunks, so that no request times out however large the topic is, and
+ * combines them.
  */
 final class ReplicaDigests {
     /**
-     * Of all partitions of one call together: brokers digest some hundred MiB in a second, with threads that followers
-     * wait for, too.
+     * Bytes per request, across all partitions. A broker digests a few hundred MiB per second, on threads that also
+     * serve followers.
      */
     private static final long CALL_BYTES = 64L << 20;
 
@@ -29,14 +29,14 @@ final class ReplicaDigests {
 
     private final AdminCalls calls;
 
-    /** By partition and broker, in the order of the answers. */
+    /** Keyed by partition and broker, in response order. */
     private final Map<List<Integer>, List<ReplicaDigest>> pieces = new LinkedHashMap<>();
 
     ReplicaDigests(AdminCalls calls) {
         this.calls = calls;
     }
 
-    /** In the order of the partitions. */
+    /** Returns the digests in partition order. */
     List<ReplicaDigest> of(String topic, Collection<Integer> partitions) {
         List<Integer> all = partitions.stream().sorted().distinct().toList();
         for (int from = 0; from < all.size(); from += CALL_PARTITIONS) {
@@ -56,7 +56,7 @@ final class ReplicaDigests {
                 .setPartitionBytesMax(CALL_BYTES / partitions.size());
     }
 
-    /** Answers where partitions go on of which there is more. */
+    /** Digests one chunk. Returns the next start offset of each partition that has more data. */
     private Map<Integer, Long> take(VerifyReplicasRequest.Builder question) {
         Map<Integer, Long> rest = new TreeMap<>();
         for (io.flotilla.proto.v1.ReplicaDigest message :

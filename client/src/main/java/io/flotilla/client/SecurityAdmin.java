@@ -37,7 +37,7 @@ public final class SecurityAdmin {
 
     private final AdminCalls calls;
 
-    /** Of this client's latest change, which its reads wait for. */
+    /** The metadata revision of this client's latest change, which its reads wait for. */
     private final AtomicLong revision = new AtomicLong();
 
     SecurityAdmin(AdminCalls calls) {

@@ -4,12 +4,11 @@ import java.util.Collection;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** How a consumer comes to its partitions: one way at a time. Owned by the application's thread. */
+/** How a consumer gets its partitions; the modes are mutually exclusive. Owned by the application's thread. */
 final class Subscription {
     private Mode mode = Mode.NONE;
     private final Set<String> topics = new TreeSet<>();
 
-    /** The ways. */
     enum Mode {
         NONE("nothing"),
         PARTITIONS("manually assigned partitions"),
@@ -24,9 +23,9 @@ final class Subscription {
     }
 
     /**
-     * Changes the way, which must be done through nothing.
+     * Sets the mode and topics.
      *
-     * @throws IllegalStateException when another one is in use
+     * @throws IllegalStateException if another mode is in use
      */
     void become(Mode next, Collection<String> names) {
         if (mode != Mode.NONE && mode != next) {
@@ -38,13 +37,12 @@ final class Subscription {
         topics.addAll(names);
     }
 
-    /** Back to nothing. */
     void clear() {
         mode = Mode.NONE;
         topics.clear();
     }
 
-    /** Whether a group says which partitions to read. */
+    /** Whether a group assigns the partitions. */
     boolean isGroups() {
         return mode == Mode.TOPICS || mode == Mode.PATTERN;
     }

@@ -9,9 +9,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** How the application's thread waits for the loop: until something comes, time is up, or somebody calls wakeup. */
+/** Blocks the application thread until the loop signals it, a deadline passes or wakeup is called. */
 final class Waits {
-    /** As good as for ever, and far from the end of the clock. */
+    /** Effectively infinite, yet small enough not to overflow a deadline. */
     private static final long NANOS_MAX = TimeUnit.DAYS.toNanos(365);
 
     private final ConsumerCore core;
@@ -20,18 +20,17 @@ final class Waits {
         this.core = core;
     }
 
-    /** The moment at which a time that begins now is over. */
     long deadline(Duration timeout) {
         boolean endless = timeout.compareTo(Duration.ofNanos(NANOS_MAX)) > 0;
         return core.clock().nanos() + (endless ? NANOS_MAX : timeout.toNanos());
     }
 
-    /** Nanoseconds until then; 0 or less when it is over. */
+    /** Nanoseconds until the deadline; 0 or less once it has passed. */
     long left(long deadline) {
         return deadline - core.clock().nanos();
     }
 
-    /** @throws WakeupException after a wakeup that no wait has met */
+    /** @throws WakeupException if a wakeup is pending */
     void heedWakeup() {
         if (core.buffer().takeWakeup()) {
             throw new WakeupException();
@@ -39,9 +38,9 @@ final class Waits {
     }
 
     /**
-     * Waits for records, or for a change beside them.
+     * Waits for a fetch event or a signal from the loop.
      *
-     * @throws WakeupException after wakeup, or when the thread was interrupted, which stays so
+     * @throws WakeupException after wakeup, or on an interrupt, whose flag stays set
      */
     void forEvents(long nanos) {
         core.refuseAfterCrash();
@@ -56,11 +55,11 @@ final class Waits {
     }
 
     /**
-     * Waits for an answer that the loop gives before a nudge.
+     * Waits for a future that the loop completes before it signals.
      *
      * @throws WakeupException as {@link #forEvents}
-     * @throws FlotillaException REQUEST_TIMED_OUT when time is up, or what the answer failed with
-     * @throws CommitFailedException where that is what the answer failed with
+     * @throws FlotillaException REQUEST_TIMED_OUT at the deadline, or the future's failure
+     * @throws CommitFailedException if the future failed with it
      */
     <T> T forAnswer(CompletableFuture<T> answer, long deadline, String what) {
         boolean done = await(answer::isDone, deadline, false);
@@ -81,7 +80,7 @@ final class Waits {
         }
     }
 
-    /** Waits without heeding wakeup or the crash of the loop; answers whether the condition holds. */
+    /** Waits for a condition and returns whether it holds. Neither wakeup nor a crash of the loop makes it throw. */
     boolean forEnd(BooleanSupplier condition, long deadline) {
         return await(condition, deadline, true);
     }

@@ -30,7 +30,7 @@ class AdminTest {
     }
 
     @Test
-    void aCreatedTopicIsDescribedAsItWasAskedFor() {
+    void createdTopicIsDescribedAsRequested() {
         TopicResult result = admin.createTopics(
                         List.of(new NewTopic("songs", 3, 3).withConfigs(Map.of("durability", "synced"))))
                 .get(0)
@@ -53,7 +53,7 @@ class AdminTest {
     }
 
     @Test
-    void aCreationWhoseAnswersAreLostIsMadeOnce() {
+    void createRetriedAfterLostResponsesIsAppliedOnce() {
         cluster.losingAdminAnswers(2);
         TopicResult result =
                 admin.createTopics(List.of(new NewTopic("songs", 1, 1))).get(0);
@@ -71,7 +71,7 @@ class AdminTest {
     }
 
     @Test
-    void aDeletedTopicIsGone() {
+    void deletedTopicIsNotListed() {
         cluster.topic("songs", 1);
         assertThat(admin.deleteTopics(List.of("songs", "nowhere")))
                 .extracting(TopicResult::succeeded)
@@ -80,7 +80,7 @@ class AdminTest {
     }
 
     @Test
-    void anUnknownTopicIsNamed() {
+    void describingUnknownTopicFailsWithItsName() {
         assertThatThrownBy(() -> admin.describeTopics(List.of("nowhere")))
                 .hasMessageContaining("UNKNOWN_TOPIC_OR_PARTITION")
                 .hasMessageContaining("nowhere");
@@ -96,7 +96,7 @@ class AdminTest {
     }
 
     @Test
-    void nobodyThereIsSaidInTime() {
+    void callTimesOutWhenNoBrokerIsReachable() {
         cluster.close();
         try (Admin hasty =
                 new Admin(Map.of("bootstrap.servers", cluster.bootstrap(), "default.api.timeout.ms", "300"))) {
@@ -133,7 +133,7 @@ class AdminTest {
     }
 
     @Test
-    void digestsTellWhichReplicasAgree() {
+    void digestsShowWhichReplicasAgree() {
         cluster.topic("songs", 1);
         List<ReplicaDigest> digests = admin.verifyReplicas("songs", List.of());
         assertThat(digests.get(0).agreesWith(digests.get(1))).isTrue();
@@ -145,7 +145,7 @@ class AdminTest {
     }
 
     @Test
-    void anElectionSaysWhoWillLead() {
+    void preferredElectionReportsOutcomePerPartition() {
         cluster.topic("songs", 2);
         cluster.moveLeader("songs", 1, 2);
 
@@ -165,7 +165,7 @@ class AdminTest {
     }
 
     @Test
-    void configsAreChangedAndDescribedByWhoKnowsThem() {
+    void topicAndBrokerConfigsAreAlteredAndDescribed() {
         cluster.topic("songs", 1);
         ConfigResource third = ConfigResource.broker(3);
 
@@ -191,7 +191,7 @@ class AdminTest {
     }
 
     @Test
-    void aTopicGrows() {
+    void createPartitionsAddsPartitions() {
         cluster.topic("songs", 1);
 
         admin.createPartitions(List.of(new NewPartitions("songs", 3))).get(0).orThrow();
@@ -201,7 +201,7 @@ class AdminTest {
     }
 
     @Test
-    void movesAreBegunListedAndCancelled() {
+    void reassignmentsAreStartedListedAndCancelled() {
         cluster.topic("songs", 1);
         TopicPartition partition = new TopicPartition("songs", 0);
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ConfigTest {
-    /** Shorter here, so that a dead leader is replaced fast; and there is no default list of brokers. */
+    /** The backoffs are shorter, for fast failover, and there is no default broker list. */
     private static final Set<String> UNLIKE_KAFKA = Set.of(
             "retry.backoff.ms", "retry.backoff.max.ms", "reconnect.backoff.ms", "bootstrap.servers", "sasl.mechanism");
 
@@ -58,7 +58,7 @@ class ConfigTest {
         });
     }
 
-    /** As it would be written in a file: no class is nothing, as is an empty list. */
+    /** Formats a default as in a properties file; null and an empty list become the empty string. */
     private static String text(@Nullable Object kafkas) {
         if (kafkas instanceof Class<?> type) {
             return type.getName();
@@ -81,7 +81,7 @@ class ConfigTest {
     }
 
     @Test
-    void aMistypedNameIsRefusedWithTheNearestOne() {
+    void unknownKeyIsRejectedWithSuggestion() {
         assertThatThrownBy(() -> producer("liner.ms", "5"))
                 .hasMessage("unknown configuration 'liner.ms'; did you mean 'linger.ms'?");
         assertThatThrownBy(() -> ConsumerConfig.of(config("auto.offset.rest", "none")))
@@ -89,7 +89,7 @@ class ConfigTest {
     }
 
     @Test
-    void aBadValueIsRefusedWithWhatIsAllowed() {
+    void invalidValueIsRejectedWithValidValues() {
         assertThatThrownBy(() -> producer("linger.ms", "soon")).hasMessage("linger.ms=soon is not an integer");
         assertThatThrownBy(() -> producer("linger.ms", "-1")).hasMessageContaining("linger.ms=-1 is not in 0..");
         assertThatThrownBy(() -> producer("compression.type", "zst"))
@@ -101,7 +101,7 @@ class ConfigTest {
     }
 
     @Test
-    void whatNeedsAGroupIsRefusedWithoutOne() {
+    void groupFeaturesRequireGroupId() {
         assertThat(ConsumerConfig.of(config()).group()).isEmpty();
         assertThatThrownBy(() -> ConsumerConfig.of(config("enable.auto.commit", "true")))
                 .hasMessageContaining("needs group.id");
@@ -117,7 +117,7 @@ class ConfigTest {
     }
 
     @Test
-    void idempotenceIsOnUnlessSomethingRulesItOut() {
+    void idempotenceIsEnabledUnlessAnotherConfigConflicts() {
         assertThat(producer().settings().delivery().idempotent()).isTrue();
         assertThat(producer().settings().delivery().acks()).isEqualTo(Acks.ALL);
         assertThat(producer("acks", "1").settings().delivery().idempotent()).isFalse();
@@ -131,13 +131,13 @@ class ConfigTest {
     }
 
     @Test
-    void idempotenceAskedForAgainstTheRulesIsRefused() {
+    void explicitIdempotenceWithConflictingConfigIsRejected() {
         assertThatThrownBy(() -> producer("acks", "1", "enable.idempotence", "true"))
                 .hasMessageContaining("acks=all");
     }
 
     @Test
-    void aDeliveryTimeoutBelowOneAttemptIsRefused() {
+    void deliveryTimeoutBelowLingerPlusRequestTimeoutIsRejected() {
         assertThatThrownBy(() -> producer("delivery.timeout.ms", "1000"))
                 .hasMessageContaining("linger.ms + request.timeout.ms = 30005");
     }

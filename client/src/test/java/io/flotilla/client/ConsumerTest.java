@@ -81,7 +81,7 @@ class ConsumerTest {
     }
 
     @Test
-    void recordsComeBackInOrderAndWhole() {
+    void recordsAreReturnedInOrderWithAllFields() {
         RecordHeader header = new RecordHeader("h", ByteBuffer.wrap(new byte[] {9}));
         producer.send(new ProducerRecord(TOPIC, 0, 55L, new byte[] {1}, null, List.of(header)));
         produce(1, 100);
@@ -106,7 +106,7 @@ class ConsumerTest {
     }
 
     @Test
-    void onePollReturnsAtMostWhatIsConfigured() {
+    void pollReturnsAtMostMaxPollRecords() {
         produce(0, 50);
         try (Consumer consumer = consumer("max.poll.records", "7")) {
             consumer.assign(List.of(FIRST));
@@ -130,7 +130,7 @@ class ConsumerTest {
     }
 
     @Test
-    void aPollWithoutRecordsEndsInTime() {
+    void pollWithoutRecordsReturnsAtTimeout() {
         try (Consumer consumer = consumer()) {
             consumer.assign(List.of(FIRST));
             assertThat(consumer.poll(Duration.ofMillis(50))).isEmpty();
@@ -138,7 +138,7 @@ class ConsumerTest {
     }
 
     @Test
-    void aWaitingPollReturnsWhatIsProducedMeanwhile() {
+    void waitingFetchReturnsNewlyProducedRecords() {
         try (Consumer consumer = consumer("fetch.max.wait.ms", "30000")) {
             consumer.assign(List.of(FIRST));
             assertThat(consumer.poll(Duration.ofMillis(50))).isEmpty();
@@ -167,7 +167,7 @@ class ConsumerTest {
     }
 
     @Test
-    void latestStartsBehindWhatIsThere() {
+    void resetToLatestSkipsExistingRecords() {
         produce(0, 10);
         try (Consumer consumer = consumer("auto.offset.reset", "latest")) {
             consumer.assign(List.of(FIRST));
@@ -178,7 +178,7 @@ class ConsumerTest {
     }
 
     @Test
-    void noneRefusesToGuess() {
+    void resetPolicyNoneFailsWithoutPosition() {
         try (Consumer consumer = consumer("auto.offset.reset", "none")) {
             consumer.assign(List.of(FIRST));
             assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(30)))
@@ -204,7 +204,7 @@ class ConsumerTest {
     }
 
     @Test
-    void aMovedLeaderIsFollowedWithoutLossOrRepetition() {
+    void leaderChangeCausesNoLossOrDuplicates() {
         produce(0, 10);
         try (Consumer consumer = consumer()) {
             consumer.assign(List.of(FIRST));
@@ -220,7 +220,7 @@ class ConsumerTest {
     }
 
     @Test
-    void aKilledLeaderIsFollowedWithoutLossOrRepetition() {
+    void leaderCrashCausesNoLossOrDuplicates() {
         produce(0, 10);
         try (Consumer consumer = consumer()) {
             consumer.assign(List.of(FIRST));
@@ -251,7 +251,7 @@ class ConsumerTest {
     }
 
     @Test
-    void aTruncatedLogIsToldWhereNothingMayBeReset() {
+    void truncationThrowsWhenResetPolicyIsNone() {
         produce(0, 10);
         try (Consumer consumer = consumer("auto.offset.reset", "none")) {
             consumer.assign(List.of(FIRST));
@@ -268,7 +268,7 @@ class ConsumerTest {
     }
 
     @Test
-    void anUnknownPartitionIsRefusedByName() {
+    void unknownPartitionFailsWithItsName() {
         try (Consumer consumer = consumer()) {
             consumer.assign(List.of(new TopicPartition("nowhere", 3)));
             assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(30)))
@@ -278,7 +278,7 @@ class ConsumerTest {
     }
 
     @Test
-    void aTopicCreatedAnewIsNotReadFromAnOldPosition() {
+    void recreatedTopicIsNotReadFromOldPosition() {
         produce(0, 10);
         try (Consumer consumer = consumer()) {
             consumer.assign(List.of(FIRST));
@@ -309,9 +309,9 @@ class ConsumerTest {
         }
     }
 
-    /** Each wait would be longer than this test may take; the buffer has room for 50 first reads. */
+    /** fetch.max.wait.ms exceeds the test's timeout, and the buffer has room for only 50 initial fetches. */
     @Test
-    void theFirstReadsOfManyEmptyPartitionsWaitForNothing() {
+    void initialFetchesOfEmptyPartitionsDoNotWait() {
         cluster.topic("empty", 200);
         producer.send(new ProducerRecord("empty", 150, null, null, new byte[1], List.of()));
         producer.flush();
@@ -362,7 +362,7 @@ class ConsumerTest {
     }
 
     @Test
-    void wakeupIsHeededWhileRecordsKeepComing() {
+    void wakeupAbortsPollEvenIfRecordsAreAvailable() {
         producer.send(new ProducerRecord(TOPIC, 0, null, null, new byte[1], List.of()));
         producer.flush();
         try (Consumer consumer = consumer()) {
@@ -378,7 +378,7 @@ class ConsumerTest {
     }
 
     @Test
-    void offsetsAreFoundByPlaceAndByTime() {
+    void beginningEndAndTimestampOffsetsAreLookedUp() {
         producer.send(new ProducerRecord(TOPIC, 0, 100L, null, new byte[1], List.of()));
         producer.flush();
         producer.send(new ProducerRecord(TOPIC, 0, 200L, null, new byte[1], List.of()));

@@ -16,10 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Under whatever mixture of faults: every acknowledged record is in the log once, in order, at the offset that was
- * told.
- */
+/** Under random faults, every acknowledged record is in the log once, in order, at its acknowledged offset. */
 @Timeout(120)
 class ExactlyOnceTest {
     private static final String TOPIC = "songs";
@@ -29,7 +26,7 @@ class ExactlyOnceTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void everyRecordIsThereOnceAndInOrder(long seed) throws Exception {
+    void everyRecordIsWrittenOnceAndInOrder(long seed) throws Exception {
         Random random = new Random(seed);
         try (FakeCluster cluster = new FakeCluster(3).topic(TOPIC, PARTITIONS)) {
             List<List<CompletableFuture<RecordMetadata>>> answers = new ArrayList<>();

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What is asked of a broker about groups, and what is made of its answers. */
+/** The requests that GroupAdmin sends, and how it converts the responses. */
 class GroupAdminTest {
     private static final TopicRef SONGS = TopicRef.newBuilder().setName("songs").build();
     private static final TopicPartition FIRST = new TopicPartition("songs", 0);
@@ -73,7 +73,7 @@ class GroupAdminTest {
         server.shutdownNow();
     }
 
-    /** Knows the group billing, with one member, and groups with numbers for names, which are empty. */
+    /** Serves the group "billing", with one member; "nobody" does not exist, and any other group is empty. */
     private static final class Groups extends GroupsServiceGrpc.GroupsServiceImplBase {
         private final BlockingQueue<Object> requests = new LinkedBlockingQueue<>();
         private final BlockingQueue<ErrorCode> describeErrors = new LinkedBlockingQueue<>();
@@ -174,7 +174,7 @@ class GroupAdminTest {
     }
 
     @Test
-    void groupsAreListedByNameAndWhatIsMissingIsSaid() {
+    void groupsAreListedSortedWithCoordinatorErrors() {
         ConsumerGroupListings listed =
                 groups.listConsumerGroups(List.of(ConsumerGroupState.STABLE, ConsumerGroupState.EMPTY));
         assertThat(listed.groups())
@@ -205,7 +205,7 @@ class GroupAdminTest {
     }
 
     @Test
-    void theLagIsToldToWhoeverAsksForIt() {
+    void lagIsIncludedOnRequest() {
         assertThat(groups.describeConsumerGroupsWithLag(List.of("billing"))
                         .get(0)
                         .offsets()
@@ -215,7 +215,7 @@ class GroupAdminTest {
     }
 
     @Test
-    void aGroupThatDoesNotExistHidesNoOther() {
+    void unknownGroupDoesNotFailOtherDescriptions() {
         List<ConsumerGroupDescription> described = groups.describeConsumerGroups(List.of("nobody", "billing"));
         assertThat(described).extracting(ConsumerGroupDescription::group).containsExactly("nobody", "billing");
         assertThat(described.get(0).error()).contains(NOT_FOUND);
@@ -234,7 +234,7 @@ class GroupAdminTest {
     }
 
     @Test
-    void manyGroupsAreAskedForInPortions() {
+    void manyGroupsAreSplitAcrossRequests() {
         List<String> names =
                 IntStream.range(0, 2_001).mapToObj(Integer::toString).toList();
         assertThat(groups.describeConsumerGroups(names))
@@ -248,14 +248,14 @@ class GroupAdminTest {
     }
 
     @Test
-    void eachDeletionSucceedsOrFailsByItself() {
+    void eachDeletionSucceedsOrFailsIndependently() {
         List<OperationResult<String>> deleted = groups.deleteConsumerGroups(List.of("old", "nobody"));
         assertThat(deleted.get(0).succeeded()).isTrue();
         assertThat(deleted.get(1).error()).contains(NOT_FOUND);
     }
 
     @Test
-    void offsetsAreSetAndTakenAway() {
+    void offsetsAreAlteredAndDeleted() {
         assertThat(groups.alterConsumerGroupOffsets("old", Map.of(SECOND, 0L, FIRST, 5L)))
                 .containsExactly(
                         new OperationResult<>(FIRST, Optional.empty()),
@@ -270,7 +270,7 @@ class GroupAdminTest {
                 .singleElement()
                 .satisfies(place -> {
                     assertThat(place.hasOffset())
-                            .as("absent takes the offset away")
+                            .as("an absent offset deletes it")
                             .isFalse();
                     assertThat(place.getPartition()).isOne();
                 });

@@ -44,7 +44,7 @@ class GroupConsumerTest {
         cluster.close();
     }
 
-    /** Writes down what the listener hears. */
+    /** Records the listener's callbacks. */
     private static final class Trace implements ConsumerRebalanceListener {
         private final List<String> events = new ArrayList<>();
         private Runnable onRevoked = () -> {};
@@ -101,7 +101,7 @@ class GroupConsumerTest {
         return records;
     }
 
-    /** Polls all until a condition holds. */
+    /** Polls the consumers until the condition holds. */
     private static void pollUntil(BooleanSupplier condition, Consumer... all) {
         while (!condition.getAsBoolean()) {
             for (Consumer consumer : all) {
@@ -118,7 +118,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void oneMemberGetsEverythingAndASecondTakesAShare() {
+    void secondMemberTakesOverHalfOfThePartitions() {
         produce(0, 0, 5);
         produce(1, 0, 5);
         Trace one = new Trace();
@@ -139,7 +139,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void closingHandsOverAndWhatWasCommittedIsNotReadAgain() {
+    void closeCommitsAndNextMemberResumesFromThere() {
         produce(0, 0, 5);
         Consumer first = consumer("enable.auto.commit", "true");
         first.subscribe(List.of(TOPIC));
@@ -154,7 +154,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void whatPollHasNotReturnedIsNotCommitted() {
+    void prefetchedRecordsAreNotCommitted() {
         produce(0, 0, 50);
         Consumer first = consumer("enable.auto.commit", "true", "max.poll.records", "7");
         first.subscribe(List.of(TOPIC));
@@ -164,7 +164,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void theIntervalCommitsDuringALongPollToo() {
+    void autoCommitRunsDuringLongPoll() {
         produce(0, 0, 5);
         Consumer consumer = consumer("enable.auto.commit", "true", "auto.commit.interval.ms", "50");
         consumer.subscribe(List.of(TOPIC));
@@ -181,7 +181,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void positionsAreCommittedBeforePartitionsAreGivenUp() {
+    void positionsAreCommittedBeforeRevocation() {
         produce(1, 0, 5);
         Consumer first = consumer("enable.auto.commit", "true", "auto.commit.interval.ms", "3600000");
         Trace trace = new Trace();
@@ -196,7 +196,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void theListenerMayCommitWhatItGivesUp() {
+    void listenerCanCommitRevokedPartitions() {
         produce(1, 0, 5);
         Consumer first = consumer();
         Trace trace = new Trace();
@@ -210,7 +210,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void leavingWaitsForCommitsThatAreOnTheirWay() {
+    void unsubscribeWaitsForInFlightCommits() {
         produce(0, 0, 5);
         Consumer consumer = consumer("request.timeout.ms", "300");
         consumer.subscribe(List.of(TOPIC));
@@ -229,7 +229,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void aRevokedPartitionIsNotReturnedFromWhileItsCommitIsOn() {
+    void partitionBeingRevokedReturnsNoRecordsDuringItsCommit() {
         produce(0, 0, 1);
         produce(1, 0, 100);
         Consumer first =
@@ -251,7 +251,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void withoutACommitTheResetPolicyDecides() {
+    void resetPolicyAppliesWithoutCommittedOffset() {
         produce(0, 0, 5);
         Consumer latest = consumer("auto.offset.reset", "latest");
         latest.subscribe(List.of(TOPIC));
@@ -263,7 +263,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void assignedPartitionsStartAtWhatTheGroupCommitted() {
+    void manuallyAssignedPartitionsStartAtCommittedOffsets() {
         produce(0, 0, 5);
         Consumer first = consumer();
         first.assign(List.of(FIRST));
@@ -278,7 +278,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void aMemberThatWasRemovedHearsItCommitsNothingAndComesBack() {
+    void fencedMemberFailsCommitLosesPartitionsAndRejoins() {
         produce(0, 0, 5);
         Trace trace = new Trace();
         Consumer consumer = consumer();
@@ -296,7 +296,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void aMovedCoordinatorDisturbsNobody() {
+    void coordinatorChangeCausesNoRebalance() {
         produce(0, 0, 5);
         Trace trace = new Trace();
         Consumer consumer = consumer();
@@ -312,7 +312,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void asynchronousCommitsAreHeardOfInTheirOrder() {
+    void asyncCommitCallbacksRunInOrder() {
         produce(0, 0, 5);
         Consumer consumer = consumer();
         consumer.subscribe(List.of(TOPIC));
@@ -340,7 +340,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void aCommitWithoutAnAnswerEndsInTime() {
+    void commitWithoutResponseTimesOut() {
         Consumer consumer = consumer();
         consumer.assign(List.of(FIRST));
         cluster.muteCommits(true);
@@ -349,7 +349,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void aPausedPartitionKeepsWhatItHasAndHoldsNobodyUp() {
+    void pausedPartitionKeepsItsRecordsAndDoesNotBlockOthers() {
         produce(0, 0, 20);
         produce(1, 0, 5);
         Consumer consumer = consumer("max.poll.records", "3");
@@ -389,7 +389,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void aPatternReadsWhatMatches() {
+    void patternSubscribesToMatchingTopics() {
         cluster.topic("poems", 1);
         produce(0, 0, 1);
         Consumer consumer = consumer();
@@ -400,7 +400,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void aMemberThatIsNotPolledLeavesAndComesBack() {
+    void memberLeavesAfterMaxPollIntervalAndRejoins() {
         produce(0, 0, 5);
         Trace trace = new Trace();
         Consumer consumer = consumer("max.poll.interval.ms", "300");
@@ -416,7 +416,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void aStaticIdThatIsTakenIsRefusedByName() {
+    void instanceIdInUseIsRejected() {
         Consumer first = consumer("group.instance.id", "till-1");
         first.subscribe(List.of(TOPIC));
         pollUntil(() -> first.assignment().size() == 2, first);
@@ -429,7 +429,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void unsubscribeLeavesAndAnotherWayIsOpenThen() {
+    void unsubscribeLeavesGroupAndAllowsManualAssignment() {
         Trace trace = new Trace();
         Consumer consumer = consumer();
         consumer.subscribe(List.of(TOPIC), trace);
@@ -446,7 +446,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void aTopicCreatedAnewIsReadFromItsBeginning() {
+    void recreatedTopicIsReadFromBeginning() {
         produce(0, 0, 5);
         Consumer consumer = consumer();
         consumer.subscribe(List.of(TOPIC));
@@ -464,7 +464,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void whatNeedsAGroupIsRefusedWithoutOne() {
+    void groupFeaturesRequireGroupId() {
         try (Consumer consumer = new Consumer(Map.of("bootstrap.servers", cluster.bootstrap()))) {
             assertThatThrownBy(() -> consumer.subscribe(List.of(TOPIC))).hasMessageContaining("set group.id");
             assertThatThrownBy(() -> consumer.commitSync(Map.of(FIRST, new OffsetAndMetadata(1))))
@@ -474,7 +474,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void oneGroupEachIsABroadcast() {
+    void eachGroupReceivesEveryRecord() {
         produce(0, 0, 5);
         produce(1, 0, 5);
         Consumer first = consumer("group.id", "one");
@@ -488,7 +488,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void anAssignedQuietPartitionIsCommittedEveryInterval() {
+    void idleManuallyAssignedPartitionIsCommittedEveryInterval() {
         produce(0, 0, 3);
         Consumer consumer = consumer("enable.auto.commit", "true", "auto.commit.interval.ms", "20");
         consumer.assign(List.of(FIRST));

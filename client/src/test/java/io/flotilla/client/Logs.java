@@ -7,7 +7,7 @@ import io.flotilla.proto.v1.RecordSet;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads stored batches with the generated messages alone. */
+/** Decodes stored batches using only the generated protobuf classes. */
 final class Logs {
     private Logs() {}
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** What a consumer says of a position that its log does not hold. */
+/** What a consumer logs when its position is out of range. */
 class PositionLogTest {
     private static final TopicPartition SONGS = new TopicPartition("songs", 0);
 
@@ -48,7 +48,7 @@ class PositionLogTest {
     }
 
     @Test
-    void whatThePolicySettlesIsNoWarning() {
+    void automaticResetIsLoggedAtInfo() {
         try (Consumer consumer = consumerAt(5, "earliest")) {
             assertThat(consumer.poll(Duration.ofSeconds(30))).hasSize(1);
         }
@@ -59,7 +59,7 @@ class PositionLogTest {
     }
 
     @Test
-    void whatTheApplicationHearsIsNotSaidTwice() {
+    void errorThrownFromPollIsNotAlsoLogged() {
         try (Consumer consumer = consumerAt(5, "none")) {
             assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(30))).hasMessageContaining("OFFSET_OUT_OF_RANGE");
         }

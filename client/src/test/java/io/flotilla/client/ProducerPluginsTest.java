@@ -47,7 +47,7 @@ class ProducerPluginsTest {
         return answer.get(30, TimeUnit.SECONDS);
     }
 
-    /** Made by its name. */
+    /** Instantiated by class name. */
     public static final class LastPartition implements Partitioner {
         @Override
         public int partition(ProducerRecord record, Partitions partitions) {
@@ -55,7 +55,7 @@ class ProducerPluginsTest {
         }
     }
 
-    /** Made by its name; marks what it sees. */
+    /** Instantiated by class name. Replaces each record and records each result. */
     public static final class Stamp implements ProducerInterceptor {
         static final List<String> SEEN = Collections.synchronizedList(new ArrayList<>());
 
@@ -73,7 +73,7 @@ class ProducerPluginsTest {
     }
 
     @Test
-    void classesAreMadeByTheirNames() throws Exception {
+    void pluginsAreInstantiatedByClassName() throws Exception {
         Stamp.SEEN.clear();
         try (Producer producer = new Producer(config(
                 "partitioner.class", LastPartition.class.getName(), "interceptor.classes", Stamp.class.getName()))) {
@@ -85,7 +85,7 @@ class ProducerPluginsTest {
     }
 
     @Test
-    void aClassThatCannotServeIsRefusedByName() {
+    void unusablePluginClassIsRejectedWithItsName() {
         assertThatThrownBy(() -> new Producer(config("partitioner.class", "no.such.Class")))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("partitioner.class=no.such.Class is not on the class path");
@@ -95,7 +95,7 @@ class ProducerPluginsTest {
     }
 
     @Test
-    void kafkasRoundRobinTakesPartitionsInTurn() throws Exception {
+    void kafkaRoundRobinClassNameSelectsRoundRobin() throws Exception {
         List<Integer> places = new ArrayList<>();
         try (Producer producer =
                 new Producer(config("partitioner.class", "org.apache.kafka.clients.producer.RoundRobinPartitioner"))) {
@@ -108,7 +108,7 @@ class ProducerPluginsTest {
     }
 
     @Test
-    void aPartitionerThatErrsFailsOnlyItsRecord() throws Exception {
+    void partitionerErrorFailsOnlyItsRecord() throws Exception {
         AtomicBoolean closed = new AtomicBoolean();
         Partitioner erring = new Partitioner() {
             @Override
@@ -147,7 +147,7 @@ class ProducerPluginsTest {
     }
 
     @Test
-    void anInterceptorThatThrowsChangesNothingAndHearsOfRefusals() throws Exception {
+    void throwingInterceptorIsIgnoredAndStillSeesRejections() throws Exception {
         List<String> heard = Collections.synchronizedList(new ArrayList<>());
         ProducerInterceptor throwing = new ProducerInterceptor() {
             @Override
@@ -172,7 +172,7 @@ class ProducerPluginsTest {
     }
 
     @Test
-    void metricsCountWhatWasDone() throws Exception {
+    void metricsCountRecordsRequestsAndBytes() throws Exception {
         try (Producer producer = producer(ProducerPlugins.none())) {
             for (int i = 0; i < 10; i++) {
                 get(producer.send(new ProducerRecord(TOPIC, 0, null, new byte[100])));

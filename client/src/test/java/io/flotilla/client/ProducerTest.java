@@ -53,7 +53,7 @@ class ProducerTest {
         return IntStream.range(0, count).mapToObj(number -> "value " + number).toList();
     }
 
-    /** Sends each value as its own batch, as fast as it can. */
+    /** Sends the values without waiting for acknowledgements. */
     private static List<CompletableFuture<RecordMetadata>> sendEach(Producer producer, List<String> values) {
         List<CompletableFuture<RecordMetadata>> answers = new ArrayList<>();
         values.forEach(value -> answers.add(producer.send(ProducerRecord.of(TOPIC, null, value))));
@@ -71,12 +71,12 @@ class ProducerTest {
         } catch (ExecutionException e) {
             return ((FlotillaException) e.getCause()).error();
         } catch (Exception e) {
-            throw new AssertionError("no answer", e);
+            throw new AssertionError("the send did not complete", e);
         }
     }
 
     @Test
-    void anAcknowledgedRecordIsInTheLogAsItWasSent() throws Exception {
+    void acknowledgedRecordIsStoredUnchanged() throws Exception {
         byte[] key = "k".getBytes(StandardCharsets.UTF_8);
         RecordHeader header = new RecordHeader("h", ByteBuffer.wrap(new byte[] {1, 2}));
         RecordMetadata told;
@@ -109,7 +109,7 @@ class ProducerTest {
     }
 
     @Test
-    void everyCodecShrinksABatchThatStaysReadable() throws Exception {
+    void everyCodecCompressesTheBatch() throws Exception {
         for (String codec : List.of("gzip", "snappy", "lz4", "zstd")) {
             try (Producer producer = producer("compression.type", codec, "linger.ms", "1000")) {
                 sendEach(producer, numbered(200));
@@ -124,7 +124,7 @@ class ProducerTest {
     }
 
     @Test
-    void aLostAnswerIsAskedForAgainAndTheRecordIsThereOnce() throws Exception {
+    void retryAfterLostResponseIsDeduplicated() throws Exception {
         cluster.fault(TOPIC, 0, new Fault.DropAfter());
         try (Producer producer = producer("linger.ms", "0")) {
             assertThat(get(producer.send(ProducerRecord.of(TOPIC, null, "once")))
@@ -135,7 +135,7 @@ class ProducerTest {
     }
 
     @Test
-    void batchesBehindARefusedOneKeepTheirOrder() throws Exception {
+    void batchesBehindRejectedBatchKeepTheirOrder() throws Exception {
         cluster.fault(
                 TOPIC,
                 0,
@@ -152,7 +152,7 @@ class ProducerTest {
     }
 
     @Test
-    void aRefusalWithAHintSendsTheProducerToTheNewLeader() throws Exception {
+    void leaderHintRedirectsToNewLeader() throws Exception {
         try (Producer producer = producer("linger.ms", "0")) {
             get(producer.send(ProducerRecord.of(TOPIC, null, "first")));
             cluster.moveLeaderSilently(TOPIC, 0, 3);
@@ -164,7 +164,7 @@ class ProducerTest {
     }
 
     @Test
-    void aKilledLeaderCostsNoRecord() throws Exception {
+    void leaderCrashLosesNoRecords() throws Exception {
         try (Producer producer = producer("linger.ms", "0", "batch.size", "0")) {
             var before = sendEach(producer, numbered(50));
             get(before.get(10));
@@ -182,7 +182,7 @@ class ProducerTest {
     }
 
     @Test
-    void aFrozenLeaderIsLeftAsSoonAsAnotherOneIsElected() throws Exception {
+    void batchInFlightToFrozenLeaderIsRetriedAtNewLeader() throws Exception {
         try (Producer producer = producer("linger.ms", "0")) {
             get(producer.send(ProducerRecord.of(TOPIC, null, "first")));
             cluster.freeze(1);
@@ -194,7 +194,7 @@ class ProducerTest {
     }
 
     @Test
-    void aProducerThatTheLeaderForgotStartsOverWithoutRepeating() throws Exception {
+    void expiredProducerGetsNewIdWithoutDuplicates() throws Exception {
         try (Producer producer = producer("linger.ms", "0", "batch.size", "0")) {
             get(producer.send(ProducerRecord.of(TOPIC, null, "value 0")));
             cluster.forgetProducers(TOPIC, 0);
@@ -207,7 +207,7 @@ class ProducerTest {
     }
 
     @Test
-    void aBatchThatCannotBeWrittenFailsAloneAndLeavesNoGap() throws Exception {
+    void invalidBatchDoesNotFailLaterBatches() throws Exception {
         cluster.fault(TOPIC, 0, new Fault.Refuse(ErrorCode.INVALID_RECORD));
         try (Producer producer = producer("linger.ms", "0", "batch.size", "0")) {
             var answers = sendEach(producer, numbered(10));
@@ -221,7 +221,7 @@ class ProducerTest {
     }
 
     @Test
-    void whatNobodyTakesInTimeFailsWithItsOutcome() {
+    void deliveryTimeoutReportsLastError() {
         Fault[] refusals = new Fault[1_000];
         java.util.Arrays.fill(refusals, new Fault.Refuse(ErrorCode.NOT_ENOUGH_REPLICAS));
         cluster.fault(TOPIC, 0, refusals);
@@ -234,7 +234,7 @@ class ProducerTest {
     }
 
     @Test
-    void anUnansweredRecordHasAnUnknownOutcome() {
+    void recordWithoutResponseHasUnknownOutcome() {
         cluster.fault(TOPIC, 0, new Fault.Swallow());
         try (Producer producer =
                 producer("linger.ms", "0", "delivery.timeout.ms", "300", "request.timeout.ms", "200")) {
@@ -245,7 +245,7 @@ class ProducerTest {
     }
 
     @Test
-    void anUnknownTopicIsRefusedSoonAndByName() {
+    void unknownTopicFailsWithItsName() {
         try (Producer producer = producer("max.block.ms", "200")) {
             FlotillaError error = failure(producer.send(ProducerRecord.of("nowhere", null, "x")));
             assertThat(error.code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
@@ -255,7 +255,7 @@ class ProducerTest {
     }
 
     @Test
-    void aTopicThatIsCreatedWhileARecordWaitsTakesIt() throws Exception {
+    void waitingRecordIsSentOnceItsTopicIsCreated() throws Exception {
         try (Producer producer = producer("linger.ms", "0")) {
             get(producer.send(ProducerRecord.of(TOPIC, null, "so the watch is open")));
             var waiting = producer.send(ProducerRecord.of("new", null, "x"));
@@ -265,7 +265,7 @@ class ProducerTest {
     }
 
     @Test
-    void aPartitionThatDoesNotExistIsRefusedWithTheRange() {
+    void unknownPartitionFailsWithValidRange() {
         try (Producer producer = producer("max.block.ms", "200")) {
             FlotillaError error =
                     failure(producer.send(new ProducerRecord(TOPIC, 7, null, null, new byte[1], List.of())));
@@ -275,7 +275,7 @@ class ProducerTest {
     }
 
     @Test
-    void aRecordForAPartitionThatIsNotThereHoldsNoOtherUp() throws Exception {
+    void recordForUnknownPartitionDoesNotBlockOthers() throws Exception {
         try (Producer producer = producer("linger.ms", "0")) {
             get(producer.send(ProducerRecord.of(TOPIC, null, "so the topic is known")));
             var misplaced = producer.send(new ProducerRecord(TOPIC, 7, null, null, new byte[1], List.of()));
@@ -304,7 +304,7 @@ class ProducerTest {
     }
 
     @Test
-    void anOversizedRecordIsRefusedAtOnceWithSizeAndLimit() {
+    void sendRejectsOversizedRecordWithSizeAndLimit() {
         try (Producer producer = producer("max.request.size", "1000")) {
             assertThatThrownBy(() -> producer.send(new ProducerRecord(TOPIC, null, new byte[2_000])))
                     .isInstanceOf(FlotillaException.class)
@@ -315,7 +315,7 @@ class ProducerTest {
     }
 
     @Test
-    void anIllegalTopicNameIsRefusedAtOnce() {
+    void sendRejectsIllegalTopicName() {
         try (Producer producer = producer()) {
             assertThatThrownBy(() -> producer.send(ProducerRecord.of("no/slash", null, "x")))
                     .hasMessageContaining("INVALID_TOPIC_EXCEPTION");
@@ -323,7 +323,7 @@ class ProducerTest {
     }
 
     @Test
-    void aFullBufferBlocksAndThenRefuses() {
+    void sendBlocksOnFullBufferThenTimesOut() {
         cluster.fault(TOPIC, 0, new Fault.Swallow());
         try (Producer producer = producer(
                 "buffer.memory", "3000", "max.block.ms", "50", "linger.ms", "0", "request.timeout.ms", "1000")) {
@@ -336,7 +336,7 @@ class ProducerTest {
     }
 
     @Test
-    void recordsWithOneKeyGoWhereKafkaSendsThem() throws Exception {
+    void keyedRecordGoesToSamePartitionAsInKafka() throws Exception {
         cluster.topic("keyed", 6);
         byte[] key = "some key".getBytes(StandardCharsets.UTF_8);
         int expected = org.apache.kafka.clients.producer.internals.BuiltInPartitioner.partitionForKey(key, 6);
@@ -364,7 +364,7 @@ class ProducerTest {
     }
 
     @Test
-    void acksZeroIsAnsweredWithoutAnOffset() throws Exception {
+    void acksZeroCompletesWithoutOffset() throws Exception {
         try (Producer producer = producer("acks", "0")) {
             RecordMetadata told = get(producer.send(ProducerRecord.of(TOPIC, null, "x")));
             assertThat(told.offset()).isEqualTo(-1);
@@ -382,7 +382,7 @@ class ProducerTest {
     }
 
     @Test
-    void appendTimestampsAreTheLeaders() throws Exception {
+    void logAppendTimeReturnsLeaderTimestamp() throws Exception {
         cluster.topic("stamped", 1, Map.of("message.timestamp.type", "LogAppendTime"));
         try (Producer producer = producer()) {
             assertThat(get(producer.send(ProducerRecord.of("stamped", null, "x")))
@@ -405,7 +405,7 @@ class ProducerTest {
     }
 
     @Test
-    void closeAnswersEverythingFirst() {
+    void closeCompletesAllPendingRecords() {
         List<CompletableFuture<RecordMetadata>> answers;
         Producer producer = producer("linger.ms", "60000", "request.timeout.ms", "1000");
         answers = sendEach(producer, numbered(100));
@@ -416,7 +416,7 @@ class ProducerTest {
     }
 
     @Test
-    void closeWithoutPatienceTellsWhatIsUnknown() {
+    void closeTimeoutFailsInFlightRecordsAsUnknown() {
         cluster.fault(TOPIC, 0, new Fault.Swallow());
         Producer producer = producer("linger.ms", "0");
         var answer = producer.send(ProducerRecord.of(TOPIC, null, "x"));

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What the application gets of events that the loop has left in the buffer; the loop itself does not run. */
+/** How RecordSource handles events that the test puts into the buffer. The loop does not run. */
 class RecordSourceTest {
     private static final PartitionName READ = new PartitionName("songs", 0);
     private static final PartitionName ASKED = new PartitionName("songs", 1);
@@ -46,14 +46,14 @@ class RecordSourceTest {
     }
 
     @Test
-    void askingForAPositionSkipsNoRecordsOfOthers() {
+    void positionLookupSkipsNoRecordsOfOtherPartitions() {
         positions.begin(
                 List.of(new GroupPartition(READ, Optional.empty()), new GroupPartition(ASKED, Optional.empty())));
         core.buffer()
                 .putBack(List.of(
                         positioned(READ, 0),
                         threeRecords(READ),
-                        positioned(READ, 100), // the log has lost what came next: the policy has moved the position
+                        positioned(READ, 100), // the reset policy skipped records that are no longer in the log
                         positioned(ASKED, 7)));
         Waits waits = new Waits(core);
         assertThat(source.position(new TopicPartition("songs", 1), waits, waits.deadline(Duration.ofSeconds(30))))
@@ -66,7 +66,7 @@ class RecordSourceTest {
     }
 
     @Test
-    void aMovedPositionDoesNotOvertakeWhatWasKeptWhilePaused() {
+    void positionResetDoesNotOvertakeRecordsHeldDuringPause() {
         TopicPartition songs = new TopicPartition("songs", 0);
         positions.begin(List.of(new GroupPartition(READ, Optional.empty())));
         source.pause(List.of(songs));
@@ -75,7 +75,7 @@ class RecordSourceTest {
         source.collect(records);
         assertThat(records.toList()).isEmpty();
         assertThat(positions.get(songs).position())
-                .as("what would be committed")
+                .as("the offset to commit")
                 .isZero();
 
         source.resume(List.of(songs));

@@ -29,7 +29,7 @@ class SecurityConfigTest {
             sasl.oauthbearer.jwt.retriever.class  | com.example.Vault           | loads no login classes
             ssl.keystore.pasword                  | hunter2                     | did you mean
             """)
-    void aBadValueIsRefusedWithoutQuotingASecret(String key, String value, String message) {
+    void invalidValueIsRejectedWithoutQuotingSecrets(String key, String value, String message) {
         Map<String, String> config = valid();
         config.put(key, value);
 

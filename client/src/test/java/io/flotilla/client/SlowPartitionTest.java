@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A partition whose leader does not answer holds up nobody who reads others, too. */
+/** An unresponsive leader does not block the consumer's other partitions. */
 @Timeout(60)
 class SlowPartitionTest {
     private static final TopicPartition SLOW = new TopicPartition("songs", 0);
@@ -47,7 +47,7 @@ class SlowPartitionTest {
     }
 
     @Test
-    void othersAreReadOnWhileALeaderIsFrozen() {
+    void otherPartitionsAreConsumedWhileOneLeaderIsFrozen() {
         produce(SLOW);
         produce(FAST);
         producer.flush();

@@ -3,7 +3,7 @@ package io.flotilla.client.fake;
 import com.google.protobuf.ByteString;
 import io.flotilla.proto.v1.RecordBatch;
 
-/** What a bad disk or a faulty producer made of a stored batch. */
+/** Ways to corrupt a stored batch. */
 public enum Damage {
     /** Its checksum is wrong. */
     CONTENT {
@@ -30,7 +30,7 @@ public enum Damage {
             return StoredBatch.withCrc(batch.toBuilder().setPayload(payload).setUncompressedSize(payload.size()));
         }
     },
-    /** It is no batch, by its form alone. */
+    /** It is malformed: the checksum field is missing. */
     FORM {
         @Override
         RecordBatch done(RecordBatch batch) {

@@ -46,7 +46,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Administration of the fake cluster. A request id that was seen is answered as it was the first time. */
+/** The fake cluster's admin service. A CreateTopics retry with the same request id gets the original response. */
 final class FakeAdminService extends AdminServiceGrpc.AdminServiceImplBase {
     private final FakeCluster cluster;
     private final int brokerId;
@@ -65,7 +65,7 @@ final class FakeAdminService extends AdminServiceGrpc.AdminServiceImplBase {
             if (cluster.adminFailures > 0) {
                 cluster.adminFailures--;
                 answers.onError(StatusErrors.toStatus(
-                        FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "the answer was lost on request")));
+                        FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "injected fault: the response was lost")));
                 return;
             }
             answers.onNext(answer);
@@ -114,7 +114,7 @@ final class FakeAdminService extends AdminServiceGrpc.AdminServiceImplBase {
         }
     }
 
-    /** Replicas of three brokers, of which the last one differs; in pieces of ten offsets, up to thirty. */
+    /** Three replicas of 30 offsets, in chunks of ten. The third replica differs in its second chunk. */
     @Override
     public void verifyReplicas(VerifyReplicasRequest request, StreamObserver<VerifyReplicasResponse> answers) {
         long start = request.getStartOffsetsOrDefault(0, 0);
@@ -126,7 +126,7 @@ final class FakeAdminService extends AdminServiceGrpc.AdminServiceImplBase {
         answers.onCompleted();
     }
 
-    /** Lets the first broker lead at once. */
+    /** Elects broker 1 immediately. */
     @Override
     public void electLeaders(ElectLeadersRequest request, StreamObserver<ElectLeadersResponse> answers) {
         ElectLeadersResponse.Builder answer = ElectLeadersResponse.newBuilder();
@@ -176,7 +176,7 @@ final class FakeAdminService extends AdminServiceGrpc.AdminServiceImplBase {
         }
     }
 
-    /** A broker that is asked for the configs of another refuses, as a real one. */
+    /** Rejects a request for another broker's configs, as a real broker does. */
     @Override
     public void describeConfigs(DescribeConfigsRequest request, StreamObserver<DescribeConfigsResponse> answers) {
         synchronized (cluster) {

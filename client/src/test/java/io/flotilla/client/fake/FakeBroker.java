@@ -13,7 +13,7 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 
-/** One process of the fake cluster: a real gRPC server on a loopback port. */
+/** A broker of the fake cluster: a real gRPC server on a loopback port. */
 final class FakeBroker {
     private static final int MESSAGE_BYTES_MAX = (16 << 20) + (64 << 10);
 
@@ -64,7 +64,7 @@ final class FakeBroker {
         server.shutdownNow();
     }
 
-    /** Loses messages in both directions while the broker is frozen. */
+    /** Drops messages in both directions while the broker is frozen. */
     private final class Freezer implements ServerInterceptor {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(

@@ -32,7 +32,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Brokers on loopback ports over one state in memory. All access is under this object's lock. */
+/** Fake brokers on loopback ports that share one in-memory state, guarded by this object's lock. */
 public final class FakeCluster implements AutoCloseable {
     private final Map<Integer, FakeBroker> brokers = new TreeMap<>();
     final Map<String, FakeTopic> topics = new TreeMap<>();
@@ -47,7 +47,7 @@ public final class FakeCluster implements AutoCloseable {
     final List<PartitionReassignment> moves = new ArrayList<>();
     final Map<String, FakeGroup> groups = new TreeMap<>();
     int coordinator = 1;
-    /** Commits are not answered. */
+    /** Commit requests get no response. */
     boolean muteCommits;
 
     int mutedCommits;
@@ -56,7 +56,6 @@ public final class FakeCluster implements AutoCloseable {
     private final List<Predicate<Boolean>> parkedReads = new ArrayList<>();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
-    /** A topic's life. */
     record FakeTopic(String name, TopicId id, List<FakePartition> partitions, Map<String, String> configs) {}
 
     public FakeCluster(int brokerCount, ServerInterceptor... interceptors) {
@@ -65,7 +64,7 @@ public final class FakeCluster implements AutoCloseable {
         }
     }
 
-    /** All brokers as bootstrap.servers has them. */
+    /** The value for bootstrap.servers. */
     public String bootstrap() {
         return brokers.values().stream().map(FakeBroker::endpoint).collect(Collectors.joining(","));
     }
@@ -117,7 +116,7 @@ public final class FakeCluster implements AutoCloseable {
         tell(WatchResponse.newBuilder().addRemovedTopics(Ids.bytes(deleted.id())));
     }
 
-    /** Makes the next produce requests of a partition go wrong, one fault each. */
+    /** Injects one fault into each of the partition's next produce requests. */
     public synchronized FakeCluster fault(String topic, int partition, Fault... faults) {
         partition(topic, partition).faults.addAll(List.of(faults));
         return this;
@@ -135,20 +134,20 @@ public final class FakeCluster implements AutoCloseable {
         return partition(topic, partition).leaderEpoch();
     }
 
-    /** Elects another broker and tells the watchers; -1 leaves the partition without a leader. */
+    /** Elects a leader and notifies the watches; -1 leaves the partition without a leader. */
     public synchronized void moveLeader(String topic, int partition, int broker) {
         partition(topic, partition).moveTo(broker);
         changed(topic);
     }
 
-    /** Elects another broker without telling anybody: clients learn it from a refusal. */
+    /** Elects a leader without notifying the watches, so clients learn of it from an error's leader hint. */
     public synchronized void moveLeaderSilently(String topic, int partition, int broker) {
         partition(topic, partition).moveTo(broker);
         revision++;
         somethingChanged();
     }
 
-    /** Stops a broker as kill -9 does and moves what it led to the next one alive. */
+    /** Stops a broker abruptly and moves its partitions to the first live broker. */
     public void kill(int id) {
         broker(id).stop();
         synchronized (this) {
@@ -165,7 +164,7 @@ public final class FakeCluster implements AutoCloseable {
         }
     }
 
-    /** Makes a broker swallow everything that it is sent, as SIGSTOP does, but keeps its connections open. */
+    /** Makes a broker ignore all messages but keep its connections open, like SIGSTOP. */
     public void freeze(int id) {
         broker(id).freeze();
     }
@@ -186,7 +185,6 @@ public final class FakeCluster implements AutoCloseable {
         partition(topic, partition).truncateTo(offset);
     }
 
-    /** The stored batches as generated messages. */
     public synchronized List<RecordBatch> log(String topic, int partition) {
         return partition(topic, partition).log();
     }
@@ -224,7 +222,7 @@ public final class FakeCluster implements AutoCloseable {
                 .orElse(null);
     }
 
-    /** Why a broker does not serve a partition, null when it does. */
+    /** The error for a request to this broker; null if it leads the partition in the given epoch. */
     @Nullable
     FlotillaError refusal(@Nullable FakePartition partition, int broker, int knownEpoch) {
         if (partition == null) {
@@ -254,23 +252,23 @@ public final class FakeCluster implements AutoCloseable {
                 : error.withLeader(new LeaderHint(partition.leader(), leader.endpoint(), partition.leaderEpoch()));
     }
 
-    /** Makes another broker the coordinator of all groups: streams end, and what is committed stays. */
+    /** Moves all groups to another coordinator. Member streams end; committed offsets are kept. */
     public synchronized void moveCoordinator(int broker) {
         coordinator = broker;
         groups.values().forEach(FakeGroup::coordinatorMoved);
     }
 
-    /** Removes all members of a group, as if they had been silent for their session. */
+    /** Removes all members of a group, as if their sessions had expired. */
     public synchronized void fenceMembers(String group) {
         group(group).fence();
     }
 
-    /** Lets a group notice which topics there are. */
+    /** Recomputes a group's assignment from the current topics. */
     public synchronized void rebalance(String group) {
         group(group).rebalance();
     }
 
-    /** The offset that a group has committed, -1 where it has none. */
+    /** The group's committed offset, or -1 if there is none. */
     public synchronized long committed(String group, String topic, int partition) {
         return group(group).committed(topic, partition);
     }
@@ -284,17 +282,16 @@ public final class FakeCluster implements AutoCloseable {
         return List.copyOf(renewed);
     }
 
-    /** How many members a group has. */
     public synchronized int members(String group) {
         return group(group).memberCount();
     }
 
-    /** Leaves commits without an answer, or answers them again. */
+    /** While muted, commit requests get no response. */
     public synchronized void muteCommits(boolean mute) {
         muteCommits = mute;
     }
 
-    /** How many commits were left without an answer. */
+    /** The number of commit requests that got no response. */
     public synchronized int mutedCommits() {
         return mutedCommits;
     }
@@ -307,7 +304,7 @@ public final class FakeCluster implements AutoCloseable {
         return revision;
     }
 
-    /** Loses the answers to the next administrative requests. */
+    /** Drops the responses to the next CreateTopics requests, after applying them. */
     public synchronized FakeCluster losingAdminAnswers(int count) {
         adminFailures = count;
         return this;
@@ -321,7 +318,7 @@ public final class FakeCluster implements AutoCloseable {
                 .orElse(broker);
     }
 
-    /** Runs a read now, when something has changed, and when its time is over, until it says that it is done. */
+    /** Tries a fetch now, after each change and at its timeout, until it returns true. */
     void whenReadable(Predicate<Boolean> read, int waitMs) {
         if (!read.test(waitMs == 0)) {
             parkedReads.add(read);
@@ -333,12 +330,12 @@ public final class FakeCluster implements AutoCloseable {
         if (parkedReads.remove(read)) {
             boolean answered = read.test(true);
             if (!answered) {
-                throw new IllegalStateException("a read whose time is over must answer");
+                throw new IllegalStateException("a fetch that timed out must get a response");
             }
         }
     }
 
-    /** Lets parked reads look again. */
+    /** Retries the parked fetches. */
     void somethingChanged() {
         parkedReads.removeIf(read -> read.test(false));
     }

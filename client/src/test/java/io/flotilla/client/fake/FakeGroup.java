@@ -23,8 +23,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group of the fake cluster: spreads the partitions evenly, moves as few as that takes, and gives none to a member
- * before its former owner has given it up. Without timeouts. All access is under the cluster's lock.
+ * A fake consumer group with an even, sticky assignment. A partition is reassigned only after its owner has released
+ * it. Sessions never expire. Guarded by the cluster's lock.
  */
 final class FakeGroup {
     private final FakeCluster cluster;
@@ -32,7 +32,6 @@ final class FakeGroup {
     private final Map<Place, OffsetToCommit> committed = new TreeMap<>();
     private int epoch;
 
-    /** A partition. */
     record Place(String topic, int partition) implements Comparable<Place> {
         @Override
         public int compareTo(Place other) {
@@ -41,7 +40,6 @@ final class FakeGroup {
         }
     }
 
-    /** A member, with or without a stream. */
     private static final class Member {
         private final JoinHello hello;
         private Subscription subscription;
@@ -152,12 +150,12 @@ final class FakeGroup {
 
     private static void end(StreamObserver<JoinResponse> stream, ErrorCode code) {
         stream.onNext(JoinResponse.newBuilder()
-                .setError(Errors.toMessage(FlotillaError.notApplied(code, "the fake group says no")))
+                .setError(Errors.toMessage(FlotillaError.notApplied(code, "rejected by the fake group")))
                 .build());
         stream.onCompleted();
     }
 
-    /** Sets targets anew, each member keeping what it can. */
+    /** Recomputes the target assignment, moving as few partitions as possible. */
     void rebalance() {
         epoch++;
         TreeSet<Place> free = new TreeSet<>();
@@ -200,7 +198,7 @@ final class FakeGroup {
         }
     }
 
-    /** What a member may hold now: its target without what others have not given up. */
+    /** The member's target assignment without the partitions that other members have not yet released. */
     private TreeSet<Place> holds(Member member) {
         TreeSet<Place> holds = new TreeSet<>(member.target);
         members.values().stream().filter(other -> other != member).forEach(other -> {
@@ -238,7 +236,7 @@ final class FakeGroup {
         return topic == null ? ref.build() : ref.setId(Ids.bytes(topic.id())).build();
     }
 
-    /** Why a commit is refused, null when it is not. */
+    /** Applies a commit. Returns the error if it is rejected, otherwise null. */
     @Nullable
     FlotillaError commit(String memberId, int memberEpoch, List<OffsetToCommit> offsets) {
         Member member = members.get(memberId);

@@ -24,7 +24,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 
-/** Groups of the fake cluster, as one of its brokers serves them. */
+/** One fake broker's group service. */
 final class FakeGroupsService extends GroupsServiceGrpc.GroupsServiceImplBase {
     private final FakeCluster cluster;
     private final int broker;

@@ -27,7 +27,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/** Produce and fetch on the generated base class, so that the client meets stock messages. */
+/** Produce and Fetch on the generated base class, so that the client is tested against standard protobuf messages. */
 final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
     private final FakeCluster cluster;
     private final int broker;
@@ -51,12 +51,12 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
         return new ProduceStream(answers);
     }
 
-    /** With a cancel handler, an answer to a client that has gone is dropped instead of thrown back. */
+    /** With a cancel handler, gRPC drops a response to a disconnected client instead of throwing. */
     private static void forgiveAnswersToTheDead(StreamObserver<?> answers) {
         ((ServerCallStreamObserver<?>) answers).setOnCancelHandler(() -> {});
     }
 
-    /** One client's stream. A broken one ignores what still arrives, as a closed socket does. */
+    /** One client's stream. Once broken, it ignores further requests, like a closed socket. */
     private final class ProduceStream implements StreamObserver<ProduceRequest> {
         private final StreamObserver<ProduceResponse> answers;
         private boolean broken;
@@ -90,7 +90,7 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
             } else if (fault instanceof Fault.Swallow) {
                 return;
             } else if (fault instanceof Fault.Refuse refusal) {
-                answer(request, FlotillaError.notApplied(refusal.code(), "refused on request"));
+                answer(request, FlotillaError.notApplied(refusal.code(), "injected rejection"));
                 return;
             }
             int epoch = request.hasLeaderEpoch() ? request.getLeaderEpoch() : -1;
@@ -111,7 +111,7 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
             if (fault instanceof Fault.DropAfter) {
                 drop();
             } else if (fault instanceof Fault.AppendThenFail failure) {
-                answer(request, FlotillaError.unknown(failure.code(), "failed on request after the append"));
+                answer(request, FlotillaError.unknown(failure.code(), "injected failure after the append"));
             } else if (appended != null && appended.error() != null) {
                 answer(request, appended.error());
             } else if (appended != null && request.getAcks() != Acks.ACKS_NONE) {
@@ -139,7 +139,7 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
         private void drop() {
             broken = true;
             answers.onError(
-                    Status.UNAVAILABLE.withDescription("dropped on request").asRuntimeException());
+                    Status.UNAVAILABLE.withDescription("injected disconnect").asRuntimeException());
         }
 
         @Override
@@ -180,7 +180,7 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
 
             @Override
             public void onError(Throwable failure) {
-                // The stream is gone; parked reads answer nobody.
+                // Responses to parked fetches are dropped.
             }
 
             @Override
@@ -190,7 +190,7 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
         };
     }
 
-    /** Answers a fetch when it can or its time is over; false when there is nothing to read yet. */
+    /** Responds to a fetch if there are records, an error or a timeout. Returns false if it must keep waiting. */
     private boolean read(FetchRequest request, StreamObserver<FetchResponse> answers, boolean over) {
         FetchResponse.Builder answer = FetchResponse.newBuilder().setCorrelationId(request.getCorrelationId());
         FakePartition partition = partition(request.getTopic(), request.getPartition());

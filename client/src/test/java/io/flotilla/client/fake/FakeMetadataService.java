@@ -14,7 +14,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Metadata of the fake cluster: snapshots, then whatever changes. */
+/** The fake cluster's metadata service. A watch gets a snapshot, then each change. */
 final class FakeMetadataService extends MetadataServiceGrpc.MetadataServiceImplBase {
     private final FakeCluster cluster;
 

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One partition's log, shared by whichever broker leads it: what a committed log looks like to clients. */
+/** One partition's committed log, shared by all fake brokers. */
 final class FakePartition {
     private static final int REMEMBERED = 5;
 
@@ -25,13 +25,13 @@ final class FakePartition {
     private long logStart;
     private long logEnd;
 
-    /** What is known of one idempotent producer. */
+    /** The deduplication state of one idempotent producer. */
     private static final class ProducerState {
         private int nextSequence;
         private final Deque<RecordBatch> last = new ArrayDeque<>();
     }
 
-    /** Where a batch is, or why it is not. */
+    /** The offsets of an appended batch, or the error. */
     record Appended(
             long baseOffset,
             long lastOffset,
@@ -82,7 +82,7 @@ final class FakePartition {
         logStart = Math.max(logStart, offset);
     }
 
-    /** Loses the end of the log, as an unclean election does. */
+    /** Truncates the log, as an unclean election does. */
     void truncateTo(long offset) {
         log.removeIf(batch -> batch.getBaseOffset() + batch.getLastOffsetDelta() >= offset);
         logEnd = offset;
@@ -141,7 +141,7 @@ final class FakePartition {
         return new Appended(-1, -1, false, FlotillaError.notApplied(code, message));
     }
 
-    /** The largest epoch at most the asked one, and where it ends; (-1, -1) when there is none. */
+    /** The largest epoch not above the requested one, and its end offset; (-1, -1) if there is none. */
     long[] endOfEpoch(int asked) {
         Map.Entry<Integer, Long> found = epochStarts.floorEntry(asked);
         if (found == null) {

@@ -3,15 +3,15 @@ package io.flotilla.client.fake;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.Outcome;
 
-/** What goes wrong with one produce request. */
+/** A fault injected into one produce request. */
 public sealed interface Fault {
-    /** Nothing goes wrong. */
+    /** No fault. */
     record Pass() implements Fault {}
 
-    /** Refused with an error, before the append. */
+    /** Rejected before the append. */
     record Refuse(ErrorCode code) implements Fault {}
 
-    /** Appended, then answered with an error of unknown outcome. */
+    /** Appended, then failed with an unknown outcome. */
     record AppendThenFail(ErrorCode code) implements Fault {
         Outcome outcome() {
             return Outcome.UNKNOWN;
@@ -21,12 +21,12 @@ public sealed interface Fault {
     /** Not appended; the stream breaks. */
     record DropBefore() implements Fault {}
 
-    /** Appended; the stream breaks instead of an answer. */
+    /** Appended; the stream breaks before the response. */
     record DropAfter() implements Fault {}
 
-    /** Not appended; never answered. */
+    /** Not appended; no response is sent. */
     record Swallow() implements Fault {}
 
-    /** The partition moves to another broker first, so that the request meets a broker that leads no more. */
+    /** Leadership moves first, so the request reaches a former leader. */
     record MoveLeader() implements Fault {}
 }

@@ -7,7 +7,7 @@ import io.flotilla.proto.v1.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/** Generated batches as a broker stores them. */
+/** Adds the checksums that a stored batch has. */
 final class StoredBatch {
     private StoredBatch() {}
 

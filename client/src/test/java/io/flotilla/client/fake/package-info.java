@@ -1,4 +1,4 @@
-/** A cluster in memory that speaks the real protocol over real sockets, with faults on request. For tests only. */
+/** An in-memory cluster that speaks the real protocol over loopback sockets, with fault injection. */
 @NullMarked
 package io.flotilla.client.fake;
 

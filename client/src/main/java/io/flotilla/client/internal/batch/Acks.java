@@ -2,10 +2,10 @@ package io.flotilla.client.internal.batch;
 
 /** When a batch counts as written. */
 public enum Acks {
-    /** Never answered: counts as written when it is handed to the network. */
+    /** acks=0: once it is handed to the transport. The broker sends no response. */
     NONE,
-    /** When the leader has it. */
+    /** acks=1: once the leader has it. */
     LEADER,
-    /** When every in-sync replica has it. */
+    /** acks=all: once every in-sync replica has it. */
     ALL
 }

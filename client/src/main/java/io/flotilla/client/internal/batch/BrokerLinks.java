@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** One produce stream per broker, each with what is unanswered on it. Owned by the producer's loop. */
+/** One produce stream per broker, with its in-flight batches. Owned by the producer's loop. */
 final class BrokerLinks {
-    /** What the broker adds to a request's own timeout before the stream counts as dead. */
+    /** How long past the request timeout to wait for a response before the stream is considered dead. */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long NOT_DUE = -1;
@@ -32,14 +32,13 @@ final class BrokerLinks {
     private final Map<Integer, Link> links = new TreeMap<>();
     private long nextCorrelationId = 1;
 
-    /** Takes back what was sent. */
+    /** Receives the outcome of each in-flight batch. */
     interface Returns {
         void answered(Flight flight, ProduceAnswer answer);
 
         void broken(Flight flight, FlotillaError error);
     }
 
-    /** A batch on its way. */
     record Flight(Lane lane, ProducerBatch batch, int brokerId, long correlationId) {}
 
     BrokerLinks(ProduceTransport transport, Returns returns, Backoff.Limits pauses, RandomGenerator random) {
@@ -49,7 +48,7 @@ final class BrokerLinks {
         this.random = random;
     }
 
-    /** The connection to one broker, made anew after each break. */
+    /** The stream to one broker, reopened with backoff after each failure. */
     private final class Link implements ProduceTransport.StreamListener {
         private final int brokerId;
         private final Endpoint endpoint;
@@ -107,7 +106,7 @@ final class BrokerLinks {
         }
     }
 
-    /** Whether a batch for this broker can be sent now; opens the stream where need be. */
+    /** Whether a batch can be sent to this broker now. Opens the stream if necessary. */
     boolean isOpen(BrokerNode broker, long nowNanos) {
         return link(broker).open(nowNanos) != null;
     }
@@ -117,7 +116,7 @@ final class BrokerLinks {
         return link(broker).flights.size() >= BACKLOG_BATCHES;
     }
 
-    /** Nanoseconds until another attempt to reach the broker is due. */
+    /** Nanoseconds until the next connection attempt. */
     long pauseLeftNanos(BrokerNode broker, long nowNanos) {
         return Math.max(0, link(broker).notBeforeNanos - nowNanos);
     }
@@ -142,7 +141,7 @@ final class BrokerLinks {
         return nextCorrelationId++;
     }
 
-    /** Sends a batch on a stream that {@link #isOpen} has answered for; without an answer to come, nothing is kept. */
+    /** Sends a batch; {@link #isOpen} must have returned true. With acks=0, pass null so that it is not tracked. */
     void send(BrokerNode broker, ProduceCommand command, @Nullable Flight awaited) {
         Link link = link(broker);
         ProduceStream stream = link.stream;
@@ -155,7 +154,7 @@ final class BrokerLinks {
         stream.send(command);
     }
 
-    /** Writes what was sent, once per broker. */
+    /** Flushes each broker's stream once. */
     void flush() {
         for (Link link : links.values()) {
             if (link.stream != null) {
@@ -164,7 +163,7 @@ final class BrokerLinks {
         }
     }
 
-    /** Stops waiting for answers to batches of this partition from any broker but one; answers what is given up. */
+    /** Stops tracking this partition's batches in flight to brokers other than {@code leader}, and returns them. */
     List<Flight> abandon(Lane lane, int leader) {
         List<Flight> abandoned = new ArrayList<>();
         for (Link link : links.values()) {
@@ -175,7 +174,7 @@ final class BrokerLinks {
         return abandoned;
     }
 
-    /** When the oldest unanswered batch was sent; Long.MAX_VALUE when everything is answered. */
+    /** The send time of the oldest in-flight batch; Long.MAX_VALUE if there is none. */
     long oldestSentNanos() {
         long oldest = Long.MAX_VALUE;
         for (Link link : links.values()) {
@@ -187,7 +186,7 @@ final class BrokerLinks {
         return oldest;
     }
 
-    /** Gives up streams on which a batch is unanswered for longer than its timeout and some grace. */
+    /** Aborts streams whose oldest batch has had no response for the request timeout plus the grace period. */
     void breakOverdue(long nowNanos, long requestTimeoutNanos) {
         for (Link link : new ArrayList<>(links.values())) {
             boolean overdue = link.flights.values().stream()

@@ -14,24 +14,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides what becomes of each attempt: acknowledged, sent again in order, started over under a new producer id, or
- * failed. Owned by the producer's loop.
+ * Decides the result of each produce attempt: acknowledge, retry in order, resend under a new producer id, or fail.
+ * Owned by the producer's loop.
  *
- * <p>Why starting over repeats nothing: only what is proven to be in no log changes its identity. What each answer
- * proves about a batch in doubt, one with an attempt of unknown outcome:
+ * <p>A new producer id causes no duplicates, because only batches that are provably in no log receive it. A batch is in
+ * doubt if one of its attempts has an unknown outcome. Such a batch is handled as follows (see
+ * docs/design/replication.md):
  *
- * <table>
- * <caption>Answers as proofs; see docs/design/replication.md</caption>
- * <tr><th>next answer</th><th>proves</th><th>so the batch is</th></tr>
- * <tr><td>acknowledged, duplicate or not</td><td>presence</td><td>acknowledged</td></tr>
- * <tr><td>a later batch of its identity acknowledged</td><td>presence, but not where</td><td>sent again</td></tr>
- * <tr><td>any earlier batch of its identity refused each time</td><td>absence, in every log</td>
- *     <td>started over once the first unanswered one is out of sequence</td></tr>
- * <tr><td>itself or an earlier one in doubt too: out of sequence or unknown producer</td><td>nothing: the log may be
- *     another leader's, or have forgotten the producer</td><td>failed, UNKNOWN, if it is first; else as above</td></tr>
- * <tr><td>out of sequence behind an unanswered batch; any other refusal; a broken stream</td><td>nothing</td>
- *     <td>sent again under the same identity</td></tr>
- * </table>
+ * <ul>
+ *   <li>It is acknowledged, as a duplicate or not: it is in the log, and completes.
+ *   <li>A later batch of its producer id is acknowledged: it is in the log at an unknown offset, and is retried.
+ *   <li>An earlier batch of its producer id was rejected on every attempt: it is in no log. It gets a new producer id
+ *       once the first unacknowledged batch is rejected as out of sequence.
+ *   <li>It, or an earlier batch in doubt, is rejected as out of sequence or for an unknown producer: nothing is proven,
+ *       since the log may be another leader's or may have expired the producer. It fails as UNKNOWN if it is the first
+ *       batch; otherwise the rules above apply.
+ *   <li>It is out of sequence behind an unacknowledged batch, gets any other error, or its stream fails: nothing is
+ *       proven, and it is retried with the same producer id.
+ * </ul>
  */
 final class Deliveries implements BrokerLinks.Returns {
     private static final Logger LOG = LoggerFactory.getLogger(Deliveries.class);
@@ -41,7 +41,7 @@ final class Deliveries implements BrokerLinks.Returns {
     private final FlushPhases phases;
     private final Inbox inbox;
     private final SendCounters counters;
-    /** The last answer said that the partition is led elsewhere, or in another epoch. */
+    /** A response reported a different leader or leader epoch, and no batch has succeeded since. */
     private boolean misrouted;
 
     Deliveries(
@@ -104,7 +104,7 @@ final class Deliveries implements BrokerLinks.Returns {
         }
     }
 
-    /** Whether the metadata is proven to be behind, and nothing has succeeded since. */
+    /** Whether a response has shown the metadata to be stale, and no batch has succeeded since. */
     boolean isMisrouted() {
         return misrouted;
     }
@@ -113,7 +113,7 @@ final class Deliveries implements BrokerLinks.Returns {
         return code == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || code == ErrorCode.UNKNOWN_PRODUCER_ID;
     }
 
-    /** Behind an unanswered batch this is no news; at the front it says that the old numbers lead nowhere. */
+    /** A sequence error is expected behind an unacknowledged batch. On the first batch it requires a sequence reset. */
     private static void outOfSequence(Lane lane, ProducerBatch batch, FlotillaError error) {
         if (lane.isFirst(batch)) {
             lane.askToStartOver(error);
@@ -121,7 +121,7 @@ final class Deliveries implements BrokerLinks.Returns {
         lane.putBack(batch);
     }
 
-    /** Fails a batch that may be in the log under an identity that its lane has given up. */
+    /** Fails a batch that may be in the log under a producer id that its partition no longer uses. */
     void failInDoubt(Lane lane, ProducerBatch batch, FlotillaError reason) {
         fail(
                 lane,
@@ -139,7 +139,7 @@ final class Deliveries implements BrokerLinks.Returns {
         }
     }
 
-    /** Answers the records of a batch that nobody will acknowledge. */
+    /** Completes the records of an acks=0 batch, which gets no response. */
     void acknowledgeUnanswered(Lane lane, ProducerBatch batch) {
         if (lane.land(batch)) {
             acknowledge(lane, batch, null);
@@ -164,7 +164,9 @@ final class Deliveries implements BrokerLinks.Returns {
         return topic != null && "LogAppendTime".equals(topic.configs().get("message.timestamp.type"));
     }
 
-    /** Fails a batch that is in no lane any more; what an earlier attempt left open stays open. */
+    /**
+     * Fails a batch that is no longer queued or in flight. The outcome is UNKNOWN if any attempt may have appended it.
+     */
     void fail(Lane lane, ProducerBatch batch, FlotillaError error) {
         lane.gaveUp(batch);
         boolean open = batch.mayBeAppended() && error.outcome() == Outcome.NOT_APPLIED;
@@ -178,7 +180,7 @@ final class Deliveries implements BrokerLinks.Returns {
         failAll(batch.records(), told);
     }
 
-    /** Fails a record that never got into a batch. */
+    /** Fails a record that was never added to a batch. */
     void fail(PendingRecord record, FlotillaError error) {
         inbox.release(record.sizeBytes());
         failAll(List.of(record), error);

@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 
-/** Knows when everything that was sent before a flush has been answered. Owned by the producer's loop. */
+/** Completes each flush once all records sent before it have completed. Owned by the producer's loop. */
 final class FlushPhases {
     private final Deque<Phase> phases = new ArrayDeque<>();
     private Phase current = new Phase();
@@ -15,7 +15,7 @@ final class FlushPhases {
         private boolean closed;
         private final CompletableFuture<Void> done = new CompletableFuture<>();
 
-        /** True when somebody waits for these records. */
+        /** Whether a flush is waiting for these records. */
         boolean isClosed() {
             return closed;
         }
@@ -38,7 +38,7 @@ final class FlushPhases {
         }
     }
 
-    /** Completes when every record accepted so far is answered, well or badly. */
+    /** Completes when every record accepted so far is acknowledged or has failed. */
     CompletableFuture<Void> flush() {
         Phase ended = current;
         ended.closed = true;

@@ -10,8 +10,8 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The door between application threads and the producer's loop: bounds the memory of all unanswered records and keeps
- * the records that the loop has not seen yet. Safe for any thread.
+ * The queue from application threads to the producer's loop. Also enforces buffer.memory across all incomplete records.
+ * Thread-safe.
  */
 public final class Inbox {
     private final long capacityBytes;
@@ -25,12 +25,12 @@ public final class Inbox {
     private long usedBytes;
     private int waiters;
     private boolean closed;
-    /** Whether the loop sleeps without a timer that would let it look here soon. */
+    /** The loop is sleeping without a timer, so the next record must wake it. */
     private boolean wakeOnFirst = true;
 
     /**
-     * @param capacityBytes bound of all unanswered records
-     * @param wakeBytes so much unseen makes it worth waking a loop that will look later anyway
+     * @param capacityBytes the limit on the total size of incomplete records
+     * @param wakeBytes the queued size at which the loop is woken before its timer expires
      * @param wake wakes the loop
      */
     public Inbox(long capacityBytes, int wakeBytes, Runnable wake) {
@@ -40,9 +40,9 @@ public final class Inbox {
     }
 
     /**
-     * Hands a record over; waits for room.
+     * Queues a record, blocking while memory is exhausted.
      *
-     * @throws FlotillaException NOT_APPLIED when there is no room for so long, or after close
+     * @throws FlotillaException NOT_APPLIED after {@code maxBlockMs}, or after close
      */
     public void offer(PendingRecord record, long maxBlockMs) throws InterruptedException {
         boolean wakes;
@@ -88,7 +88,7 @@ public final class Inbox {
         usedBytes += bytes;
     }
 
-    /** Takes what came since the last call, in order. */
+    /** Removes and returns all queued records, in order. */
     List<PendingRecord> take() {
         lock.lock();
         try {
@@ -105,10 +105,10 @@ public final class Inbox {
     }
 
     /**
-     * Tells how the loop is about to sleep.
+     * Called by the loop before it sleeps.
      *
-     * @param withoutTimer it must be woken by the next record
-     * @return false when there are records already: do not sleep
+     * @param withoutTimer whether the next record must wake it
+     * @return false if queued records need the loop now, so it must not sleep
      */
     boolean mayRest(boolean withoutTimer) {
         lock.lock();
@@ -120,7 +120,7 @@ public final class Inbox {
         }
     }
 
-    /** Gives back the memory of answered records. */
+    /** Frees the memory of completed records. */
     void release(long bytes) {
         lock.lock();
         try {
@@ -133,7 +133,7 @@ public final class Inbox {
         }
     }
 
-    /** Memory of unanswered records, bytes. */
+    /** The total size of incomplete records. */
     public long usedBytes() {
         lock.lock();
         try {
@@ -143,7 +143,7 @@ public final class Inbox {
         }
     }
 
-    /** Threads that wait for room. */
+    /** The number of threads blocked on memory. */
     public int waitingThreads() {
         lock.lock();
         try {
@@ -153,7 +153,7 @@ public final class Inbox {
         }
     }
 
-    /** True while somebody waits for room: then no batch should linger. */
+    /** Whether a thread is blocked on memory, in which case batches must not linger. */
     boolean isStarved() {
         lock.lock();
         try {
@@ -163,7 +163,7 @@ public final class Inbox {
         }
     }
 
-    /** Refuses records from here on and wakes those who wait for room. */
+    /** Rejects further records and wakes the threads blocked on memory. */
     public void close() {
         lock.lock();
         try {

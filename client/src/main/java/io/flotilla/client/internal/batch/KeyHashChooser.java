@@ -1,6 +1,6 @@
 package io.flotilla.client.internal.batch;
 
-/** Equal keys to equal partitions, where Kafka's clients put them; records without a key where another says. */
+/** Hashes keys to the same partitions as Kafka's clients. Delegates records without a key. */
 final class KeyHashChooser implements PartitionChooser {
     private final PartitionChooser keyless;
 

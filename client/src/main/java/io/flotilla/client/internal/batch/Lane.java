@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The batches of one partition, in order. A failed attempt stops new ones until everything in flight is answered; then
- * what failed is sent again in its old order, so that order survives any failure. Owned by the producer's loop.
+ * The batches of one partition, in order. After a failed attempt nothing is sent until all in-flight batches have
+ * completed. The failed batches are then retried in their original order. Owned by the producer's loop.
  */
 final class Lane {
     private static final long NO_GAP = Long.MAX_VALUE;
@@ -23,31 +23,31 @@ final class Lane {
     private final Backoff backoff;
     private final BatchBuffers buffers;
 
-    /** Not in flight, by ordinal; only the last may still be open. */
+    /** Batches not in flight, by ordinal. Only the last may still be open. */
     private final TreeMap<Long, ProducerBatch> waiting = new TreeMap<>();
 
     private final TreeMap<Long, ProducerBatch> inFlight = new TreeMap<>();
     private long nextOrdinal;
     private @Nullable Identity identity;
-    /** Sequence of the next batch that gets its first marks. */
+    /** The base sequence of the next batch that is sent for the first time under this producer id. */
     private int nextSequence;
-    /** Something failed: nothing is sent before everything in flight has been answered. */
+    /** An attempt failed, so nothing is sent until all in-flight batches have completed. */
     private boolean draining;
 
     private long notBeforeNanos = Long.MIN_VALUE;
-    /** A pause that begins when the time is next told, nanoseconds. */
+    /** A backoff that starts at the next {@link #nextInTurn}: callbacks do not know the time. */
     private long pauseNanos;
 
     private boolean misrouted;
 
-    /** Why the identity leads nowhere any more, null while it does. */
+    /** The error that requires a new producer id; null if there is none. */
     private @Nullable FlotillaError startOverReason;
-    /** First batch that failed without ever having been appended: no log takes a later one of the same identity. */
+    /** The first batch that failed without ever being appended. No log accepts a later batch of its producer id. */
     private long gapOrdinal = NO_GAP;
 
     private int knownEpoch = -1;
 
-    /** One partition of one life of a topic. */
+    /** A partition of one topic id. */
     record Key(String topic, TopicId topicId, int partition) {
         @Override
         public String toString() {
@@ -70,12 +70,12 @@ final class Lane {
         return waiting.isEmpty() && inFlight.isEmpty();
     }
 
-    /** Batches that are not answered. */
+    /** The number of batches that are queued or in flight. */
     int queuedBatches() {
         return waiting.size() + inFlight.size();
     }
 
-    /** Adds a record behind all others; {@code batchBytesMax} bounds the batch that takes it. */
+    /** Appends a record to the last batch, or to a new one if that would exceed {@code batchBytesMax}. */
     void add(PendingRecord record, int batchBytesMax) {
         Map.Entry<Long, ProducerBatch> last = waiting.lastEntry();
         if (last != null && last.getValue().tryAdd(record, batchBytesMax)) {
@@ -88,8 +88,8 @@ final class Lane {
     }
 
     /**
-     * The batch whose turn it is, when the partition may send at all; null else. How far it may run ahead of the first
-     * unanswered one is bounded, answered ones included: a log recognises only a producer's last batches.
+     * Returns the next batch to send, or null if none may be sent now. Its distance from the oldest in-flight batch is
+     * limited, counting acknowledged batches too, because the leader deduplicates only a producer's last few batches.
      */
     @Nullable
     ProducerBatch nextInTurn(long nowNanos) {
@@ -109,7 +109,7 @@ final class Lane {
         return first == null || tooFarAhead ? null : first.getValue();
     }
 
-    /** Whether a batch need not wait for more records. */
+    /** Whether a batch should be sent without waiting for more records. */
     boolean isRipe(ProducerBatch batch, long nowNanos, boolean hurry) {
         return hurry || !canGrow(batch) || lingerLeftNanos(batch, nowNanos) <= 0;
     }
@@ -137,7 +137,7 @@ final class Lane {
         nextSequence = 0;
     }
 
-    /** Encodes the batch for sending, with marks where the producer is idempotent, and moves it into flight. */
+    /** Encodes a batch, with producer id and sequence if the producer is idempotent, and marks it in flight. */
     ByteBuffer launch(ProducerBatch batch, long nowNanos) {
         Identity marks = identity;
         ByteBuffer entry;
@@ -155,12 +155,12 @@ final class Lane {
         return entry;
     }
 
-    /** Removes an answered batch; false when it is not in flight any more. */
+    /** Removes a batch from those in flight. Returns false if it was not in flight. */
     boolean land(ProducerBatch batch) {
         return inFlight.remove(batch.ordinal, batch);
     }
 
-    /** An attempt was acknowledged: the log holds it, and so every earlier batch of the identity too. */
+    /** Records an acknowledgement: the log holds this batch and all earlier ones of its producer id. */
     void succeeded(ProducerBatch batch) {
         if (batch.attempts() == 1) { // the transport may still be reading an earlier attempt
             buffers.release(batch.array);
@@ -179,14 +179,14 @@ final class Lane {
         return misrouted;
     }
 
-    /** A batch failed for good and is no longer here. */
+    /** Records that a batch, already removed, has failed permanently. */
     void gaveUp(ProducerBatch batch) {
         if (batch.identity() != null && !batch.mayBeAppended()) {
             gapOrdinal = Math.min(gapOrdinal, batch.ordinal);
         }
     }
 
-    /** Puts a failed batch back in its place; nothing is sent until all in flight are answered and a pause is over. */
+    /** Requeues a failed batch in order. Sending resumes after a backoff, once nothing is in flight. */
     void putBack(ProducerBatch batch) {
         waiting.put(batch.ordinal, batch);
         if (!draining) {
@@ -195,35 +195,35 @@ final class Lane {
         }
     }
 
-    /** Waits at least so long before the next attempt. */
+    /** Delays the next attempt by at least this long. */
     void pause(long nanos) {
         pauseNanos = Math.max(pauseNanos, nanos);
     }
 
-    /** True when no earlier batch is unanswered. */
+    /** Whether no earlier batch is queued or in flight. */
     boolean isFirst(ProducerBatch batch) {
         return waiting.headMap(batch.ordinal).isEmpty()
                 && inFlight.headMap(batch.ordinal).isEmpty();
     }
 
-    /** Asks for {@link #startOver} as soon as nothing is in flight. */
+    /** Requests a {@link #startOver} for when nothing is in flight. */
     void askToStartOver(FlotillaError reason) {
         startOverReason = reason;
     }
 
-    /** Why it must start over now, null when it need not or an answer must come first. */
+    /** The error that requires a sequence reset now; null if there is none or batches are still in flight. */
     @Nullable
     FlotillaError startOverReason() {
         return inFlight.isEmpty() ? startOverReason : null;
     }
 
-    /** What starting over gives up: an identity, and the batches that may be in the log under it. */
+    /** The producer id that a sequence reset retired, and the batches that may be in the log under it. */
     record StartOver(FlotillaError reason, @Nullable Identity identity, List<ProducerBatch> inDoubt) {}
 
     /**
-     * Gives up its identity. The batches that stay are certainly in no log and get new marks, from sequence 0, once
-     * there is another identity: a log takes a batch only behind all earlier ones of its identity, so behind one that
-     * was never appended there is none either, whatever became of its own attempts.
+     * Drops the producer id and removes the batches that may be in the log. The others are renumbered from sequence 0
+     * under the next id. They are in no log: the leader appends a producer's batches only in order, so no batch behind
+     * one that was never appended can be there, whatever the outcome of its own attempts.
      */
     StartOver startOver(FlotillaError reason) {
         List<ProducerBatch> inDoubt = new ArrayList<>();
@@ -240,7 +240,7 @@ final class Lane {
         return given;
     }
 
-    /** Tells a newer leader epoch, which ends the pause after failures under the older one. */
+    /** Records a newer leader epoch, and cancels any backoff caused by the previous leader. */
     void learnEpoch(int epoch) {
         knownEpoch = epoch;
         notBeforeNanos = Long.MIN_VALUE;
@@ -252,12 +252,12 @@ final class Lane {
         return knownEpoch;
     }
 
-    /** Nanoseconds until its pause is over; Long.MAX_VALUE when an answer must come first. */
+    /** Nanoseconds until the backoff ends; Long.MAX_VALUE if no batch is waiting for one. */
     long pauseLeftNanos(long nowNanos) {
         return !waiting.isEmpty() && notBeforeNanos > nowNanos ? notBeforeNanos - nowNanos : Long.MAX_VALUE;
     }
 
-    /** Takes every batch that was handed over before a moment, oldest first. */
+    /** Removes and returns the batches created before the given time, those in flight first. */
     List<ProducerBatch> removeOlderThan(long nanos) {
         List<ProducerBatch> removed = new ArrayList<>();
         inFlight.values().removeIf(batch -> collectOlder(batch, nanos, removed));
@@ -273,14 +273,13 @@ final class Lane {
         return older;
     }
 
-    /** When its oldest batch was handed over, nanoseconds; the lane must not be empty. */
+    /** The creation time of the oldest batch. There must be one. */
     long oldestNanos() {
         Map.Entry<Long, ProducerBatch> flying = inFlight.firstEntry();
         Map.Entry<Long, ProducerBatch> first = flying == null ? waiting.firstEntry() : flying;
         return first.getValue().createdNanos;
     }
 
-    /** Takes every batch. */
     List<ProducerBatch> removeAll() {
         List<ProducerBatch> removed = new ArrayList<>(inFlight.values());
         removed.addAll(waiting.values());

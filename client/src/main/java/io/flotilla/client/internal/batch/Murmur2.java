@@ -4,7 +4,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/** The hash with which Kafka spreads keys over partitions, so that keys land alike. Source: Kafka's Utils.murmur2. */
+/** Kafka's key hash ({@code Utils.murmur2}), so that both clients send a key to the same partition. */
 public final class Murmur2 {
     private static final int SEED = 0x9747b28c;
     private static final int MIX = 0x5bd1e995;
@@ -34,7 +34,6 @@ public final class Murmur2 {
         return hash ^ hash >>> 15;
     }
 
-    /** The partition of a key among {@code partitions}. */
     public static int partition(byte[] key, int partitions) {
         return (hash(key) & Integer.MAX_VALUE) % partitions;
     }

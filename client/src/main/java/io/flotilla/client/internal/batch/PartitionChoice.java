@@ -2,20 +2,20 @@ package io.flotilla.client.internal.batch;
 
 import java.util.random.RandomGenerator;
 
-/** The ways that are built in to spread records over partitions. */
+/** The built-in partitioning strategies. */
 public enum PartitionChoice {
-    /** By the key's hash; without a key a batch here and a batch there, by load. */
+    /** By key hash; records without a key use adaptive sticky partitioning. */
     KEYS_BY_LOAD,
-    /** By the key's hash; without a key a batch here and a batch there, whatever the load. */
+    /** By key hash; records without a key use uniform sticky partitioning. */
     KEYS_UNIFORM,
-    /** A batch here and a batch there, by load, whatever the keys. */
+    /** Adaptive sticky partitioning, ignoring keys. */
     BY_LOAD,
-    /** A batch here and a batch there, whatever the load and the keys. */
+    /** Uniform sticky partitioning, ignoring keys. */
     UNIFORM,
-    /** One record after the other, whatever the keys. */
+    /** The next partition for each record, ignoring keys. */
     ROUND_ROBIN;
 
-    /** @param batchBytes how much a batch holds */
+    /** @param batchBytes the configured batch.size */
     public PartitionChooser.Factory factory(int batchBytes, RandomGenerator random) {
         return topic -> switch (this) {
             case KEYS_BY_LOAD -> new KeyHashChooser(new StickyChooser(batchBytes, true, random));

@@ -7,12 +7,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A record on its way, from the call of send to its answer. The application thread fills it, the producer's loop owns
- * it from then on.
- */
+/** A record between send and its completion. Created on the application thread, then owned by the producer's loop. */
 public final class PendingRecord {
-    /** Lets the producer choose. */
+    /** Lets the producer choose the partition. */
     public static final int ANY_PARTITION = -1;
 
     private static final int HEADER_BYTES_MAX = 13;
@@ -26,9 +23,9 @@ public final class PendingRecord {
     private long enqueuedNanos;
     private FlushPhases.@Nullable Phase phase;
 
-    /** What the record carries; the arrays must not change until the record is answered. */
+    /** The arrays must not change until the record completes. */
     public record Content(byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {
-        /** Most bytes that the record takes in an uncompressed batch. */
+        /** An upper bound on the record's size in an uncompressed batch. */
         int sizeBytes() {
             int size = RecordBatchBuilder.recordBytesMax(key, value);
             for (RecordHeader header : headers) {
@@ -39,10 +36,10 @@ public final class PendingRecord {
         }
     }
 
-    /** Where a record goes. */
+    /** The record's destination and timestamp. */
     public record Target(String topic, int partition, long timestampMs) {}
 
-    /** Hears, on the producer's loop, how a record ended; exactly one method is called, once. */
+    /** Receives the record's result on the producer's loop. Exactly one method is called, once. */
     public interface Listener {
         void acknowledged(Acknowledgement acknowledgement);
 
@@ -50,11 +47,11 @@ public final class PendingRecord {
     }
 
     /**
-     * What became of a written record.
+     * The position of a written record.
      *
      * @param offset -1 with acks=0
-     * @param timestampMs the record's own, or the leader's on topics with append timestamps
-     * @param answer of the batch that carried it; null with acks=0
+     * @param timestampMs the record's timestamp or, with LogAppendTime, the leader's
+     * @param result the response to its batch; null with acks=0
      */
     public record Acknowledgement(
             int partition,
@@ -83,7 +80,7 @@ public final class PendingRecord {
         return timestampMs;
     }
 
-    /** Most bytes that the record takes in an uncompressed batch. */
+    /** An upper bound on the record's size in an uncompressed batch. */
     public int sizeBytes() {
         return sizeBytes;
     }
@@ -96,22 +93,22 @@ public final class PendingRecord {
         return enqueuedNanos;
     }
 
-    /** Starts the record's time; called once, before it is handed over. */
+    /** Sets the time from which linger and timeouts are measured. Call once, before queueing the record. */
     public void enqueuedAt(long nanos) {
         enqueuedNanos = nanos;
     }
 
-    /** The key, null for none, and after the record was written into a batch. */
+    /** Null if the record has no key or is already in a batch. */
     public byte @Nullable [] key() {
         return content == null ? null : content.key();
     }
 
-    /** What it carries; null once it was written into a batch. */
+    /** Null once the record is in a batch. */
     public @Nullable Content content() {
         return content;
     }
 
-    /** Writes the record into a batch and lets go of its content. */
+    /** Appends the record to a batch and releases its content. */
     void writeTo(RecordBatchBuilder batch) {
         Content written = content;
         if (written == null) {

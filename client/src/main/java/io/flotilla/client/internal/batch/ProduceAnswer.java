@@ -5,13 +5,12 @@ import io.flotilla.model.image.Durability;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A broker's answer to one batch.
+ * A broker's response to one batch.
  *
- * @param correlationId of the command
- * @param baseOffset offset of the batch's first record
- * @param appendTimeMs when the leader appended it, milliseconds since the Unix epoch
- * @param duplicate an earlier attempt had been appended
- * @param error set when nothing was acknowledged; then only the correlation id has a meaning
+ * @param baseOffset the offset of the batch's first record
+ * @param appendTimeMs when the leader appended it, in milliseconds since the Unix epoch
+ * @param duplicate whether an earlier attempt had already appended it
+ * @param error set on failure, in which case only the correlation id is valid
  */
 public record ProduceAnswer(
         long correlationId,

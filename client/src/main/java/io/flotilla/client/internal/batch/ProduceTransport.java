@@ -6,19 +6,19 @@ import io.flotilla.model.id.TopicId;
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 
-/** How batches reach brokers. Called by the producer's loop; listeners are called on that loop. */
+/** Sends batches to brokers. Called by the producer's loop, which also runs the listeners. */
 public interface ProduceTransport {
-    /** Opens a stream; failures, the first connection included, reach the listener. */
+    /** Opens a stream. All failures, including a failure to connect, go to the listener. */
     ProduceStream open(Endpoint broker, StreamListener listener);
 
-    /** Asks any broker for a producer id; exactly one of the listener's methods is called. */
+    /** Requests a producer id from any broker. Exactly one listener method is called. */
     void initProducer(Endpoint broker, long timeoutMs, IdentityListener listener);
 
     /**
      * One batch to append.
      *
-     * @param timeoutMs how long the answer may take; before the append it then is refused for certain
-     * @param entry the encoded batch, from position to limit; must not change until it is answered
+     * @param timeoutMs the request timeout; a batch that times out before the append is rejected as NOT_APPLIED
+     * @param entry the encoded batch, from position to limit; must not change until the response arrives
      * @param sparseAfter present for sparse sequences: the sequence that the batch must follow, or -1 for any
      */
     record ProduceCommand(
@@ -33,30 +33,30 @@ public interface ProduceTransport {
         }
     }
 
-    /** The partition, and the leader epoch in which it is written or not at all. */
+    /** A partition, and the leader epoch that fences the write. */
     record Destination(TopicId topic, int partition, int leaderEpoch) {}
 
     /** An open stream to one broker. */
     interface ProduceStream {
-        /** May hold the command back until {@link #flush}. */
+        /** May buffer the command until {@link #flush}. */
         void send(ProduceCommand command);
 
         /** Writes the commands sent since the last call, together. */
         default void flush() {}
 
-        /** Ends the stream; the listener hears nothing after. */
+        /** Closes the stream. The listener is not called again. */
         void close();
     }
 
-    /** Hears what a stream brings. */
+    /** Receives a stream's responses. */
     interface StreamListener {
         void answered(ProduceAnswer answer);
 
-        /** The stream is over: what was not answered has an unknown outcome. */
+        /** The stream has failed. The outcome of its in-flight batches is unknown. */
         void broken(FlotillaError error);
     }
 
-    /** Hears of a producer id. */
+    /** Receives the result of {@link #initProducer}. */
     interface IdentityListener {
         void allocated(Identity identity);
 

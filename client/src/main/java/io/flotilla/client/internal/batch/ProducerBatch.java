@@ -13,15 +13,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Records of one partition that travel together: filled, then encoded, then sent until answered. Owned by the loop. */
+/** A batch of one partition's records: filled, encoded, then sent until it completes. Owned by the loop. */
 final class ProducerBatch {
-    /** Its place among the batches of its partition, which never changes. */
+    /** Its fixed index among the batches of its partition. */
     final long ordinal;
 
-    /** When its oldest record was handed over, nanoseconds. */
+    /** When its first record was enqueued. */
     final long createdNanos;
 
-    /** The array that it was started in. */
+    /** The initial buffer, from {@link BatchBuffers}. */
     final byte[] array;
 
     private final RecordBatchBuilder builder;
@@ -33,11 +33,10 @@ final class ProducerBatch {
 
     private int attempts;
     private long sentNanos;
-    /** The last attempt is not answered. */
     private boolean inFlight;
 
     private @Nullable FlotillaError lastError;
-    /** Whether some attempt under its identity ended without anybody knowing whether it was appended. */
+    /** Whether an attempt under its current producer id had an unknown outcome. */
     private boolean inDoubt;
 
     ProducerBatch(long ordinal, PendingRecord first, Codec codec, byte[] array) {
@@ -58,7 +57,7 @@ final class ProducerBatch {
         return true;
     }
 
-    /** Most bytes that the entry can take with the record; compression never makes it larger. */
+    /** An upper bound on the encoded size with this record added. Compression never increases it. */
     private int bytesWith(PendingRecord record) {
         return BatchLayout.MAX_PREFIX_BYTES + builder.uncompressedBytes() + record.sizeBytes();
     }
@@ -73,7 +72,7 @@ final class ProducerBatch {
         return records;
     }
 
-    /** Memory that its records hold in the inbox. */
+    /** The buffer.memory that its records hold. */
     int reservedBytes() {
         return reservedBytes;
     }
@@ -86,13 +85,13 @@ final class ProducerBatch {
         return entry != null;
     }
 
-    /** True when a flush waits for its oldest record. */
+    /** Whether a flush is waiting for its first record. */
     boolean isAwaited() {
         FlushPhases.Phase phase = records.get(0).phase();
         return phase != null && phase.isClosed();
     }
 
-    /** The encoded batch of a producer that is not idempotent. */
+    /** Encodes the batch for a non-idempotent producer. */
     ByteBuffer close() {
         ByteBuffer built = entry;
         if (built == null) {
@@ -102,7 +101,7 @@ final class ProducerBatch {
         return built;
     }
 
-    /** The encoded batch with an idempotent producer's marks. */
+    /** Encodes the batch with a producer id, epoch and base sequence. */
     ByteBuffer close(Identity marks, int sequence) {
         ByteBuffer built = entry;
         if (built == null) {
@@ -110,7 +109,7 @@ final class ProducerBatch {
                     .build();
             entry = built;
         } else {
-            built = copyOf(built); // the network may still read what was sent under the identity before
+            built = copyOf(built); // the transport may still be reading the previous attempt
             entry = built;
             BatchPatch.producer(
                     BatchView.at(built, built.position()), marks.producerId(), marks.producerEpoch(), sequence);
@@ -123,19 +122,19 @@ final class ProducerBatch {
         return ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip();
     }
 
-    /** The identity whose marks it carries, null before it got any or after it lost them. */
+    /** The producer id and epoch in its header; null before it is first sent and after a sequence reset. */
     @Nullable
     Identity identity() {
         return identity;
     }
 
-    /** Lets it be sent under another identity; only what is certainly in no log may be. */
+    /** Allows the batch to be sent under another producer id. It must be certain that it is in no log. */
     void loseIdentity() {
         identity = null;
         inDoubt = false;
     }
 
-    /** The encoded batch; it must be closed. */
+    /** The encoded batch. Requires that it is closed. */
     ByteBuffer entry() {
         ByteBuffer built = entry;
         if (built == null) {
@@ -144,7 +143,7 @@ final class ProducerBatch {
         return built;
     }
 
-    /** Sequence numbers that it takes. */
+    /** The number of sequences that it uses. */
     int sequences() {
         return builder.recordCount();
     }
@@ -155,7 +154,7 @@ final class ProducerBatch {
         sentNanos = nowNanos;
     }
 
-    /** Whether some attempt is unanswered, or ended without anybody knowing whether it was appended. */
+    /** Whether an attempt is in flight or had an unknown outcome. */
     boolean mayBeAppended() {
         return inFlight || inDoubt;
     }
@@ -168,7 +167,6 @@ final class ProducerBatch {
         return sentNanos;
     }
 
-    /** Notes how an attempt ended. */
     void attemptFailed(FlotillaError error) {
         lastError = error;
         inFlight = false;
@@ -180,7 +178,7 @@ final class ProducerBatch {
         return lastError;
     }
 
-    /** Bytes that go over the wire; it must be closed. */
+    /** The encoded size. Requires that the batch is closed. */
     int encodedBytes() {
         return entry().remaining();
     }

@@ -7,7 +7,7 @@ import io.flotilla.model.id.Endpoint;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Gets producer ids from whichever broker answers. Owned by the producer's loop. */
+/** Requests producer ids from the brokers in rotation. Owned by the producer's loop. */
 final class ProducerIds implements ProduceTransport.IdentityListener {
     private static final long REQUEST_TIMEOUT_MS = 2_000;
     private static final long NOT_DUE = -1;
@@ -26,26 +26,26 @@ final class ProducerIds implements ProduceTransport.IdentityListener {
         this.backoff = backoff;
     }
 
-    /** The identity for partitions that have none; null while there is none yet. */
+    /** The producer id for partitions that need one; null until it is allocated. */
     @Nullable
     Identity current() {
         return current;
     }
 
-    /** Why there is no identity yet, null when nothing failed. */
+    /** The error of the last request; null if it did not fail. */
     @Nullable
     FlotillaError lastError() {
         return lastError;
     }
 
-    /** Never hands this identity out again. */
+    /** Ensures that {@link #current} no longer returns this id. */
     void retire(Identity used) {
         if (used.equals(current)) {
             current = null;
         }
     }
 
-    /** Asks for an identity where one is missing; answers nanoseconds until the next attempt is due. */
+    /** Requests a producer id if there is none. Returns nanoseconds until the next attempt. */
     long request(long nowNanos, List<Endpoint> brokers) {
         if (pauseNanos != NOT_DUE) {
             notBeforeNanos = nowNanos + pauseNanos;

@@ -3,15 +3,15 @@ package io.flotilla.client.internal.batch;
 import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.record.Codec;
 
-/** What the producing core is told; both parts are checked where they are made. */
+/** The settings of a {@link Sender}. Each part is validated by its constructor. */
 public record ProducerSettings(Batching batching, Delivery delivery) {
     /**
-     * How records become batches.
+     * Batching and buffering.
      *
-     * @param batchBytes a batch is full when it would outgrow this; a single larger record gets a batch of its own
+     * @param batchBytes the maximum batch size; a larger record gets a batch of its own
      * @param lingerMs how long a batch may wait for more records
-     * @param bufferBytes all records that are not yet answered
-     * @param maxBlockMs how long a sender may wait for room or for a topic's metadata
+     * @param bufferBytes the limit on the total size of incomplete records
+     * @param maxBlockMs how long a record may wait for buffer memory or for its topic's metadata
      */
     public record Batching(int batchBytes, long lingerMs, long bufferBytes, long maxBlockMs, Codec codec) {
         public Batching {
@@ -23,14 +23,14 @@ public record ProducerSettings(Batching batching, Delivery delivery) {
     }
 
     /**
-     * How batches reach the log.
+     * Delivery guarantees.
      *
-     * @param idempotent each record once, in order, whatever is retried
-     * @param inFlightMax batches of one partition that may be unanswered
-     * @param retriesMax attempts after the first
+     * @param idempotent whether each record is written once and in order despite retries
+     * @param inFlightMax the maximum number of in-flight batches per partition
+     * @param retriesMax the maximum number of attempts after the first
      */
     public record Delivery(Acks acks, boolean idempotent, int inFlightMax, int retriesMax, Timing timing) {
-        /** An idempotent producer's batches are recognised among its last five of a partition. */
+        /** The leader deduplicates against a producer's last five batches in each partition. */
         public static final int IDEMPOTENT_IN_FLIGHT_MAX = 5;
 
         public Delivery {
@@ -46,12 +46,12 @@ public record ProducerSettings(Batching batching, Delivery delivery) {
     }
 
     /**
-     * How long things may take.
+     * Timeouts and backoffs.
      *
-     * @param deliveryTimeoutMs from the call of send to the answer, retries included
-     * @param requestTimeoutMs one attempt
-     * @param retries pauses between attempts of a partition
-     * @param reconnects pauses between attempts to reach a broker
+     * @param deliveryTimeoutMs from send to completion, including retries
+     * @param requestTimeoutMs the timeout of one attempt
+     * @param retries the backoff between a partition's retries
+     * @param reconnects the backoff between connection attempts
      */
     public record Timing(
             long deliveryTimeoutMs, long requestTimeoutMs, Backoff.Limits retries, Backoff.Limits reconnects) {

@@ -15,9 +15,9 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** Brings each record to the lane of its partition, once its topic is known. Owned by the producer's loop. */
+/** Adds each record to its partition's queue once the topic's metadata is known. Owned by the producer's loop. */
 final class RecordRouter {
-    /** How long a topic that the cluster does not have is waited for: another broker may have just created it. */
+    /** How long to wait for an unknown topic, which may have just been created through another broker. */
     static final long UNKNOWN_TOPIC_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final ProducerSettings settings;
@@ -29,14 +29,14 @@ final class RecordRouter {
     private final Map<String, TopicLanes> topics = new TreeMap<>();
     private final Map<String, Deque<PendingRecord>> unrouted = new TreeMap<>();
     private ClusterView view = ClusterView.EMPTY;
-    /** The lanes of all topics; replaced, never changed. */
+    /** The queues of all topics. The list is replaced, never modified. */
     private List<Lane> lanes = List.of();
 
-    /** Takes what cannot be routed. */
+    /** Receives records that cannot be routed. */
     interface Rejections {
         void rejected(PendingRecord record, FlotillaError error);
 
-        /** The lane's topic is gone; everything in it must fail. */
+        /** The queue's topic was deleted, so all its batches must fail. */
         void orphaned(Lane lane, FlotillaError error);
     }
 
@@ -60,7 +60,7 @@ final class RecordRouter {
         lanes.add(record);
     }
 
-    /** Follows the view: new topics take their records, lanes of deleted topics are emptied. */
+    /** Applies new metadata: routes the records that waited for it, and fails those of deleted topics. */
     void refresh(ClusterView now) {
         if (now == view) {
             return;
@@ -96,7 +96,7 @@ final class RecordRouter {
                 ErrorCode.UNKNOWN_TOPIC_ID, "topic " + topic.name() + " with id " + topic.id() + " was deleted");
     }
 
-    /** Rejects records whose topic or partition does not appear in time; answers nanoseconds until the next is due. */
+    /** Rejects records whose topic or partition has not appeared in time. Returns nanoseconds until the next expiry. */
     long expire(long nowNanos) {
         long next = Long.MAX_VALUE;
         for (Deque<PendingRecord> queue : unrouted.values()) {
@@ -134,17 +134,17 @@ final class RecordRouter {
                                 + settings.batching().maxBlockMs() + "; check bootstrap.servers");
     }
 
-    /** The lanes of all followed topics that exist. */
+    /** The queues of all followed topics that exist. */
     List<Lane> lanes() {
         return lanes;
     }
 
-    /** True while some record waits for its topic. */
+    /** Whether any record is waiting for metadata. */
     boolean hasUnrouted() {
         return !unrouted.isEmpty();
     }
 
-    /** Takes every record that has no lane yet. */
+    /** Removes and returns the records that are waiting for metadata. */
     List<PendingRecord> removeUnrouted() {
         List<PendingRecord> removed = new ArrayList<>();
         unrouted.values().forEach(removed::addAll);
@@ -152,7 +152,7 @@ final class RecordRouter {
         return removed;
     }
 
-    /** The lanes of one life of a topic. */
+    /** The partition queues of one topic id. */
     private final class TopicLanes implements PartitionChooser.TopicPartitions {
         private final List<Lane> lanes = new ArrayList<>();
         private TopicView view;

@@ -1,6 +1,6 @@
 package io.flotilla.client.internal.batch;
 
-/** One partition after the other, whatever the keys; those without a leader are passed over while any has one. */
+/** Cycles through the partitions, ignoring keys. Skips leaderless partitions unless all are leaderless. */
 final class RoundRobinChooser implements PartitionChooser {
     private int next;
 

@@ -3,7 +3,7 @@ package io.flotilla.client.internal.batch;
 import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What a producer has done since it was made. The producer's loop counts, any thread reads. */
+/** A producer's counters since its creation. Written by its loop; readable from any thread. */
 public final class SendCounters {
     private final AtomicLong recordsSent = new AtomicLong();
     private final AtomicLong recordsFailed = new AtomicLong();
@@ -15,10 +15,10 @@ public final class SendCounters {
     private final AtomicLong answers = new AtomicLong();
     private final AtomicLong latencyNanos = new AtomicLong();
     private final AtomicLong latencyNanosMax = new AtomicLong();
-    /** When the requests were sent that were answered since the loop last looked at the time. */
+    /** The send times of the requests that completed since the last {@link #settle}. */
     private final ArrayDeque<Long> justAnswered = new ArrayDeque<>();
 
-    /** A look at all of them; counts since the producer was made, nanoseconds. */
+    /** A snapshot of the counters. */
     public record Totals(
             long recordsSent,
             long recordsFailed,
@@ -65,7 +65,7 @@ public final class SendCounters {
         justAnswered.add(sentNanos);
     }
 
-    /** Tells the time, which answers come without. */
+    /** Records the latency of completed requests. Response callbacks do not know the time. */
     void settle(long nowNanos) {
         for (Long sent = justAnswered.poll(); sent != null; sent = justAnswered.poll()) {
             long took = Math.max(0, nowNanos - sent);

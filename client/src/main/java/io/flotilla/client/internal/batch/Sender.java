@@ -18,11 +18,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * The producing core: takes records from the inbox, batches them, and sends the batches to the partitions' leaders
- * until each is answered. Owned by the producer's loop, which calls {@link #advance}; deterministic for a given seed.
+ * The producer's state machine: takes records from the inbox, batches them and sends the batches to the partition
+ * leaders until they complete. Owned by the producer's loop, which calls {@link #advance}. Deterministic for a seed.
  */
 public final class Sender implements RecordRouter.Rejections {
-    /** An answer that takes longer makes the leader doubtful, and the metadata is asked for news. */
+    /** A response that takes longer than this suggests that the metadata is stale. */
     private static final long DOUBT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -45,7 +45,7 @@ public final class Sender implements RecordRouter.Rejections {
     private boolean leaderMissing;
     private boolean lingering;
 
-    /** What the sender talks to. */
+    /** The sender's dependencies. */
     public record Ports(
             Inbox inbox,
             MetadataFollower metadata,
@@ -66,10 +66,10 @@ public final class Sender implements RecordRouter.Rejections {
         this.requestTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(timing.requestTimeoutMs());
     }
 
-    /** Does everything that is due; answers nanoseconds until the next timed work, 0 to be called again at once. */
+    /** Runs all due work. Returns nanoseconds until the next timer, or 0 to be called again immediately. */
     public long advance(long now) {
         counters.settle(now);
-        followView(); // first, so that no new record joins a lane of a deleted topic
+        followView(); // first, so that no new record is queued for a deleted topic
         accept();
         long wait = metadata.advance(now);
         wait = Math.min(wait, router.expire(now));
@@ -83,7 +83,7 @@ public final class Sender implements RecordRouter.Rejections {
         return inbox.mayRest(!lingering) ? wait : 0;
     }
 
-    /** What it has done so far; any thread may look. */
+    /** May be read from any thread. */
     public SendCounters counters() {
         return counters;
     }
@@ -159,7 +159,7 @@ public final class Sender implements RecordRouter.Rejections {
         return next;
     }
 
-    /** Sends what the lane may send; answers nanoseconds until it may send more without an event. */
+    /** Sends a partition's ready batches. Returns nanoseconds until its linger or backoff ends. */
     private long sendFrom(Lane lane, long now) {
         FlotillaError reason = lane.startOverReason();
         if (reason != null) {
@@ -235,7 +235,7 @@ public final class Sender implements RecordRouter.Rejections {
         }
     }
 
-    /** Makes the metadata look for news while a leader is missing, unreachable or silent. */
+    /** Reports the metadata as possibly stale while a leader is unknown, unreachable or not responding. */
     private long doubt(long now) {
         long oldest = links.oldestSentNanos();
         boolean silent = oldest != NEVER && now - oldest >= DOUBT_AFTER_NANOS;
@@ -257,14 +257,14 @@ public final class Sender implements RecordRouter.Rejections {
         lane.removeAll().forEach(batch -> deliveries.fail(lane, batch, error));
     }
 
-    /** Completes when every record accepted so far is answered, well or badly; nothing lingers until then. */
+    /** Completes when every record accepted so far is acknowledged or has failed. Those records do not linger. */
     public CompletableFuture<Void> flush() {
         followView();
         accept();
         return phases.flush();
     }
 
-    /** Fails everything that is not answered. */
+    /** Fails all incomplete records. */
     public void abort(String why) {
         accept();
         FlotillaError refused = FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, why);

@@ -3,9 +3,9 @@ package io.flotilla.client.internal.batch;
 import java.util.random.RandomGenerator;
 
 /**
- * Fills a batch for one partition, then draws another; where some partitions' batches pile up, those are drawn less
- * often, so that a slow leader gets less instead of setting the pace. Partitions without a leader are left out while
- * any has one. Source: KIP-794, whose weights these are.
+ * Fills a batch for one partition, then picks another at random. Partitions with long queues are picked less often, so
+ * that a slow leader does not limit throughput. Leaderless partitions are skipped unless all are leaderless. The
+ * weights are those of KIP-794.
  */
 final class StickyChooser implements PartitionChooser {
     private static final int NONE = -1;
@@ -17,8 +17,8 @@ final class StickyChooser implements PartitionChooser {
     private long stickyBytes;
 
     /**
-     * @param batchBytes so much goes to one partition before another is drawn
-     * @param adaptive whether the length of queues counts
+     * @param batchBytes the bytes sent to a partition before switching
+     * @param adaptive whether to weight partitions by queue length
      */
     StickyChooser(int batchBytes, boolean adaptive, RandomGenerator random) {
         this.batchBytes = batchBytes;
@@ -56,7 +56,7 @@ final class StickyChooser implements PartitionChooser {
         return number;
     }
 
-    /** At least 1 for every partition that may be drawn, and more the shorter its queue. */
+    /** 0 for a partition that is skipped; otherwise at least 1, and higher for a shorter queue. */
     private long weight(TopicPartitions partitions, int number, boolean anyLed, int longest) {
         if (anyLed && !partitions.isLed(number)) {
             return 0;

@@ -1,6 +1,6 @@
 /**
- * The producing core: batches per partition, sequences, retries in order. Driven by one loop with the time as an
- * argument; only {@code Inbox} is shared with application threads. Talks to brokers through a port; knows no gRPC.
+ * The producer's state machine: per-partition batching, sequence numbers and ordered retries. Driven by one loop, with
+ * the time as an argument; only {@code Inbox} is shared with application threads. Must not depend on gRPC.
  */
 @NullMarked
 package io.flotilla.client.internal.batch;

@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values of one configuration, by Kafka's names. A name that is not known is refused with the nearest one that is;
- * every message names the key, the value and what is allowed. Immutable.
+ * Typed access to a configuration, by Kafka's keys. An unknown key is rejected with a suggestion, and every error gives
+ * the key, the value and the valid values. Immutable.
  */
 public final class ConfigValues {
     private final Map<String, String> defaults;
@@ -64,7 +64,7 @@ public final class ConfigValues {
         return name;
     }
 
-    /** Whether the value was given, be it the default or another. */
+    /** Whether the key was set explicitly, even if to its default. */
     public boolean isGiven(String name) {
         return given.containsKey(name);
     }
@@ -81,7 +81,7 @@ public final class ConfigValues {
         return fallback;
     }
 
-    /** A whole number of at least {@code min} and at most {@code max}. */
+    /** An integer from {@code min} to {@code max}, inclusive. */
     public long number(String name, long min, long max) {
         long value;
         try {
@@ -103,7 +103,7 @@ public final class ConfigValues {
         return choice(name, List.of("true", "false")).equals("true");
     }
 
-    /** One of the allowed values, whatever its case was, in lower case. */
+    /** Matches the allowed values case-insensitively, and returns the value in lower case. */
     public String choice(String name, List<String> allowed) {
         String value = text(name).toLowerCase(Locale.ROOT);
         if (!allowed.contains(value)) {
@@ -116,7 +116,7 @@ public final class ConfigValues {
         return value;
     }
 
-    /** A list of "host:port" separated by commas, at least one. */
+    /** A non-empty, comma-separated list of "host:port". */
     public List<Endpoint> endpoints(String name) {
         List<Endpoint> endpoints = new ArrayList<>();
         for (String part : text(name).split(",", -1)) {

@@ -1,4 +1,4 @@
-/** Reads configuration values by name, strictly. Knows no particular configuration. */
+/** Strict parsing of configuration values. Must not know any specific key. */
 @NullMarked
 package io.flotilla.client.internal.config;
 

@@ -8,30 +8,31 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Where fetching one partition stands. Owned by the client's loop; the fetcher reads and writes it. */
+/** The fetch state of one partition. Owned by the client's loop. */
 final class Cursor {
-    /** No offset is known yet. */
     static final long NOWHERE = -1;
 
-    /** The epoch of the record before the offset is not known. */
+    /** The leader epoch of the record before the offset is unknown. */
     static final int NO_EPOCH = -1;
 
     final PartitionName partition;
-    /** Rises with each seek; what belongs to an older one is void. */
+    /** Incremented by each seek. Responses and events of an older generation are discarded. */
     final long generation;
 
-    /** Next offset to fetch, {@link #NOWHERE} until it is known. */
+    /** The next offset to fetch; {@link #NOWHERE} until it is known. */
     long offset;
-    /** Leader epoch of the last record before the offset, {@link #NO_EPOCH} where nothing was read. */
+    /** The leader epoch of the last record before the offset; {@link #NO_EPOCH} if unknown. */
     int lastEpoch = NO_EPOCH;
-    /** The leader epoch in which the position was last known to be in the log. */
+    /** The latest leader epoch in which the position was validated. */
     int checkedEpoch = NO_EPOCH;
 
     /** The id of the topic that the position belongs to; null until it is known, and never changed after that. */
     @Nullable
     TopicId topic;
 
-    /** A group says which life of the topic is meant: another one, or none, is waited for and no failure. */
+    /**
+     * The group assigned a specific topic id. If the metadata shows another or none, fetching waits and does not fail.
+     */
     boolean pinned;
 
     /** The end of the log that is being looked up, kept so that a retry does not fall back to the reset policy. */
@@ -40,41 +41,40 @@ final class Cursor {
     /** The leader rejected the last fetch as misrouted, or has yet to validate the position. */
     boolean leaderUnconfirmed;
 
-    /** The application does not want more now. */
     boolean paused;
 
     @Nullable
     Flight flight;
 
-    /** Refused and broken questions: whom to ask where nobody leads. */
+    /** The number of failed requests, which selects the replica to try when the partition has no leader. */
     int refusals;
-    /** Since the last successful fetch. */
+    /** The storage errors logged since the last successful fetch. */
     final Set<String> storageErrorsLogged = new HashSet<>();
 
     /** The newest view in which the partition had a leader. */
     @Nullable
     ClusterView locatedIn;
 
-    /** A question to the leader about the position is open. */
+    /** A lookup or validation of the position is in flight. */
     boolean asking;
-    /** The leader said that the offset is out of range, after the position was last checked. */
+    /** The leader returned OFFSET_OUT_OF_RANGE, and the position is being checked for truncation. */
     boolean outOfRange;
-    /** Nothing more happens before the application seeks. */
+    /** Fetching has stopped until the application seeks. */
     boolean failed;
 
     /** Fetched and not yet consumed. */
     long bufferedBytes;
 
-    /** How much the read on its way may bring, 0 without one. */
+    /** The maximum size of the response to the fetch in flight. */
     int readBytes;
-    /** The last answer reached the end of what could be read. */
+    /** The last response reached the high watermark. */
     boolean caughtUp;
-    /** A read was answered: what is there is known, and later ones may wait for more. */
+    /** A fetch has completed. The first fetch returns immediately; later ones may wait for data. */
     boolean wasRead;
 
     long pauseNanos;
     long notBeforeNanos = Long.MIN_VALUE;
-    /** Since when the partition is not in the view; Long.MAX_VALUE while it is. */
+    /** When the partition was first missing from the metadata; Long.MAX_VALUE while it is present. */
     long missingSinceNanos = Long.MAX_VALUE;
 
     Cursor(PartitionName partition, long generation, long offset) {
@@ -83,7 +83,7 @@ final class Cursor {
         this.offset = offset;
     }
 
-    /** Waits for an answer. */
+    /** Whether a request is in flight or the partition has failed. */
     boolean isBusy() {
         return asking || flight != null || failed;
     }

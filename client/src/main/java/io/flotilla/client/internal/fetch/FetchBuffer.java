@@ -9,8 +9,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the loop has for the application's thread, in order. Safe for any thread; bounded because the loop stops
- * fetching for what is not consumed.
+ * The queue of fetch events from the loop to the application thread. Thread-safe. It is bounded because the loop stops
+ * fetching while too much is unconsumed.
  */
 public final class FetchBuffer {
     private final ReentrantLock lock = new ReentrantLock();
@@ -29,7 +29,7 @@ public final class FetchBuffer {
         }
     }
 
-    /** The next event, null when there is none. */
+    /** Returns the next event, or null if there is none. */
     public @Nullable FetchEvent take() {
         lock.lock();
         try {
@@ -39,7 +39,7 @@ public final class FetchBuffer {
         }
     }
 
-    /** Gives events back to the front, in their order. */
+    /** Returns events to the head of the queue, preserving their order. */
     public void putBack(List<FetchEvent> taken) {
         lock.lock();
         try {
@@ -51,16 +51,15 @@ public final class FetchBuffer {
         }
     }
 
-    /** Waits for an event, a nudge or a wakeup, at most so long; answers whether there was a wakeup, and forgets it. */
+    /** Waits for an event, a signal, a wakeup or the timeout. Returns and clears the wakeup flag. */
     public boolean await(long nanos) throws InterruptedException {
         return await(() -> !events.isEmpty(), nanos);
     }
 
     /**
-     * Waits until the condition holds, for a nudge or for a wakeup, at most so long; answers whether there was a
-     * wakeup, and forgets it.
+     * Waits for the condition, a signal, a wakeup or the timeout. Returns and clears the wakeup flag.
      *
-     * @param condition becomes true before a nudge
+     * @param condition must be followed by a signal when it becomes true
      */
     public boolean await(BooleanSupplier condition, long nanos) throws InterruptedException {
         lock.lock();
@@ -78,7 +77,7 @@ public final class FetchBuffer {
         }
     }
 
-    /** Ends the wait that is on, or the next one: something changed beside the events. */
+    /** Ends the current or next wait, to report a state change that is not a fetch event. */
     public void nudge() {
         lock.lock();
         try {
@@ -89,7 +88,7 @@ public final class FetchBuffer {
         }
     }
 
-    /** Whether there was a wakeup that no wait has met; forgets it. */
+    /** Returns and clears the wakeup flag. */
     public boolean takeWakeup() {
         lock.lock();
         try {
@@ -101,7 +100,7 @@ public final class FetchBuffer {
         }
     }
 
-    /** Ends the wait that is on, or the next one. */
+    /** Ends the current or next wait, which returns true. */
     public void wakeup() {
         lock.lock();
         try {

@@ -5,16 +5,16 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import java.nio.ByteBuffer;
 
-/** What the loop tells the application's thread about a partition; an older generation than the last seek's is void. */
+/** A partition event from the loop to the application thread. Ignored if its generation predates the last seek. */
 public sealed interface FetchEvent {
     PartitionName partition();
 
     long generation();
 
     /**
-     * Records from an offset on.
+     * The batches of one fetch response.
      *
-     * @param topic the life of the topic that they were read from; by now there may be another one of that name
+     * @param topic the topic id that they were read from; the topic may since have been re-created
      * @param batches whole entries, from position to limit
      * @param checked whether every batch has passed {@code BatchCheck.stored}
      */
@@ -31,16 +31,16 @@ public sealed interface FetchEvent {
         }
     }
 
-    /** The position was found or moved; the leader epoch of the record before it is -1 where that is not known. */
+    /** The position was resolved or moved. {@code lastEpoch} is the preceding record's leader epoch, or -1. */
     record Positioned(PartitionName partition, long generation, long offset, int lastEpoch) implements FetchEvent {}
 
-    /** Nothing more comes before the application seeks. */
+    /** The partition has failed. No more events follow until the application seeks. */
     record Failed(PartitionName partition, long generation, Failure failure) implements FetchEvent {}
 
     /**
-     * Why.
+     * The cause of a partition's failure.
      *
-     * @param truncatedTo where the log ended when the position turned out to be lost with its end; -1 for other errors
+     * @param truncatedTo the offset to which the log was truncated, if that is the cause; otherwise -1
      */
     record Failure(FlotillaError error, long truncatedTo) {
         static final long NOT_TRUNCATED = -1;

@@ -17,9 +17,9 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** The fetch streams to each broker, as many as its reads need, with what is unanswered. Owned by the client's loop. */
+/** The fetch streams to each broker, opened as needed, with their in-flight fetches. Owned by the client's loop. */
 final class FetchLinks {
-    /** Reads that may be outstanding on one stream; the protocol's limit. */
+    /** The protocol's limit on in-flight fetches per stream. */
     private static final int OUTSTANDING_MAX = 64;
 
     private static final long NOT_DUE = -1;
@@ -31,10 +31,10 @@ final class FetchLinks {
     private final Map<Integer, Link> links = new TreeMap<>();
     private long nextCorrelationId = 1;
 
-    /** A read on its way, and the cursor that waits for it unless it has given up. */
+    /** A fetch in flight. Its cursor may have abandoned it. */
     record Flight(Cursor cursor, Location where, long sentNanos) {}
 
-    /** Takes back what was asked for. */
+    /** Receives the outcome of each fetch. */
     interface Reader {
         void answered(Flight flight, FetchAnswer answer);
 
@@ -48,7 +48,7 @@ final class FetchLinks {
         this.random = random;
     }
 
-    /** One broker: its streams and the pause after a break. */
+    /** One broker's streams and reconnect backoff. */
     private final class Link {
         private final Endpoint endpoint;
         private final Backoff backoff = new Backoff(settings.pauses().reconnects(), random);
@@ -119,7 +119,7 @@ final class FetchLinks {
         }
     }
 
-    /** Sends a read to a leader; null when the broker cannot be reached now. */
+    /** Sends a fetch to a leader. Returns null during the reconnect backoff. */
     @Nullable
     Flight read(Cursor cursor, Location where, long now) {
         Lane lane = link(where.leader()).laneWithRoom(now);
@@ -135,12 +135,12 @@ final class FetchLinks {
         return flight;
     }
 
-    /** The first read of many empty partitions would else hold room for all that it may bring while it waits. */
+    /** A first fetch does not wait: it reserves its maximum size, so many empty partitions would exhaust the buffer. */
     private FetchTransport.Patience patience(Cursor cursor) {
         return cursor.wasRead ? settings.patience() : FetchTransport.Patience.NONE;
     }
 
-    /** Nanoseconds until another attempt to reach the broker is due. */
+    /** Nanoseconds until the next connection attempt. */
     long pauseLeftNanos(BrokerNode broker, long now) {
         return Math.max(0, link(broker).notBeforeNanos - now);
     }
@@ -160,7 +160,7 @@ final class FetchLinks {
         return known;
     }
 
-    /** When the oldest unanswered read was sent; Long.MAX_VALUE when everything is answered. */
+    /** The send time of the oldest in-flight fetch; Long.MAX_VALUE if there is none. */
     long oldestSentNanos() {
         long oldest = Long.MAX_VALUE;
         for (Link link : links.values()) {
@@ -174,7 +174,7 @@ final class FetchLinks {
         return oldest;
     }
 
-    /** Gives up streams on which a read is unanswered for longer than it may be. */
+    /** Aborts streams whose oldest fetch has timed out. */
     void breakOverdue(long now, long patienceNanos) {
         for (Link link : links.values()) {
             for (Lane lane : new ArrayList<>(link.lanes)) {

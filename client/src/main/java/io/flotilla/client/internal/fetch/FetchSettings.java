@@ -3,20 +3,19 @@ package io.flotilla.client.internal.fetch;
 import io.flotilla.client.internal.routing.Backoff;
 
 /**
- * What the consuming core is told.
+ * The settings of a {@link Fetcher}.
  *
- * @param sizes of reads and of the buffer, bytes
- * @param waitMsMax how long a broker may hold a read back for {@code minBytes}
- * @param reset what to do about a position that does not exist
- * @param requestTimeoutMs one attempt, beyond {@code waitMsMax} for reads
+ * @param waitMsMax how long a broker may wait for the minimum fetch size
+ * @param reset the policy for a missing or out-of-range position
+ * @param requestTimeoutMs the timeout of one attempt; a fetch gets {@code waitMsMax} in addition
  */
 public record FetchSettings(Sizes sizes, int waitMsMax, ResetPolicy reset, long requestTimeoutMs, Pauses pauses) {
     /**
-     * Bytes.
+     * Fetch and buffer sizes, in bytes.
      *
-     * @param readMin a broker waits for so much
-     * @param readMax of one partition in one answer
-     * @param bufferMax of all partitions, fetched and not yet consumed
+     * @param readMin the amount that a broker waits for
+     * @param readMax the limit for one partition in one response
+     * @param bufferMax the limit on fetched but unconsumed data, across all partitions
      */
     public record Sizes(int readMin, int readMax, long bufferMax) {
         public Sizes {
@@ -27,19 +26,19 @@ public record FetchSettings(Sizes sizes, int waitMsMax, ResetPolicy reset, long 
         }
     }
 
-    /** Pauses between attempts of a partition, and between attempts to reach a broker. */
+    /** The backoffs between a partition's retries and between connection attempts. */
     public record Pauses(Backoff.Limits retries, Backoff.Limits reconnects) {}
 
-    /** Of a read at the end of a partition. */
+    /** How long a fetch at the end of a partition waits. */
     FetchTransport.Patience patience() {
         return new FetchTransport.Patience(sizes.readMin(), waitMsMax);
     }
 
-    /** What to do about a position that does not exist. */
+    /** The policy for a missing or out-of-range position. */
     public enum ResetPolicy {
         EARLIEST,
         LATEST,
-        /** Tell the application. */
+        /** Fail the partition. */
         NONE
     }
 }

@@ -8,41 +8,40 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How the consuming core reaches brokers. Called by the client's loop; listeners are called on that loop. */
+/** Sends the consumer's fetch and offset requests. Called by the client's loop, which also runs the listeners. */
 public interface FetchTransport {
     /** Fits a response with the largest batch. */
     int MESSAGE_BYTES_MAX = (16 << 20) + (64 << 10);
 
-    /** Opens a stream; failures, the first connection included, reach the listener. */
+    /** Opens a stream. All failures, including a failure to connect, go to the listener. */
     FetchStream open(Endpoint broker, StreamListener listener);
 
     /**
-     * Asks a leader for offsets of partitions that it leads, in one call; exactly one method of each listener is
-     * called.
+     * Looks up offsets of one leader's partitions in a single request. Exactly one method of each listener is called.
      */
     void findOffsets(Endpoint leader, List<OffsetCall> questions, long timeoutMs);
 
-    /** Asks the leader where an epoch ended in its log; exactly one of the listener's methods is called. */
+    /** Requests the end offset of a leader epoch. Exactly one listener method is called. */
     void endOfEpoch(Location where, int epoch, long timeoutMs, EpochListener listener);
 
     /**
-     * One read; {@code bytesMax} bounds the answer's batches except for the first, which fails with MESSAGE_TOO_LARGE
-     * if it exceeds {@code messageBytesMax}.
+     * One fetch. {@code bytesMax} limits the response except for its first batch, which fails with MESSAGE_TOO_LARGE if
+     * it exceeds {@code messageBytesMax}.
      */
     record FetchCommand(
             long correlationId, Location where, long offset, int bytesMax, Patience patience, int messageBytesMax) {}
 
-    /** How long a broker may hold a read back, milliseconds, for so many bytes. */
+    /** The broker waits up to {@code waitMsMax} for {@code bytesMin} to be available. */
     record Patience(int bytesMin, int waitMsMax) {
-        /** Whatever there is, be it nothing, is answered at once. */
+        /** The broker responds immediately, even without data. */
         static final Patience NONE = new Patience(0, 0);
     }
 
     /**
-     * What a read brought.
+     * The response to a fetch.
      *
      * @param batches whole entries, from position to limit; the receiver owns them
-     * @param error set when nothing was read
+     * @param error set on failure
      * @param checked whether every batch has passed {@code BatchCheck.stored}
      */
     record FetchAnswer(
@@ -56,13 +55,13 @@ public interface FetchTransport {
         }
     }
 
-    /** Which offset to look for; the timestamp counts only for {@link OffsetSpec#TIMESTAMP}. */
+    /** The offset to look up. The timestamp is used only by {@link OffsetSpec#TIMESTAMP}. */
     record OffsetQuestion(OffsetSpec spec, long timestampMs) {}
 
-    /** A question about one partition, and who hears the answer. */
+    /** One partition's lookup and its listener. */
     record OffsetCall(Location where, OffsetQuestion question, OffsetListener listener) {}
 
-    /** Kinds of offsets. */
+    /** The kinds of offset lookup. */
     enum OffsetSpec {
         EARLIEST,
         LATEST,
@@ -70,25 +69,25 @@ public interface FetchTransport {
         MAX_TIMESTAMP
     }
 
-    /** An offset, -1 when no record qualifies; timestamp and epoch are -1 where nobody told. */
+    /** A lookup result. The offset is -1 if no record matches; timestamp and epoch are -1 if unknown. */
     record FoundOffset(long offset, long timestampMs, int leaderEpoch) {}
 
     /** An open stream to one broker. */
     interface FetchStream {
         void send(FetchCommand command);
 
-        /** Ends the stream; the listener hears nothing after. */
+        /** Closes the stream. The listener is not called again. */
         void close();
     }
 
-    /** Hears what a stream brings. */
+    /** Receives a stream's responses. */
     interface StreamListener {
         void answered(FetchAnswer answer);
 
         void broken(FlotillaError error);
     }
 
-    /** Hears of an offset. */
+    /** Receives the result of an offset lookup. */
     interface OffsetListener {
         void found(FoundOffset offset);
 
@@ -100,9 +99,9 @@ public interface FetchTransport {
         void failed(FlotillaError error);
     }
 
-    /** Hears where an epoch ended. */
+    /** Receives the result of {@link #endOfEpoch}. */
     interface EpochListener {
-        /** The end offset of the largest epoch at most the asked one; -1 when the leader knows none. */
+        /** @param endOffset the end of the largest epoch not above the requested one; -1 if the leader has none */
         void ended(long endOffset);
 
         void failed(FlotillaError error);

@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consuming core: fetches ahead for each assigned partition from its leader, within the bounds of the buffer. Owned
+ * The consumer's fetch state machine: prefetches each assigned partition from its leader, up to the buffer limit. Owned
  * by the client's loop, which calls {@link #advance}.
  */
 public final class Fetcher implements FetchLinks.Reader {
@@ -44,7 +44,7 @@ public final class Fetcher implements FetchLinks.Reader {
     private boolean leaderMissing;
     private long committed;
 
-    /** What the fetcher talks to. */
+    /** The fetcher's dependencies. */
     public record Ports(
             MetadataFollower metadata,
             FetchTransport transport,
@@ -68,16 +68,16 @@ public final class Fetcher implements FetchLinks.Reader {
         cursors.put(partition, new Cursor(partition, generation, offset));
     }
 
-    /** Starts or restarts a partition at its first or its next offset. */
+    /** Starts or restarts a partition at its log start offset or high watermark. */
     public void assign(PartitionName partition, long generation, OffsetSpec where) {
         assign(partition, generation, Cursor.NOWHERE);
         positions.find(cursor(partition), where);
     }
 
     /**
-     * Starts or restarts a partition whose place {@link #place} or {@link #fail} will tell.
+     * Starts or restarts a partition without a position, until {@link #place} or {@link #fail} is called.
      *
-     * @param topic which life of the topic is meant, null for whichever there is
+     * @param topic the required topic id; null accepts any
      */
     public void await(PartitionName partition, long generation, @Nullable TopicId topic) {
         assign(partition, generation, Cursor.NOWHERE);
@@ -86,10 +86,10 @@ public final class Fetcher implements FetchLinks.Reader {
     }
 
     /**
-     * Tells where an awaited partition starts, unless it was restarted meanwhile.
+     * Sets the position of an awaited partition, unless it has been restarted since.
      *
-     * @param offset {@link Cursor#NOWHERE} lets the reset policy find one
-     * @param lastEpoch leader epoch of the record before it, {@link Cursor#NO_EPOCH} where that is not known
+     * @param offset {@link Cursor#NOWHERE} applies the reset policy
+     * @param lastEpoch the leader epoch of the preceding record; {@link Cursor#NO_EPOCH} if unknown
      */
     public void place(PartitionName partition, long generation, long offset, int lastEpoch) {
         place(partition, generation, offset, lastEpoch, null);
@@ -114,7 +114,7 @@ public final class Fetcher implements FetchLinks.Reader {
         }
     }
 
-    /** Tells that nobody knows where an awaited partition starts, unless it was restarted meanwhile. */
+    /** Fails an awaited partition whose position could not be determined, unless it has been restarted since. */
     public void fail(PartitionName partition, long generation, FlotillaError error) {
         Cursor cursor = cursors.get(partition);
         if (cursor != null && cursor.generation == generation) {
@@ -123,7 +123,7 @@ public final class Fetcher implements FetchLinks.Reader {
         }
     }
 
-    /** Says which life of the topic is meant: fetching waits until there is that one. */
+    /** Requires a topic id: fetching waits until the metadata shows it. */
     public void pin(PartitionName partition, @Nullable TopicId topic) {
         Cursor cursor = cursor(partition);
         if (topic != null) {
@@ -132,7 +132,6 @@ public final class Fetcher implements FetchLinks.Reader {
         }
     }
 
-    /** Stops fetching more of a partition, or goes on. */
     public void pause(PartitionName partition, boolean paused) {
         Cursor cursor = cursors.get(partition);
         if (cursor != null) {
@@ -181,7 +180,7 @@ public final class Fetcher implements FetchLinks.Reader {
         cursors.remove(partition);
     }
 
-    /** Tells that the application has consumed a region, so that more may be fetched. */
+    /** Releases the buffer space of a region that the application has consumed. */
     public void consumed(FetchEvent.Region region) {
         Cursor cursor = cursors.get(region.partition());
         if (cursor != null && cursor.generation == region.generation()) {
@@ -189,7 +188,7 @@ public final class Fetcher implements FetchLinks.Reader {
         }
     }
 
-    /** Does everything that is due; answers nanoseconds until the next timed work. */
+    /** Runs all due work. Returns nanoseconds until the next timer. */
     public long advance(long now) {
         long wait = metadata.advance(now);
         links.breakOverdue(now, patienceNanos(settings.requestTimeoutMs()));
@@ -212,7 +211,7 @@ public final class Fetcher implements FetchLinks.Reader {
 
     private long advance(Cursor cursor, long now) {
         ClusterView view = metadata.view();
-        if (cursor.failed || (cursor.flight != null && cursor.locatedIn == view)) { // of many, most only wait
+        if (cursor.failed || (cursor.flight != null && cursor.locatedIn == view)) { // the common case
             return NEVER;
         }
         bind(cursor);
@@ -239,7 +238,7 @@ public final class Fetcher implements FetchLinks.Reader {
         }
         if (cursor.topic != null && !cursor.topic.equals(where.topic())) {
             if (cursor.pinned) {
-                leaderMissing = true; // the one who said so may know more than this metadata does
+                leaderMissing = true; // the coordinator's metadata may be newer than ours
                 return NEVER;
             }
             positions.fail(cursor, anotherTopic(cursor));
@@ -275,7 +274,7 @@ public final class Fetcher implements FetchLinks.Reader {
         return left;
     }
 
-    /** Bytes that are buffered, or may come with the answers to reads on their way. */
+    /** Bytes that are buffered or reserved for in-flight fetches. */
     private long committedBytes() {
         long bytes = 0;
         for (Cursor cursor : cursors.values()) {
@@ -284,7 +283,7 @@ public final class Fetcher implements FetchLinks.Reader {
         return bytes;
     }
 
-    /** A reader at the end expects little, so that many idle partitions can wait for records at once. */
+    /** A caught-up partition reserves little, so that many idle partitions can have a fetch waiting at once. */
     private int readBytes(Cursor cursor) {
         int most = settings.sizes().readMax();
         return cursor.caughtUp ? Math.min(most, IDLE_READ_BYTES) : most;
@@ -374,7 +373,7 @@ public final class Fetcher implements FetchLinks.Reader {
         }
     }
 
-    /** The cursor that waits for this read, null when it was given up. */
+    /** The cursor that is waiting for this fetch; null if it abandoned the fetch. */
     private static @Nullable Cursor owner(Flight flight) {
         return flight.cursor().flight == flight ? flight.cursor() : null;
     }

@@ -21,14 +21,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Asks leaders for offsets until they answer or time is up. Owned by the client's loop. */
+/** Looks up offsets at partition leaders, retrying until the timeout. Owned by the client's loop. */
 public final class OffsetLookup {
-    /** How long a partition that the cluster does not have is waited for. */
+    /** How long to wait for an unknown partition to appear in the metadata. */
     static final long UNKNOWN_PARTITION_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long ATTEMPT_TIMEOUT_MS = 5_000;
-    /** The questions of a call are answered together: so not too many wait for the slowest among them. */
+    /** Limits how many lookups wait for the slowest one in their request. */
     private static final int QUESTIONS_PER_CALL = 200;
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -36,11 +36,11 @@ public final class OffsetLookup {
     private final MetadataFollower metadata;
     private final FetchTransport transport;
     private final Backoff.Limits pauses;
-    /** All pauses vary alike: questions that were refused together are asked again together, and not one by one. */
+    /** All lookups share one jitter seed, so that those that failed together are retried in one request. */
     private final long variation;
 
     private final Set<Inquiry> open = new LinkedHashSet<>();
-    /** What this advance asks, by leader. */
+    /** The lookups to send at the end of this advance, by leader. */
     private final Map<Endpoint, List<FetchTransport.OffsetCall>> due = new LinkedHashMap<>();
 
     public OffsetLookup(
@@ -51,7 +51,7 @@ public final class OffsetLookup {
         this.variation = random.nextLong();
     }
 
-    /** One question until its answer. */
+    /** One lookup, across its retries. */
     private final class Inquiry implements FetchTransport.OffsetListener {
         private final PartitionName partition;
         private final OffsetQuestion question;
@@ -104,14 +104,14 @@ public final class OffsetLookup {
         }
     }
 
-    /** Asks; exactly one of the asker's methods is called, on the loop. */
+    /** Starts a lookup. Exactly one listener method is called, on the loop. */
     public void ask(
             PartitionName partition, OffsetQuestion question, long timeoutMs, FetchTransport.OffsetListener asker) {
         metadata.follow(partition.topic());
         open.add(new Inquiry(partition, question, timeoutMs, asker));
     }
 
-    /** Does what is due; answers nanoseconds until something will be. */
+    /** Runs all due work. Returns nanoseconds until the next timer. */
     public long advance(long now) {
         long next = NEVER;
         for (Inquiry inquiry : new ArrayList<>(open)) {

@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps positions true to the log: finds missing ones by the reset policy, and when the leader changes asks it where
- * the epoch that was last read has ended (KIP-320). A position moves by itself only with that proof of truncation, or
- * when the log holds its offset no more. Owned by the client's loop.
+ * Resolves and validates positions. A missing position is set by the reset policy. After a leader change, the end
+ * offset of the last consumed epoch is requested to detect truncation (KIP-320). A position is changed automatically
+ * only if the log was truncated below it or it is out of range. Owned by the client's loop.
  */
 final class PositionCheck {
     private static final Logger LOG = LoggerFactory.getLogger(PositionCheck.class);
@@ -56,7 +56,7 @@ final class PositionCheck {
         this.reports = reports;
     }
 
-    /** Whether the cursor may fetch from this leader now; if not, it asks what it must know first. */
+    /** Whether the position is valid for this leader. If not, starts the lookup or validation that it needs. */
     boolean isSound(Cursor cursor, Location where) {
         if (cursor.seeking != null) {
             find(cursor, cursor.seeking);
@@ -85,7 +85,7 @@ final class PositionCheck {
         find(cursor, settings.reset() == ResetPolicy.EARLIEST ? OffsetSpec.EARLIEST : OffsetSpec.LATEST);
     }
 
-    /** Moves the cursor to the partition's first or next offset. */
+    /** Moves the cursor to the log start offset or the high watermark. */
     void find(Cursor cursor, OffsetSpec where) {
         cursor.asking = true;
         cursor.seeking = where;
@@ -167,14 +167,14 @@ final class PositionCheck {
         move(cursor, endOffset);
     }
 
-    /** The leader does not hold the offset: the end of the log may be lost, else the policy says what to do. */
+    /** Handles OFFSET_OUT_OF_RANGE: checks for truncation first, then applies the reset policy. */
     void outOfRange(Cursor cursor, FlotillaError error) {
         if (cursor.lastEpoch != Cursor.NO_EPOCH && !cursor.outOfRange) {
             cursor.outOfRange = true;
             cursor.checkedEpoch = Cursor.NO_EPOCH;
             return;
         }
-        if (settings.reset() != ResetPolicy.NONE) { // else the application hears of it
+        if (settings.reset() != ResetPolicy.NONE) { // otherwise poll throws
             LOG.info("{}: {}; auto.offset.reset is {}", cursor.partition, error.message(), settings.reset());
         }
         reset(cursor, "offset " + cursor.offset + " is out of range");
@@ -189,7 +189,7 @@ final class PositionCheck {
         }
     }
 
-    /** Takes batches: moves the cursor behind them and passes them on, up to where bytes are no batch. */
+    /** Passes the batches on and advances the cursor past them, stopping at the first malformed one. */
     void accept(Cursor cursor, FetchAnswer answer) {
         ByteBuffer batches = answer.batches();
         long next = cursor.offset;
@@ -202,7 +202,7 @@ final class PositionCheck {
                 return;
             }
             if (defect != null) {
-                batches = batches.slice(batches.position(), at - batches.position()); // the next answer begins there
+                batches = batches.slice(batches.position(), at - batches.position()); // the next fetch starts there
                 break;
             }
             BatchView batch = BatchView.at(batches, at);

@@ -1,7 +1,6 @@
 /**
- * The consuming core: cursors that fetch ahead, follow leaders, and check their position when the leader changes.
- * Driven by one loop with the time as an argument; only {@code FetchBuffer} is shared with the application's thread.
- * Talks to brokers through a port; knows no gRPC.
+ * The consumer's fetch state machine: prefetching, leader changes and position validation. Driven by one loop, with the
+ * time as an argument; only {@code FetchBuffer} is shared with the application thread. Must not depend on gRPC.
  */
 @NullMarked
 package io.flotilla.client.internal.fetch;

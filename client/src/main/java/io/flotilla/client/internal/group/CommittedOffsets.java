@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
-/** Asks the coordinator for committed offsets until it answers or time is up. Owned by the client's loop. */
+/** Fetches committed offsets from the coordinator, retrying until the timeout. Owned by the client's loop. */
 public final class CommittedOffsets {
     private final GroupSettings settings;
     private final GroupTransport transport;
@@ -27,7 +27,7 @@ public final class CommittedOffsets {
         this.random = random;
     }
 
-    /** One question until its answer. */
+    /** One request, across its retries. */
     private final class Inquiry extends CoordinatorCall implements GroupTransport.AnswerListener<Offsets> {
         private final List<GroupPartition> partitions;
         private final boolean renew;
@@ -74,7 +74,7 @@ public final class CommittedOffsets {
         }
     }
 
-    /** Asks; exactly one of the asker's methods is called, on the loop. */
+    /** Fetches committed offsets. Exactly one listener method is called, on the loop. */
     public void ask(
             Collection<GroupPartition> partitions, long timeoutMs, GroupTransport.AnswerListener<Offsets> asker) {
         open.add(new Inquiry(partitions, false, timeoutMs, asker));

@@ -7,7 +7,7 @@ import io.flotilla.model.id.Endpoint;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A question to the coordinator, asked until it is answered or time is up. Owned by the client's loop. */
+/** A request to the coordinator that is retried until it completes or times out. Owned by the client's loop. */
 abstract class CoordinatorCall {
     static final long NEVER = Long.MAX_VALUE;
 
@@ -30,13 +30,13 @@ abstract class CoordinatorCall {
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
     }
 
-    /** Makes one attempt, which ends with {@link #again} unless it was the last. */
+    /** Sends one attempt. After a retriable failure, the subclass calls {@link #again}. */
     abstract void ask(Endpoint endpoint, long timeoutMs);
 
-    /** Gives up. */
+    /** Fails the request. */
     abstract void end(FlotillaError error);
 
-    /** The attempt failed in a way that may pass. */
+    /** Schedules a retry, and looks up the coordinator again if the error suggests that it has moved. */
     final void again(FlotillaError error) {
         asked = false;
         last = error;
@@ -51,7 +51,7 @@ abstract class CoordinatorCall {
         }
     }
 
-    /** Asks when that is due; answers nanoseconds until something will be. */
+    /** Sends an attempt if one is due. Returns nanoseconds until the next timer. */
     final long advance(long now) {
         if (!started) {
             started = true;

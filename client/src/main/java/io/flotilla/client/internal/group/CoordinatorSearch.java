@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Knows who coordinates the group, and asks brokers in turn when it does not. Owned by the client's loop. */
+/** Caches the group's coordinator, and looks it up from the brokers in rotation. Owned by the client's loop. */
 public final class CoordinatorSearch {
     private static final long ATTEMPT_TIMEOUT_MS = 2_000;
     private static final long NEVER = Long.MAX_VALUE;
@@ -22,23 +22,23 @@ public final class CoordinatorSearch {
     private final Supplier<List<Endpoint>> brokers;
     private final Backoff backoff;
     private @Nullable Endpoint found;
-    /** The one that was given up last; it is asked only when there is no other. */
+    /** The last coordinator that failed. Lookups go to it only if there is no other broker. */
     private @Nullable Endpoint doubted;
 
     private boolean wanted;
     private boolean asking;
     private int turn;
-    /** A pause that begins at the next advance, nanoseconds: callbacks do not know the time. */
+    /** A backoff that starts at the next advance: callbacks do not know the time. */
     private long pauseNanos;
 
     private long notBeforeNanos = Long.MIN_VALUE;
-    /** Why nobody will ever answer the question, for those who wait in this pass of the loop. */
+    /** A non-retriable lookup error, visible to the requests that wait in this pass of the loop. */
     private @Nullable FlotillaError refusal;
 
     private FlotillaError last =
             FlotillaError.notApplied(ErrorCode.COORDINATOR_NOT_AVAILABLE, "no coordinator lookup has completed yet");
 
-    /** @param brokers all that are known, in the order of preference; never empty */
+    /** @param brokers all known brokers, in order of preference; never empty */
     public CoordinatorSearch(
             GroupSettings settings,
             GroupTransport transport,
@@ -51,25 +51,25 @@ public final class CoordinatorSearch {
         this.turn = random.nextInt(Short.MAX_VALUE);
     }
 
-    /** The coordinator, or null while it is not known: then it is searched for. */
+    /** Returns the coordinator, or null if it is unknown, which triggers a lookup. */
     @Nullable
     Endpoint want() {
         wanted |= found == null;
         return found;
     }
 
-    /** Why the coordinator is not known. */
+    /** The last error that left the coordinator unknown. */
     FlotillaError last() {
         return last;
     }
 
-    /** Why asking again would be in vain, null while it is not. Lasts until {@link #advance}. */
+    /** A non-retriable lookup error, or null. Cleared by {@link #advance}. */
     @Nullable
     FlotillaError refusal() {
         return refusal;
     }
 
-    /** Gives up a coordinator that does not answer, or says that it is none. */
+    /** Forgets a coordinator that has failed or moved, and uses the error's hint if there is one. */
     void doubt(Endpoint coordinator, FlotillaError why) {
         if (!coordinator.equals(found)) {
             return;
@@ -90,7 +90,7 @@ public final class CoordinatorSearch {
         }
     }
 
-    /** Asks when that is due; answers nanoseconds until it will be. */
+    /** Sends a lookup if one is due. Returns nanoseconds until the next timer. */
     long advance(long now) {
         refusal = null;
         if (!wanted || asking) {

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/** Everything that a client does about its group, driven as one. Owned by the client's loop. */
+/** Drives a client's coordinator lookup, membership, offset commits and offset fetches. Owned by the client's loop. */
 public final class GroupCore {
     private final CoordinatorSearch search;
     private final Membership membership;
@@ -14,9 +14,9 @@ public final class GroupCore {
     private final CommittedOffsets offsets;
 
     /**
-     * What a group's core talks to.
+     * The group's dependencies.
      *
-     * @param brokers all that are known; never empty
+     * @param brokers all known brokers; never empty
      */
     public record Ports(
             GroupTransport transport,
@@ -49,7 +49,7 @@ public final class GroupCore {
         return offsets;
     }
 
-    /** Does what is due; answers nanoseconds until something will be. */
+    /** Runs all due work. Returns nanoseconds until the next timer. */
     public long advance(long now) {
         long wait = membership.advance(now);
         wait = Math.min(wait, commits.advance(now));
@@ -57,7 +57,7 @@ public final class GroupCore {
         return Math.min(wait, search.advance(now));
     }
 
-    /** Ends streams without a goodbye. */
+    /** Closes the stream without leaving the group. */
     public void close() {
         membership.close();
     }

@@ -6,9 +6,9 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * A partition as a group knows it.
+ * A partition in a group's assignment or offsets.
  *
- * @param topic which life of the topic is meant; empty where any is
+ * @param topic the topic id; empty matches any
  */
 public record GroupPartition(PartitionName name, Optional<TopicId> topic) implements Comparable<GroupPartition> {
     private static final Comparator<GroupPartition> ORDER = Comparator.<GroupPartition, String>comparing(

@@ -4,22 +4,22 @@ import io.flotilla.client.internal.routing.Backoff;
 import java.util.Optional;
 
 /**
- * What a member of a group is told.
+ * The settings of a group member.
  *
- * @param group 1 to 1,024 bytes of UTF-8
- * @param place what makes the member prefer partitions, or keep them
- * @param autoCommitMs how often what was consumed is committed, milliseconds; empty for never
- * @param pollIntervalMsMax longest time between polls before the member leaves, milliseconds
- * @param pauses between attempts
+ * @param group the group id, 1 to 1,024 bytes of UTF-8
+ * @param place the settings that influence its assignment
+ * @param autoCommitMs the auto-commit interval; empty if disabled
+ * @param pollIntervalMsMax the longest time between polls before the member leaves
+ * @param pauses the backoff between retries
  */
 public record GroupSettings(
         String group, Place place, Optional<Long> autoCommitMs, int pollIntervalMsMax, Backoff.Limits pauses) {
     /**
-     * Who and where a member is.
+     * The settings that influence a member's assignment.
      *
-     * @param instanceId makes it a static member
-     * @param rack empty where none is configured
-     * @param assignor "uniform" or "range", empty for the broker's choice
+     * @param instanceId present for a static member
+     * @param rack empty if not configured
+     * @param assignor "uniform" or "range"; empty uses the broker's default
      */
     public record Place(Optional<String> instanceId, String rack, String assignor) {}
 }

@@ -5,13 +5,14 @@ import java.util.NavigableSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a membership stands, as the loop tells the application's thread. Immutable; a newer one replaces an older.
+ * The membership state that the loop publishes to the application thread. Immutable.
  *
- * @param revision rises with each snapshot
- * @param life rises each time the member loses everything that it held; what belongs to an older one is void
- * @param target what to hold, null before the coordinator has said
- * @param failure why the member cannot be one until it subscribes again, null while it can
- * @param idle the member left because nobody polled; it comes back when asked
+ * @param revision incremented for each snapshot
+ * @param life incremented each time the member loses all its partitions; commits and reports of an older one are
+ *     invalid
+ * @param target the target assignment; null until the coordinator has sent one
+ * @param failure the error that ended the membership until the next subscribe; null if there is none
+ * @param idle the member left because max.poll.interval.ms expired; the next poll rejoins
  * @param pending the target is empty only because the rebalance is not complete
  */
 public record GroupSnapshot(
@@ -21,6 +22,6 @@ public record GroupSnapshot(
         @Nullable FlotillaError failure,
         boolean idle,
         boolean pending) {
-    /** Before the first life. */
+    /** The state before the first subscription. */
     public static final GroupSnapshot NONE = new GroupSnapshot(0, 0, null, null, false, false);
 }

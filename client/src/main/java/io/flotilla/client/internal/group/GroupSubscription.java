@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a member wants to read: names, or a regular expression.
+ * A member's subscription: topic names or a regular expression.
  *
- * @param regex in RE2's syntax; matches whole names
+ * @param regex RE2 syntax, matched against the full name
  */
 public record GroupSubscription(Collection<String> topics, Optional<String> regex) {
     public GroupSubscription {

@@ -9,32 +9,32 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** How the group's core reaches brokers. Called by the client's loop; listeners are called on that loop. */
+/** Sends group requests. Called by the client's loop, which also runs the listeners. */
 public interface GroupTransport {
-    /** Asks any broker who coordinates a group; exactly one of the listener's methods is called. */
+    /** Looks up a group's coordinator at any broker. Exactly one listener method is called. */
     void findCoordinator(Endpoint broker, String group, long timeoutMs, AnswerListener<Endpoint> listener);
 
-    /** Opens a member's stream with its hello; failures, the first connection included, reach the listener. */
+    /** Opens a member's stream and sends the join. All failures, including a failure to connect, go to the listener. */
     JoinStream join(Endpoint coordinator, Hello hello, JoinListener listener);
 
-    /** Commits; the answer holds what was not committed. Exactly one of the listener's methods is called. */
+    /** Commits offsets. Exactly one listener method is called. */
     void commit(Call call, Author author, Map<GroupPartition, Committed> offsets, AnswerListener<Refusals> listener);
 
     /**
-     * Fetches committed offsets; where nothing was committed the answer holds nothing.
+     * Fetches committed offsets. Partitions without one are omitted.
      *
      * @param renew also keep them from expiring
      */
     void fetchOffsets(
             Call call, Collection<GroupPartition> partitions, boolean renew, AnswerListener<Offsets> listener);
 
-    /** Where a question goes, about which group, and how long its answer is waited for. */
+    /** The destination, group and timeout of a request. */
     record Call(Endpoint coordinator, String group, long timeoutMs) {}
 
     /**
-     * Who commits.
+     * The member that commits.
      *
-     * @param memberId empty for somebody who is no member
+     * @param memberId empty for a client that is not a member
      */
     record Author(String memberId, int memberEpoch) {
         public static final Author OUTSIDE = new Author("", 0);
@@ -43,19 +43,19 @@ public interface GroupTransport {
     /**
      * A committed offset.
      *
-     * @param offset of the next record to read
-     * @param leaderEpoch of the last record that was read
+     * @param offset the offset of the next record to consume
+     * @param leaderEpoch the leader epoch of the last consumed record
      */
     record Committed(long offset, OptionalInt leaderEpoch, String metadata) {}
 
-    /** What was not committed, and why. */
+    /** The errors of the partitions that were not committed. */
     record Refusals(Map<GroupPartition, FlotillaError> errors) {}
 
-    /** Committed offsets of the partitions that have one, as they were asked for, and the ids of their topics. */
+    /** Committed offsets, keyed as requested, and the ids of their topics. */
     record Offsets(Map<GroupPartition, Committed> committed, Map<String, TopicId> topicIds) {}
 
     /**
-     * Who joins or comes back.
+     * The first message of a member's stream, to join or to resume.
      *
      * @param memberEpoch 0 to join
      */
@@ -66,10 +66,10 @@ public interface GroupTransport {
             GroupSubscription subscription,
             Collection<GroupPartition> owned) {}
 
-    /** A sign of life, with what the member holds when that changed, and what it wants when that did. */
+    /** A heartbeat. The owned partitions and the subscription are present only if they changed. */
     record Heartbeat(Optional<Collection<GroupPartition>> owned, Optional<GroupSubscription> subscription) {}
 
-    /** What the coordinator wants a member to hold; pending if it is empty only until the rebalance completes. */
+    /** A member's target assignment; pending if it is empty only until the rebalance completes. */
     record Assignment(
             int memberEpoch,
             NavigableSet<GroupPartition> partitions,
@@ -81,28 +81,28 @@ public interface GroupTransport {
     interface JoinStream {
         void heartbeat(Heartbeat heartbeat);
 
-        /** Says that the member goes, and that nothing more follows. */
+        /** Leaves the group and half-closes the stream. */
         void leave();
 
-        /** Ends the stream; the listener hears nothing after. */
+        /** Closes the stream. The listener is not called again. */
         void close();
     }
 
-    /** Hears what a member's stream brings. */
+    /** Receives the coordinator's messages on a member's stream. */
     interface JoinListener {
         void assigned(Assignment assignment);
 
-        /** Answers a heartbeat. */
+        /** The response to a heartbeat. */
         void alive(int memberEpoch);
 
-        /** The coordinator has ended the stream, and says why. */
+        /** The coordinator ended the stream with an error. */
         void refused(FlotillaError error);
 
-        /** The stream is over without a reason of the coordinator's. */
+        /** The stream ended without an error message from the coordinator. */
         void broken(FlotillaError error);
     }
 
-    /** Hears an answer or a failure; exactly one method is called. */
+    /** Receives a response or a failure. Exactly one method is called. */
     interface AnswerListener<A> {
         void answered(A answer);
 

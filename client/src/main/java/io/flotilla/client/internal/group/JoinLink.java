@@ -15,51 +15,48 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A member's stream to one coordinator: what it has been told, and what it has not answered. Owned by the loop. */
+/** A member's stream to one coordinator, with its unsent changes and outstanding heartbeats. Owned by the loop. */
 final class JoinLink implements GroupTransport.JoinListener {
     /**
-     * How long the answer to a hello may take: a coordinator may have to write it down first, or to hear that it still
-     * is one, and a frozen replica of its log is waited for until it has left the ISR, after 3 s.
+     * The timeout of a join. The coordinator may first have to commit a record or confirm its leadership, and that
+     * waits for a stalled replica until it leaves the ISR, after 3 s.
      */
     static final long FIRST_ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(4);
 
-    /** How long the answer to a heartbeat may take. */
+    /** The timeout of a heartbeat. */
     static final long ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
-    /** No question was answered. */
+    /** The message is not a response to any request. */
     static final long UNASKED = Long.MIN_VALUE;
 
     private final Endpoint coordinator;
     private final Member member;
     private final long openedNanos;
-    /** When the hello and the heartbeats that are not answered yet were sent. */
+    /** The send times of the join and heartbeats that await a response. */
     private final Deque<Long> unanswered = new ArrayDeque<>();
 
     private @Nullable JoinStream stream;
     private boolean answered;
     private boolean ownedTold = true;
     private boolean subscriptionTold = true;
-    /** What the member held, or was to hold, since it last said what it holds. */
+    /** The partitions owned by or offered to the member since it last reported its owned partitions. */
     private final Set<GroupPartition> claims = new TreeSet<>();
 
     private long sentNanos;
 
-    /** Who has the link; called for as long as that lasts. */
+    /** Receives the stream's events for as long as this is the member's current link. */
     interface Member {
-        /**
-         * @param askedNanos when the message was sent that is answered with it; {@link #UNASKED} for an assignment of
-         *     its own accord
-         */
+        /** @param askedNanos the send time of the join that this responds to; {@link #UNASKED} if unsolicited */
         void assigned(Assignment assignment, long askedNanos);
 
-        /** @param askedNanos when the heartbeat was sent that is answered */
+        /** @param askedNanos the send time of the heartbeat that this responds to */
         void alive(int memberEpoch, long askedNanos);
 
         void refused(JoinLink link, FlotillaError error);
 
         void broken(JoinLink link, FlotillaError error);
 
-        /** Whether this is the member's link still. */
+        /** Whether this is still the member's current link. */
         boolean has(JoinLink link);
     }
 
@@ -79,7 +76,7 @@ final class JoinLink implements GroupTransport.JoinListener {
         return coordinator;
     }
 
-    /** Whether the coordinator has accepted the hello. */
+    /** Whether the coordinator has accepted the join. */
     boolean isAnswered() {
         return answered;
     }
@@ -89,10 +86,10 @@ final class JoinLink implements GroupTransport.JoinListener {
     }
 
     /**
-     * What the member holds has changed.
+     * Schedules a heartbeat with the new owned partitions.
      *
-     * @param before what it held until now; told still if it was not
-     * @param offered what it was to hold meanwhile
+     * @param before the previously owned partitions, which are still reported if they have not been yet
+     * @param offered the partitions assigned since the last change
      */
     void ownedChanged(Collection<GroupPartition> before, Collection<GroupPartition> offered) {
         if (!ownedTold) {
@@ -102,12 +99,12 @@ final class JoinLink implements GroupTransport.JoinListener {
         ownedTold = false;
     }
 
-    /** What the member wants has changed. */
+    /** Schedules a heartbeat with the new subscription. */
     void subscriptionChanged() {
         subscriptionTold = false;
     }
 
-    /** Nanoseconds for which the coordinator may still be silent; Long.MAX_VALUE when it owes no answer. */
+    /** Nanoseconds until the oldest outstanding request times out; Long.MAX_VALUE if there is none. */
     long patienceNanos(long nowNanos) {
         Long asked = unanswered.peek();
         return asked == null
@@ -115,7 +112,7 @@ final class JoinLink implements GroupTransport.JoinListener {
                 : asked + (answered ? ANSWER_NANOS_MAX : FIRST_ANSWER_NANOS_MAX) - nowNanos;
     }
 
-    /** Nanoseconds until a heartbeat is due, 0 or less when it is. */
+    /** Nanoseconds until the next heartbeat; 0 or less if it is due. */
     long untilHeartbeat(long intervalNanos, long nowNanos) {
         if (!answered) {
             return Long.MAX_VALUE;
@@ -123,7 +120,10 @@ final class JoinLink implements GroupTransport.JoinListener {
         return ownedTold && subscriptionTold ? sentNanos + intervalNanos - nowNanos : 0;
     }
 
-    /** Sends a heartbeat, with what has changed since the last; before it one with what came and went meanwhile. */
+    /**
+     * Sends a heartbeat with the pending changes. If partitions were both assigned and revoked since the last one, a
+     * heartbeat that claims them goes first, so that the coordinator sees them being released.
+     */
     void send(Collection<GroupPartition> owned, GroupSubscription subscription, long nowNanos) {
         if (!owned.containsAll(claims)) {
             claims.addAll(owned);

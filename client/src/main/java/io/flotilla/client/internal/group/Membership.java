@@ -18,17 +18,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member of a group, after KIP-848: joins, shows that it is alive, hears what to hold, says what it holds, and
- * comes back with the same id and epoch when its stream breaks. It holds on for its session timeout without a
- * coordinator; then, or when the coordinator says so, it has lost everything and joins anew. Owned by the client's
- * loop.
+ * A group member's state machine, after KIP-848: joins, sends heartbeats, receives target assignments and reports its
+ * owned partitions. After a stream failure it resumes with the same id and epoch. If it is fenced, or gets no response
+ * for the session timeout, it loses its partitions and rejoins. Owned by the client's loop.
  */
 public final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
-    /** How long a coordinator may take to end the stream of a member that leaves. */
+    /** How long a leaving member waits for the coordinator to close the stream. */
     static final long LEAVE_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
-    /** A stream that broke sooner than this counts as a failure, however well it began. */
+    /** A stream that fails sooner than this causes a backoff, even if the join succeeded. */
     static final long WORKED_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -45,35 +44,35 @@ public final class Membership {
     private Phase phase = Phase.OUT;
     private @Nullable GroupSubscription subscription;
     private GroupSnapshot shown = GroupSnapshot.NONE;
-    /** 0 while it is no member. */
+    /** The member epoch; 0 while it is not a member. */
     private int epoch;
 
     private NavigableSet<GroupPartition> owned = new TreeSet<>();
     private final Offers offers = new Offers();
     private @Nullable JoinLink link;
     private @Nullable Runnable whenLeft;
-    /** When the last message that the coordinator has answered was sent. */
+    /** The send time of the last request that got a response. The session timeout runs from here. */
     private long provenNanos;
 
     private long heartbeatNanos = JoinLink.ANSWER_NANOS_MAX;
     private long sessionNanos = NEVER;
     private long leavingSinceNanos;
     private long now;
-    /** A pause that begins at the next advance: callbacks do not know the time. */
+    /** A backoff that starts at the next advance: callbacks do not know the time. */
     private long pauseNanos;
 
     private long notBeforeNanos = Long.MIN_VALUE;
 
     private enum Phase {
-        /** Does not want to be a member, or cannot. */
+        /** Not subscribed, idle or permanently rejected. */
         OUT,
-        /** Is a member or becomes one. */
+        /** A member, or joining. */
         IN,
-        /** Has said goodbye. */
+        /** Has sent a leave request. */
         LEAVING
     }
 
-    /** What a membership talks to. */
+    /** The membership's dependencies. */
     public record Ports(
             GroupTransport transport,
             CoordinatorSearch search,
@@ -81,7 +80,7 @@ public final class Membership {
             Consumer<GroupSnapshot> announcements,
             RandomGenerator random) {}
 
-    /** @param memberId the same for the member's whole life, and nobody else's */
+    /** @param memberId unique, and kept across rejoins */
     public Membership(GroupSettings settings, String memberId, Ports ports) {
         this.settings = settings;
         this.memberId = memberId;
@@ -92,7 +91,7 @@ public final class Membership {
         this.backoff = new Backoff(settings.pauses(), ports.random());
     }
 
-    /** Becomes a member, or changes what it wants to read. */
+    /** Joins the group, or changes the subscription. */
     public void subscribe(GroupSubscription wanted) {
         subscription = wanted;
         JoinLink open = link;
@@ -103,7 +102,7 @@ public final class Membership {
         }
     }
 
-    /** Comes back after it left because nobody polled. */
+    /** Rejoins after leaving because max.poll.interval.ms expired. */
     public void comeBack() {
         if (phase == Phase.OUT && subscription != null && shown.idle()) {
             join();
@@ -116,11 +115,11 @@ public final class Membership {
     }
 
     /**
-     * Tells what the application holds now; void in a life that is over. What it was to hold and never did, because it
-     * was not wanted any more when the application looked, is told as if it had held it: only what a member has said
-     * that it holds can it give up.
+     * Reports the partitions that the application now owns; ignored for an earlier incarnation. A partition that was
+     * assigned and revoked again before the application saw it is first reported as owned, because a member can release
+     * only partitions that it has claimed.
      *
-     * @param revision of the newest snapshot that the application has followed
+     * @param revision the revision of the last snapshot that the application has reconciled
      */
     public void own(int life, long revision, Collection<GroupPartition> partitions) {
         if (life != shown.life() || phase != Phase.IN) {
@@ -134,7 +133,7 @@ public final class Membership {
         owned = new TreeSet<>(partitions);
     }
 
-    /** Goes, and then runs the task; at once where there is nobody to say goodbye to. */
+    /** Leaves the group and then runs the callback; immediately if there is no stream. */
     public void leave(Runnable then) {
         subscription = null;
         whenLeft = then;
@@ -152,7 +151,7 @@ public final class Membership {
         open.leave();
     }
 
-    /** The epoch that commits of this life carry; empty once it is over. */
+    /** The member epoch for commits of this incarnation; empty if it has ended or has not joined yet. */
     OptionalInt epochIn(int life) {
         return life == shown.life() && epoch > 0 ? OptionalInt.of(epoch) : OptionalInt.empty();
     }
@@ -161,7 +160,7 @@ public final class Membership {
         return memberId;
     }
 
-    /** Does what is due; answers nanoseconds until something will be. */
+    /** Runs all due work. Returns nanoseconds until the next timer. */
     long advance(long nowNanos) {
         now = nowNanos;
         if (phase == Phase.OUT) {
@@ -234,7 +233,7 @@ public final class Membership {
             return NEVER;
         }
         offers.clear();
-        if (shown.target() != null) { // holds until the coordinator says it anew
+        if (shown.target() != null) { // keep the current partitions until the new stream delivers a target
             show(null, false);
         }
         JoinLink fresh = new JoinLink(coordinator, listener, now);
@@ -259,7 +258,7 @@ public final class Membership {
         return Math.min(open.untilHeartbeat(heartbeatNanos, now), open.patienceNanos(now));
     }
 
-    /** Hears what the stream brings. */
+    /** Handles the events of the current stream. */
     private final class Listener implements JoinLink.Member {
         @Override
         public boolean has(JoinLink candidate) {
@@ -377,7 +376,7 @@ public final class Membership {
         }
     }
 
-    /** Ends this life; whoever calls it shows the next. */
+    /** Ends this incarnation. The caller must publish a snapshot. */
     private void forget() {
         shown = new GroupSnapshot(shown.revision(), shown.life() + 1, null, null, shown.idle(), false);
         epoch = 0;
@@ -394,7 +393,7 @@ public final class Membership {
         announcements.accept(shown);
     }
 
-    /** Ends the stream without a goodbye. */
+    /** Closes the stream without leaving the group. */
     void close() {
         phase = Phase.OUT;
         if (link != null) {

@@ -5,16 +5,16 @@ import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** What the coordinator has said on one stream to hold, and the application has not looked at yet. */
+/** The target assignments received on one stream that the application has not yet reconciled. */
 final class Offers {
     private final NavigableMap<Long, NavigableSet<GroupPartition>> byRevision = new TreeMap<>();
 
-    /** @param revision of the snapshot that shows it */
+    /** @param revision the revision of the snapshot that contains the target */
     void add(long revision, NavigableSet<GroupPartition> target) {
         byRevision.put(revision, target);
     }
 
-    /** Everything up to a revision, which the application has followed now: forgotten here. */
+    /** Removes the targets up to a revision and returns their union. */
     NavigableSet<GroupPartition> takeUpTo(long revision) {
         NavigableSet<GroupPartition> all = new TreeSet<>();
         NavigableMap<Long, NavigableSet<GroupPartition>> followed = byRevision.headMap(revision, true);

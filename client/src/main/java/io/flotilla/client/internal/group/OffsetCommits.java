@@ -14,12 +14,9 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/**
- * Commits one after the other, so that a repeated attempt never takes back what a later commit said. Owned by the
- * client's loop.
- */
+/** Sends commits one at a time, so that a retry never overwrites a later commit. Owned by the client's loop. */
 public final class OffsetCommits {
-    /** The life of a commit that no member makes. */
+    /** The incarnation of a commit by a client that is not a member. */
     public static final int NO_LIFE = -1;
 
     private final GroupSettings settings;
@@ -29,12 +26,11 @@ public final class OffsetCommits {
     private final RandomGenerator random;
     private final Deque<Commit> queue = new ArrayDeque<>();
 
-    /** Hears how a commit ended: what was not committed, and why. */
+    /** Receives the errors of the partitions that were not committed. */
     public interface Listener {
         void ended(Map<GroupPartition, FlotillaError> failures);
     }
 
-    /** What a commit needs to know. */
     record Ports(GroupTransport transport, CoordinatorSearch search, Membership membership, RandomGenerator random) {}
 
     OffsetCommits(GroupSettings settings, Ports ports) {
@@ -45,7 +41,7 @@ public final class OffsetCommits {
         this.random = ports.random();
     }
 
-    /** One commit until every partition of it is settled. */
+    /** One commit, until every partition has succeeded or failed permanently. */
     private final class Commit extends CoordinatorCall implements GroupTransport.AnswerListener<Refusals> {
         private final int life;
         private final Map<GroupPartition, Committed> open;
@@ -106,12 +102,12 @@ public final class OffsetCommits {
             }
         }
 
-        /** Who committed in its present epoch, and is told that it is stale for one partition, has given that up. */
+        /** A stale epoch for a single partition means that the member no longer owns it, so a retry cannot succeed. */
         private static boolean isOfAnother(FlotillaError error) {
             return error.code() == ErrorCode.STALE_MEMBER_EPOCH;
         }
 
-        /** A stale epoch passes once the newer one is known, which may be on its way. */
+        /** A member retries a stale epoch, because the new epoch may be about to arrive. */
         private boolean mayPass(FlotillaError error) {
             return switch (error.code()) {
                 case STALE_MEMBER_EPOCH -> life != NO_LIFE;
@@ -135,9 +131,9 @@ public final class OffsetCommits {
     }
 
     /**
-     * Commits; the listener is called once, on the loop.
+     * Queues a commit. The listener is called once, on the loop.
      *
-     * @param life whose member's commit it is, {@link #NO_LIFE} for nobody's
+     * @param life the member's incarnation; {@link #NO_LIFE} for a client that is not a member
      */
     public void commit(int life, Map<GroupPartition, Committed> offsets, long timeoutMs, Listener listener) {
         queue.add(new Commit(life, offsets, timeoutMs, listener));

@@ -1,28 +1,28 @@
 package io.flotilla.client.internal.group;
 
-/** Since when the application has not polled. Written by the application's thread, read by the loop. */
+/** Tracks max.poll.interval.ms. Written by the application thread, read by the loop. */
 public final class PollDeadline {
     private static final long POLLING = Long.MAX_VALUE;
 
     private final long nanosMax;
     private volatile long leftNanos = POLLING;
 
-    /** @param nanosMax longest time between polls */
+    /** @param nanosMax the longest time between polls */
     public PollDeadline(long nanosMax) {
         this.nanosMax = nanosMax;
     }
 
-    /** A poll has begun; while it lasts nothing is overdue. */
+    /** Called when a poll starts. The deadline cannot expire during a poll. */
     public void entered() {
         leftNanos = POLLING;
     }
 
-    /** A poll has ended, or a subscription has begun. */
+    /** Called when a poll returns or a subscription starts. */
     public void left(long nowNanos) {
         leftNanos = nowNanos;
     }
 
-    /** Nanoseconds until a poll is overdue, at least so long while one is on; 0 or less when it is. */
+    /** Nanoseconds until the deadline; the full interval during a poll, and 0 or less once it has expired. */
     long remainingNanos(long nowNanos) {
         long since = leftNanos;
         return since == POLLING ? nanosMax : since + nanosMax - nowNanos;

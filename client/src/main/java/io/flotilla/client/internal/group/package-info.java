@@ -1,7 +1,6 @@
 /**
- * The client's side of consumer groups: finds the coordinator, keeps the membership, commits and fetches offsets.
- * Driven by one loop with the time as an argument; only {@code PollDeadline} is shared with the application's thread.
- * Talks to brokers through a port; knows no gRPC.
+ * The client side of consumer groups: coordinator lookup, membership and committed offsets. Driven by one loop, with
+ * the time as an argument; only {@code PollDeadline} is shared with the application thread. Must not depend on gRPC.
  */
 @NullMarked
 package io.flotilla.client.internal.group;

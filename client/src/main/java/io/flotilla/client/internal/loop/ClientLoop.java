@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The single thread that owns a client's state: application threads and transport callbacks hand tasks to it, and it
- * lets its body advance after each batch of tasks and whenever time is due. The client that makes it closes it.
+ * The single thread that owns a client's state. It runs tasks from application threads and transport callbacks, and
+ * advances its body after each batch of tasks and when a timer expires. Closed by the client that creates it.
  */
 public final class ClientLoop implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(ClientLoop.class);
@@ -21,14 +21,14 @@ public final class ClientLoop implements Executor {
     /** What the loop drives. All calls come from the loop's thread. */
     public interface Body {
         /**
-         * Does everything that is due.
+         * Runs all due work.
          *
-         * @return nanoseconds until the next timed work; 0 to be called again at once; Long.MAX_VALUE when only an
-         *     event can make more
+         * @return nanoseconds until the next timer; 0 to be called again immediately; Long.MAX_VALUE to wait for an
+         *     event
          */
         long advance(long nowNanos);
 
-        /** Called once when the body or a task threw: everything pending must fail, nothing runs after. */
+        /** Called once if the body or a task throws. Must fail all pending work; the body is not advanced again. */
         void crashed(Throwable cause);
     }
 
@@ -50,14 +50,14 @@ public final class ClientLoop implements Executor {
         thread.start();
     }
 
-    /** Runs a task on the loop's thread; after the loop has stopped the task is dropped. Any thread. */
+    /** Runs a task on the loop's thread, or drops it if the loop has stopped. Thread-safe. */
     @Override
     public void execute(Runnable task) {
         tasks.add(task);
         wake();
     }
 
-    /** Makes the body advance soon. Any thread. */
+    /** Schedules an advance. Thread-safe. */
     public void wake() {
         woken = true;
         if (parked) {
@@ -69,18 +69,18 @@ public final class ClientLoop implements Executor {
         return Thread.currentThread() == thread;
     }
 
-    /** True once nothing handed over is sure to run any more. Any thread. */
+    /** Whether the loop has stopped, so that a new task may never run. Thread-safe. */
     public boolean isStopped() {
         return stopped;
     }
 
-    /** Stops the loop after the tasks that it has. Any thread. */
+    /** Stops the loop after its queued tasks. Thread-safe. */
     public void stop() {
         stopped = true;
         wake();
     }
 
-    /** Waits for the loop's thread to end, at most so many milliseconds; does nothing on that thread itself. */
+    /** Waits for the loop's thread to exit, up to the timeout. Returns immediately on that thread. */
     public void join(long timeoutMs) throws InterruptedException {
         if (!isLoopThread()) {
             thread.join(Math.max(1, timeoutMs));

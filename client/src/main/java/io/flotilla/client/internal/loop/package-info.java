@@ -1,4 +1,4 @@
-/** The one thread that owns a client's state. Knows nothing of what runs on it. */
+/** The thread that owns a client's state. Must not depend on the code that it runs. */
 @NullMarked
 package io.flotilla.client.internal.loop;
 

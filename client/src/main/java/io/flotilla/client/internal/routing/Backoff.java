@@ -4,7 +4,7 @@ import io.flotilla.model.error.FlotillaError;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** Growing pauses between attempts, shortened at random by up to a fifth so that clients do not march in step. */
+/** Exponential backoff. Jitter shortens each delay by up to 20%, so that clients do not retry in lockstep. */
 public final class Backoff {
     private static final double JITTER = 0.2;
     private static final int DOUBLINGS_MAX = 30;
@@ -13,7 +13,7 @@ public final class Backoff {
     private final RandomGenerator random;
     private int failures;
 
-    /** First and longest pause in milliseconds. */
+    /** The initial and maximum delay. */
     public record Limits(long firstMs, long longestMs) {
         public Limits {
             if (firstMs < 0 || longestMs < firstMs) {
@@ -28,7 +28,6 @@ public final class Backoff {
         this.random = random;
     }
 
-    /** Forgets all failures. */
     public void reset() {
         failures = 0;
     }
@@ -37,7 +36,7 @@ public final class Backoff {
         return failures;
     }
 
-    /** Counts a failure and answers how long to pause after it, nanoseconds. */
+    /** Counts a failure and returns the delay before the next attempt. */
     public long nextNanos() {
         long doubled = limits.firstMs() << Math.min(failures, DOUBLINGS_MAX);
         failures++;

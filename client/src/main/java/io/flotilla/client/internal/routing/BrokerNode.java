@@ -3,9 +3,9 @@ package io.flotilla.client.internal.routing;
 import io.flotilla.model.id.Endpoint;
 
 /**
- * A broker as clients see it.
+ * A broker in the client's metadata.
  *
- * @param rack empty where none is configured
- * @param fenced leads nothing and is in no ISR
+ * @param rack empty if not configured
+ * @param fenced whether it is fenced, so that it leads no partitions and is in no ISR
  */
 public record BrokerNode(int id, Endpoint endpoint, String rack, boolean fenced) {}

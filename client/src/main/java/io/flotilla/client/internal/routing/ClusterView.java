@@ -11,9 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
-/** An immutable picture of the cluster; every change makes a new one. Any thread may read it. */
+/** An immutable snapshot of the cluster's metadata. Thread-safe. */
 public final class ClusterView {
-    /** Before anything is known. */
     public static final ClusterView EMPTY = new ClusterView(TreePMap.empty(), TreePMap.empty(), TreePMap.empty());
 
     private final PSortedMap<Integer, BrokerNode> brokers;
@@ -45,13 +44,13 @@ public final class ClusterView {
         return topics.values();
     }
 
-    /** The topic's current state when it still is this life of it, else null. */
+    /** The topic with this id, or null if it is unknown or was deleted. */
     public @Nullable TopicView topic(TopicId id) {
         String name = names.get(id);
         return name == null ? null : topics.get(name);
     }
 
-    /** The partition's state, or null when this life of the topic or the partition is not known. */
+    /** The partition's state, or null if the topic id or partition is unknown. */
     public @Nullable PartitionView partition(TopicId id, int partition) {
         TopicView topic = topic(id);
         return topic == null || partition < 0 || partition >= topic.partitions().size()
@@ -60,9 +59,9 @@ public final class ClusterView {
     }
 
     /**
-     * Where a partition is served, or null while it is not known or nobody is there to be asked.
+     * Returns where to send a partition's requests, or null if it is unknown or no broker can serve it.
      *
-     * @param turn as for {@link #whomToAsk}
+     * @param turn see {@link #whomToAsk}
      */
     public @Nullable Location locate(PartitionName name, int turn) {
         TopicView topic = topics.get(name.topic());
@@ -83,11 +82,12 @@ public final class ClusterView {
     }
 
     /**
-     * The broker to talk to about a partition: its leader. Where nobody leads and no complete replica may come back, a
-     * damaged copy may still be read, and says why nothing can be written: then one replica in service after the other.
+     * Returns the broker for a partition's requests, normally its leader. If there is no leader and both the ISR and
+     * the ELR are empty, rotates through the unfenced replicas: a corrupt replica still serves reads, and explains why
+     * it rejects writes.
      *
-     * @param turn rises with each refusal, from 0
-     * @return null while there is none
+     * @param turn the number of failed attempts so far
+     * @return null if there is no such broker
      */
     public @Nullable BrokerNode whomToAsk(TopicId id, int partition, int turn) {
         PartitionView view = partition(id, partition);
@@ -105,9 +105,9 @@ public final class ClusterView {
     }
 
     /**
-     * The view after a complete run of messages.
+     * Returns the view after a complete series of updates.
      *
-     * @param run in order; the first is a snapshot or none is
+     * @param run the updates in order; if the first is a snapshot, they replace this view
      */
     public ClusterView after(List<MetadataUpdate> run) {
         boolean fresh = !run.isEmpty() && run.get(0).snapshot();
@@ -149,7 +149,7 @@ public final class ClusterView {
         return name == null ? this : new ClusterView(brokers, topics.minus(name), names.minus(id));
     }
 
-    /** The view with a leader that a refusal named, when its epoch is newer than the known one; else this view. */
+    /** Applies the leader hint of an error if its epoch is newer than the known one; otherwise returns this view. */
     public ClusterView withHint(TopicId id, int partition, LeaderHint hint) {
         TopicView topic = topic(id);
         PartitionView known = partition(id, partition);
@@ -176,7 +176,7 @@ public final class ClusterView {
         }
     }
 
-    /** Where to look for metadata: brokers that are not fenced, then the fenced ones, each once. */
+    /** The endpoints of all brokers, unfenced ones first. */
     public List<Endpoint> endpoints() {
         List<Endpoint> live = new ArrayList<>();
         List<Endpoint> fenced = new ArrayList<>();

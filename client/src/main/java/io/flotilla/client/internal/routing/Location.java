@@ -2,5 +2,5 @@ package io.flotilla.client.internal.routing;
 
 import io.flotilla.model.id.TopicId;
 
-/** Where a partition is served, and in which epoch. */
+/** The broker and leader epoch for a partition's requests. */
 public record Location(TopicId topic, int partition, BrokerNode leader, int leaderEpoch) {}

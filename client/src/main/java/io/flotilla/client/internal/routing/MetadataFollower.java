@@ -18,26 +18,25 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a picture of the cluster by following one broker's metadata watch, and moves on to another broker when the
- * watch breaks, does not answer, or shows nothing new while somebody has reason to doubt it. Owned by the client's
- * loop.
+ * Maintains a {@link ClusterView} from one broker's metadata watch. Switches to another broker if the watch fails,
+ * times out, or delivers no changes while the metadata is suspected to be stale. Owned by the client's loop.
  */
 public final class MetadataFollower {
-    /** How long a new watch may take to bring its first message. */
+    /** The timeout for the first message of a new watch. */
     static final long FIRST_MESSAGE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(2_000);
 
-    /** A watch that was silent for so long is probed when it is in doubt. */
+    /** While the metadata is suspect, the broker is probed after this much silence on the watch. */
     static final long DOUBT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     static final long PROBE_TIMEOUT_MS = 1_000;
 
     /**
-     * A doubt that lasts so long without news is taken to another broker, even if this one is alive: it may be cut off
-     * itself.
+     * If the metadata stays suspect and unchanged for this long, the watch moves to another broker even if this one
+     * responds, because it may be partitioned from the controller.
      */
     static final long MOVE_ON_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(3_000);
 
-    /** A watch that broke sooner than this counts as a failure, however well it began. */
+    /** A watch that fails sooner than this causes a backoff, even if it delivered metadata. */
     static final long WORKED_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(1_000);
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -51,9 +50,9 @@ public final class MetadataFollower {
 
     private ClusterView view = ClusterView.EMPTY;
     private Point point = Point.NONE;
-    /** The newest state that was ever seen: an older snapshot comes from a broker that lags behind. */
+    /** The latest revision seen from any broker. An older snapshot comes from a lagging broker. */
     private Point newest = Point.NONE;
-    /** Whether the view holds everything that is followed now. */
+    /** Whether the view covers all followed topics. */
     private boolean complete;
 
     /** The followed topics that the last snapshot withheld. */
@@ -66,7 +65,7 @@ public final class MetadataFollower {
     private int ring;
     private long now;
     private long notBeforeNanos;
-    /** A pause that begins at the next advance, nanoseconds: callbacks do not know the time. */
+    /** A backoff that starts at the next advance: callbacks do not know the time. */
     private long pauseNanos = NO_PAUSE_DUE;
 
     private long doubtSinceNanos = NEVER;
@@ -82,20 +81,20 @@ public final class MetadataFollower {
         this.ring = random.nextInt(bootstrap.size());
     }
 
-    /** One try to follow one broker. */
+    /** One watch on one broker. */
     private final class Attempt implements WatchTransport.Listener, WatchTransport.ProbeListener {
         private final Endpoint broker;
         private WatchTransport.@Nullable Watch watch;
         private final long startedNanos = now;
         private long heardNanos = now;
-        /** Something came since the last advance. */
+        /** A message arrived since the last advance. */
         private boolean heard;
-        /** And it was more than a sign of life. */
+        /** A message other than a keepalive arrived since the last advance. */
         private boolean news;
 
         private boolean answered;
         private boolean probing;
-        /** A broker that has nothing new need not say anything soon. */
+        /** The watch resumes from a revision, so a broker without changes may send nothing for a while. */
         private final boolean resumes = !point.equals(Point.NONE);
 
         Attempt(Endpoint broker) {
@@ -166,7 +165,7 @@ public final class MetadataFollower {
                 : FlotillaError.notApplied(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, notFound));
     }
 
-    /** Adds a topic to those that are followed; its state appears in the view after a round trip. */
+    /** Follows another topic. It appears in the view after a round trip. */
     public void follow(String topic) {
         if (topics.add(topic)) {
             complete = false;
@@ -183,12 +182,12 @@ public final class MetadataFollower {
         return topics.contains(topic);
     }
 
-    /** Applies a leader that a refusal named, when it is news. */
+    /** Applies the leader hint of an error, if it is newer than the view. */
     public void hint(TopicId topic, int partition, LeaderHint hint) {
         view = view.withHint(topic, partition, hint);
     }
 
-    /** Whether a refusal proves that the view shows an old leader or an old epoch. */
+    /** Whether an error code shows that the view's leader or leader epoch is stale. */
     public static boolean isOutdatedBy(ErrorCode refusal) {
         return switch (refusal) {
             case NOT_LEADER_OR_FOLLOWER, LEADER_NOT_AVAILABLE, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH -> true;
@@ -196,19 +195,19 @@ public final class MetadataFollower {
         };
     }
 
-    /** Tells that somebody waits for an answer that the view's leader should have given. */
+    /** Marks the metadata as possibly stale, because a leader is unknown or not responding. */
     public void doubt(long nowNanos) {
         if (doubtSinceNanos == NEVER) {
             doubtSinceNanos = nowNanos;
         }
     }
 
-    /** Tells that all awaited answers came. */
+    /** Clears the suspicion: all leaders are responding. */
     public void trust() {
         doubtSinceNanos = NEVER;
     }
 
-    /** Does what is due; answers nanoseconds until something will be. */
+    /** Runs all due work. Returns nanoseconds until the next timer. */
     public long advance(long nowNanos) {
         now = nowNanos;
         if (topics.isEmpty()) {
@@ -293,7 +292,7 @@ public final class MetadataFollower {
         }
     }
 
-    /** Ends the current attempt; the next broker is tried at once after a watch that had worked, else after a pause. */
+    /** Ends the current watch. The next broker is tried immediately if the watch worked, otherwise after a backoff. */
     private void leave(boolean worked) {
         Attempt ended = attempt;
         attempt = null;
@@ -341,14 +340,14 @@ public final class MetadataFollower {
         run.clear();
     }
 
-    /** An older snapshot would take back topics and leaders that are known already. */
+    /** An older snapshot would revert topics and leaders that are already known. */
     private boolean lagsBehind(MetadataUpdate update) {
         return update.snapshot()
                 && update.point().historyId().equals(newest.historyId())
                 && update.point().revision() < newest.revision();
     }
 
-    /** Ends the watch for good. */
+    /** Closes the watch permanently. */
     public void close() {
         if (attempt != null) {
             attempt.close();

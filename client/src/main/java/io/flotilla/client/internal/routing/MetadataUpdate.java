@@ -6,20 +6,20 @@ import java.util.List;
 /**
  * One message of the metadata watch.
  *
- * @param point the state after the run of messages that this one belongs to
- * @param snapshot what was known before is to be forgotten when the first of a run arrives
- * @param last ends a run; a run is applied as one
+ * @param point the revision reached by the series that this message belongs to
+ * @param snapshot whether the series replaces all earlier state
+ * @param last whether it ends the series, which is applied atomically
  */
 public record MetadataUpdate(Point point, boolean snapshot, boolean last, Brokers brokers, Topics topics) {
-    /** A place in the history of the metadata; the empty history and revision 0 before anything was seen. */
+    /** A revision in a metadata history. Initially an empty history id and revision 0. */
     public record Point(String historyId, long revision) {
         public static final Point NONE = new Point("", 0);
     }
 
-    /** Brokers that changed, and ids of those that went. */
+    /** Changed brokers, and the ids of removed ones. */
     public record Brokers(List<BrokerNode> changed, List<Integer> removed) {}
 
-    /** True when it changes nothing. */
+    /** Whether it contains no changes. */
     boolean isSignOfLife() {
         return !snapshot
                 && brokers.changed().isEmpty()
@@ -28,7 +28,7 @@ public record MetadataUpdate(Point point, boolean snapshot, boolean last, Broker
                 && topics.removed().isEmpty();
     }
 
-    /** Topics that changed, whole, and ids of those that were deleted. */
+    /** The full state of changed topics, and the ids of deleted ones. */
     public record Topics(List<TopicView> changed, List<TopicId> removed, List<String> unauthorized) {
         public Topics(List<TopicView> changed, List<TopicId> removed) {
             this(changed, removed, List.of());

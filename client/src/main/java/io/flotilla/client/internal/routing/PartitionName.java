@@ -1,6 +1,6 @@
 package io.flotilla.client.internal.routing;
 
-/** A partition by the name of its topic. */
+/** A topic name and partition number. */
 public record PartitionName(String topic, int partition) {
     @Override
     public String toString() {

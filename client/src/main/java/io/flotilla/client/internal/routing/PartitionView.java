@@ -3,10 +3,10 @@ package io.flotilla.client.internal.routing;
 import java.util.List;
 
 /**
- * A partition as clients see it.
+ * A partition in the client's metadata.
  *
- * @param leader broker id, -1 while there is none
- * @param partitionEpoch rises with every change to the partition
+ * @param leader the leader's broker id, or -1 if none
+ * @param partitionEpoch incremented by every change to the partition
  * @param elr replicas outside the ISR that hold every committed record
  */
 public record PartitionView(
@@ -23,7 +23,6 @@ public record PartitionView(
         return leader != NO_LEADER;
     }
 
-    /** True when this is a later state of the partition than the other. */
     boolean newerThan(PartitionView other) {
         return leaderEpoch != other.leaderEpoch
                 ? leaderEpoch > other.leaderEpoch

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One life of a topic as clients see it.
+ * A topic in the client's metadata.
  *
- * @param partitions by number
- * @param configs the values that were set for this topic
+ * @param partitions indexed by partition number
+ * @param configs the configs set for the topic
  */
 public record TopicView(String name, TopicId id, List<PartitionView> partitions, Map<String, String> configs) {
     public TopicView {
@@ -24,8 +24,8 @@ public record TopicView(String name, TopicId id, List<PartitionView> partitions,
     }
 
     /**
-     * This view, except for partitions of which the other one, of the same life of the topic, shows a later state: a
-     * broker that lags behind must not take back what another has told.
+     * Merges in the partitions for which {@code known}, if it has the same topic id, is newer. This keeps a lagging
+     * broker from reverting what another has reported.
      */
     TopicView notOlderThan(TopicView known) {
         if (!id.equals(known.id)) {

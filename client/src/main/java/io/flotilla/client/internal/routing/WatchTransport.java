@@ -4,37 +4,37 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import java.util.Collection;
 
-/** How the metadata watch reaches a broker. Listeners are called on the loop that owns the follower. */
+/** Opens metadata watches. Listeners run on the loop that owns the follower. */
 public interface WatchTransport {
-    /** Opens a watch; failures, the first connection included, reach the listener. */
+    /** Opens a watch. All failures, including a failure to connect, go to the listener. */
     Watch open(Endpoint broker, Request request, Listener listener);
 
-    /** Asks the broker for a sign of life, at most so long; exactly one of the listener's methods is called. */
+    /** Checks that a broker responds within the timeout. Exactly one listener method is called. */
     void probe(Endpoint broker, long timeoutMs, ProbeListener listener);
 
     /**
-     * What to follow.
+     * The parameters of a watch.
      *
-     * @param topics names; empty means all topics
-     * @param resume where to resume, {@link MetadataUpdate.Point#NONE} to start with a snapshot
+     * @param topics the topic names; empty means all
+     * @param resume the revision to resume from; {@link MetadataUpdate.Point#NONE} starts with a snapshot
      */
     record Request(Collection<String> topics, MetadataUpdate.Point resume) {}
 
     /** An open watch. */
     interface Watch {
-        /** Ends the watch; the listener hears nothing after. */
+        /** Closes the watch. The listener is not called again. */
         void close();
     }
 
-    /** Hears what a watch brings. */
+    /** Receives a watch's messages. */
     interface Listener {
         void updated(MetadataUpdate update);
 
-        /** The watch is over; nothing follows. */
+        /** The watch has ended. The listener is not called again. */
         void broken(FlotillaError error);
     }
 
-    /** Hears how a probe ended. */
+    /** Receives the result of a probe. */
     interface ProbeListener {
         void alive();
 

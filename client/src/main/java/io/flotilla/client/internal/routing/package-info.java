@@ -1,6 +1,6 @@
 /**
- * What the client knows about the cluster: who leads what, and how it learns that. Pure: driven with the time as an
- * argument, talks to brokers through a port, knows neither gRPC nor generated messages.
+ * The client's cluster metadata and the watch that updates it. Pure: driven with the time as an argument. Must not
+ * depend on gRPC or generated messages.
  */
 @NullMarked
 package io.flotilla.client.internal.routing;

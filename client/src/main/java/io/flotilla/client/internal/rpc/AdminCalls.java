@@ -57,10 +57,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
-/**
- * Administrative calls on the caller's thread, to whichever broker answers, repeated until one does or time is up. All
- * of them are safe to repeat. Safe for any thread.
- */
+/** Blocking admin calls, retried across brokers until they succeed or time out. All are idempotent. Thread-safe. */
 public final class AdminCalls {
     private final ChannelPool channels;
     private final List<Endpoint> bootstrap;
@@ -70,11 +67,11 @@ public final class AdminCalls {
     private volatile List<Endpoint> brokers;
 
     /**
-     * How long calls may take.
+     * Timeouts and backoff.
      *
-     * @param callMs with all attempts
-     * @param attemptMs one attempt
-     * @param pauses between attempts
+     * @param callMs the timeout of a call, including retries
+     * @param attemptMs the timeout of one attempt
+     * @param pauses the backoff between attempts
      */
     public record Patience(long callMs, long attemptMs, Backoff.Limits pauses) {}
 
@@ -116,7 +113,7 @@ public final class AdminCalls {
         return call(MetadataServiceGrpc.getDescribeQuorumMethod(), DescribeQuorumRequest.getDefaultInstance());
     }
 
-    /** Describes, and remembers the brokers for later calls. */
+    /** Also remembers the brokers in the response for later calls. */
     public MetadataServiceDescribeResponse describe(MetadataServiceDescribeRequest request) {
         MetadataServiceDescribeResponse answer = call(MetadataServiceGrpc.getDescribeMethod(), request);
         Set<Endpoint> known = new LinkedHashSet<>(brokers.subList(0, 1));
@@ -142,7 +139,7 @@ public final class AdminCalls {
         return call(AdminServiceGrpc.getDescribeConfigsMethod(), request);
     }
 
-    /** Asks this broker and no other. */
+    /** Sends the request only to this broker. */
     public DescribeConfigsResponse describeConfigs(Endpoint broker, DescribeConfigsRequest request) {
         return call(AdminServiceGrpc.getDescribeConfigsMethod(), request, Optional.of(broker));
     }
@@ -171,7 +168,7 @@ public final class AdminCalls {
         return call(AdminServiceGrpc.getUpdateFeaturesMethod(), request);
     }
 
-    /** Makes one call, which must be safe to repeat. */
+    /** Makes a call, which must be idempotent. */
     public <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
         return call(method, request, Optional.empty());
     }

@@ -13,8 +13,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * One open stream to a broker. The loop sends; what comes back is handed to the loop. After {@link #close} or a break
- * the receiver hears nothing.
+ * A bidirectional stream to a broker. The loop sends the requests and receives the responses. The receiver is not
+ * called after {@link #close} or a failure.
  */
 final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
     private final ClientCall<Q, A> call;
@@ -24,14 +24,14 @@ final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
     /** Read and written by the loop only. */
     private boolean over;
 
-    /** Hears, on the loop, what a stream brings. */
+    /** Receives the stream's responses on the loop. */
     interface Receiver<T> {
         void received(T message);
 
         void broken(FlotillaError error);
     }
 
-    /** Where a call goes, and the serial executors that handle its responses and write to it. */
+    /** The broker to call, and the serial executors that handle responses and write requests. */
     record Line(BrokerChannels channels, Endpoint broker, Executor loop, Executor writer) {
         /** The loop writes to the call itself. */
         Line(BrokerChannels channels, Endpoint broker, Executor loop) {
@@ -46,7 +46,7 @@ final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
         this.receiver = receiver;
     }
 
-    /** Opens a stream; a message that cannot be translated (IllegalArgumentException) breaks it. */
+    /** Opens a stream. It is cancelled if the translation of a response throws IllegalArgumentException. */
     static <Q, A, T> BidiCall<Q, A, T> open(
             Line line, MethodDescriptor<Q, A> method, Function<A, T> translation, Receiver<T> receiver) {
         ClientCall<Q, A> call = line.channels().to(line.broker()).newCall(method, CallOptions.DEFAULT);
@@ -67,7 +67,6 @@ final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
         }
     }
 
-    /** Tells the broker that nothing more is sent. */
     void halfClose() {
         if (!over) {
             line.writer().execute(call::halfClose);

@@ -9,9 +9,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * One channel per broker. A channel that lost its connection is thrown away, so that the next attempt connects at once:
- * the pauses between attempts are the client's, not gRPC's (which grow to minutes). Safe for any thread; the client
- * that makes it closes it.
+ * One channel per broker. A disconnected channel is discarded, so that the next attempt connects immediately and the
+ * client's backoff applies instead of gRPC's, which grows to minutes. Thread-safe. Closed by the client that creates
+ * it.
  */
 public final class ChannelPool implements BrokerChannels, AutoCloseable {
     private static final long CLOSE_MS = 1_000;
@@ -20,7 +20,7 @@ public final class ChannelPool implements BrokerChannels, AutoCloseable {
     private final Map<Endpoint, ManagedChannel> channels = new HashMap<>();
     private boolean closed;
 
-    /** Makes channels as asked for, at most one at a time per broker. */
+    /** @param factory creates a broker's channel on demand */
     public ChannelPool(Function<Endpoint, ManagedChannel> factory) {
         this.factory = factory;
     }

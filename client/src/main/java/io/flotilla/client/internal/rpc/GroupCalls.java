@@ -13,9 +13,7 @@ import io.flotilla.proto.v1.ResetOffsetsRequest;
 import io.flotilla.proto.v1.ResetOffsetsResponse;
 import java.util.Optional;
 
-/**
- * Questions about consumer groups and changes to them, on the caller's thread, as {@link AdminCalls} makes all calls.
- */
+/** The consumer group admin calls, made through {@link AdminCalls}. */
 public final class GroupCalls {
     private final AdminCalls calls;
 

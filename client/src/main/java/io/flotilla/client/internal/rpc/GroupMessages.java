@@ -45,14 +45,14 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The group's values as messages, and back. Reading throws IllegalArgumentException for what is no valid message. */
+/** Converts between group messages and the client's types. Throws IllegalArgumentException for an invalid message. */
 final class GroupMessages {
     static final JoinRequest LEAVE =
             JoinRequest.newBuilder().setLeave(JoinLeave.getDefaultInstance()).build();
 
     private GroupMessages() {}
 
-    /** What the coordinator said on a member's stream. */
+    /** A decoded JoinResponse, ready to be delivered to the listener. */
     interface Said {
         void to(JoinListener listener);
     }
@@ -135,7 +135,7 @@ final class GroupMessages {
         return JoinRequest.newBuilder().setHeartbeat(message).build();
     }
 
-    /** Partitions by topic. */
+    /** Groups partitions by topic. */
     static List<GroupPartitions> grouped(Collection<GroupPartition> partitions) {
         Map<TopicRef, GroupPartitions.Builder> topics = new LinkedHashMap<>();
         for (GroupPartition partition : partitions) {
@@ -167,7 +167,7 @@ final class GroupMessages {
                 .build();
     }
 
-    /** What was refused; results come in the order of the questions, as a rule. */
+    /** Extracts the errors. Results are normally in request order; otherwise they are matched by partition. */
     static Refusals refusals(List<GroupPartition> asked, CommitOffsetsResponse answer) {
         if (answer.getResultsCount() != asked.size()) {
             throw new IllegalArgumentException(answer.getResultsCount() + " results for " + asked.size() + " offsets");

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
-/** Speaks to coordinators over gRPC. Called by the client's loop. */
+/** Sends group requests over gRPC. Called by the client's loop. */
 public final class GrpcGroupTransport implements GroupTransport {
     private final BrokerChannels channels;
     private final Executor loop;
@@ -32,7 +32,7 @@ public final class GrpcGroupTransport implements GroupTransport {
         this.loop = loop;
     }
 
-    /** Translates an answer before the listener hears it; what cannot be translated is a failure. */
+    /** Converts a response for the listener. An invalid response is reported as a failure. */
     private record Translated<M, A>(Function<M, A> translation, AnswerListener<A> listener)
             implements UnaryCall.Receiver<M> {
         @Override

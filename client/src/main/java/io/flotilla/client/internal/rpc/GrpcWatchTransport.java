@@ -17,7 +17,7 @@ import java.util.concurrent.Executor;
 
 /** Follows the metadata over gRPC. Called by the loop that owns the follower. */
 public final class GrpcWatchTransport implements WatchTransport {
-    /** No topic has this id, so that a probe's answer is small. */
+    /** Matches no topic, which keeps the response to a probe small. */
     private static final TopicRef NO_TOPIC =
             TopicRef.newBuilder().setId(Ids.bytes(new TopicId(new UUID(0, 0)))).build();
 

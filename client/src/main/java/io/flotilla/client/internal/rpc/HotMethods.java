@@ -17,7 +17,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 
-/** Produce and Fetch with marshallers that move encoded batches without parsing them; the same on the wire. */
+/** Wire-compatible Produce and Fetch methods whose marshallers pass encoded batches through without parsing them. */
 final class HotMethods {
     static final MethodDescriptor<ProduceFrame, ProduceResponse> PRODUCE =
             LogServiceGrpc.getProduceMethod().<ProduceFrame, ProduceResponse>toBuilder(
@@ -35,7 +35,7 @@ final class HotMethods {
     /**
      * A ProduceRequest in two parts.
      *
-     * @param batches encoded entries, from position to limit; must not change until the broker has answered
+     * @param batches encoded entries, from position to limit; must not change until the broker has responded
      * @param fields every other field
      */
     record ProduceFrame(ByteBuffer batches, ProduceRequest fields) {}
@@ -43,8 +43,7 @@ final class HotMethods {
     /**
      * A FetchResponse in two parts.
      *
-     * @param batches encoded entries one after the other, from position to limit, as they lie on the broker's disk:
-     *     unchecked
+     * @param batches consecutive encoded entries as stored by the broker, from position to limit; not yet validated
      * @param fields every other field
      */
     record FetchFrame(ByteBuffer batches, FetchResponse fields) {}

@@ -8,7 +8,7 @@ import io.flotilla.proto.v1.RemoveControllerResponse;
 import io.flotilla.proto.v1.TransferLeadershipRequest;
 import io.flotilla.proto.v1.TransferLeadershipResponse;
 
-/** Changes to the metadata quorum, on the caller's thread, as {@link AdminCalls} makes all its calls. */
+/** The metadata quorum admin calls, made through {@link AdminCalls}. */
 public final class QuorumCalls {
     private final AdminCalls calls;
 

@@ -44,7 +44,7 @@ public final class SecureChannels implements ClientInterceptor {
     private final SslContext context;
     private final Optional<Login> login;
 
-    /** The last header that could be read, for while a token file is being replaced. */
+    /** The last header that was read successfully; used while a token file is being replaced. */
     private volatile String header;
 
     /** A client's settings for {@code SSL} or {@code SASL_SSL}. */

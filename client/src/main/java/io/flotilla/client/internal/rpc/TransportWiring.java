@@ -24,7 +24,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** The network of one client: one event loop, channels on it. The client that makes it closes it. */
+/** One client's Netty event loop and the channels on it. Closed by the client that creates it. */
 public final class TransportWiring implements AutoCloseable {
     private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
     private static final int CONNECT_TIMEOUT_MS = 2_000;
@@ -91,7 +91,7 @@ public final class TransportWiring implements AutoCloseable {
         return socket;
     }
 
-    /** Names are resolved anew for each connection; an address needs no resolver. */
+    /** A host name is resolved again for each connection; an IP address needs no resolver. */
     private static NettyChannelBuilder to(Endpoint broker) {
         boolean address = NetUtil.isValidIpV4Address(broker.host()) || NetUtil.isValidIpV6Address(broker.host());
         return address

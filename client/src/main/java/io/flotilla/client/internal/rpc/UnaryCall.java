@@ -12,20 +12,20 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One question to a broker, whose answer or failure is handed to the loop. */
+/** A unary call whose response or failure is delivered on the loop. */
 final class UnaryCall<A> extends ClientCall.Listener<A> {
     private final Line line;
     private final Receiver<A> receiver;
     private @Nullable A answer;
 
-    /** Hears, on the loop, how the call ended; exactly one method is called. */
+    /** Receives the result on the loop. Exactly one method is called. */
     interface Receiver<A> {
         void received(A answer);
 
         void failed(FlotillaError error);
     }
 
-    /** Where a call goes, who runs what comes back, and how long it may take. */
+    /** The broker to call, the executor for the result, and the timeout. */
     record Line(BrokerChannels channels, Endpoint broker, Executor loop, long timeoutMs) {}
 
     private UnaryCall(Line line, Receiver<A> receiver) {

@@ -15,7 +15,7 @@ import io.flotilla.proto.v1.WatchResponse;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The cluster's messages as the client's values. */
+/** Converts between metadata watch messages and the client's types. */
 public final class Views {
     private Views() {}
 

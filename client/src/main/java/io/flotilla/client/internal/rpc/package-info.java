@@ -1,6 +1,6 @@
 /**
- * The only part of the client that knows gRPC and generated messages: implements the ports of the cores and translates
- * at the edge. Decides nothing.
+ * Implements the client's transports over gRPC, and converts to and from generated messages. Must not contain protocol
+ * decisions.
  */
 @NullMarked
 package io.flotilla.client.internal.rpc;

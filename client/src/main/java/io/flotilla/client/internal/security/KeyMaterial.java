@@ -33,12 +33,12 @@ public final class KeyMaterial {
     /** A handshake that began before a reload still finds its key. */
     private volatile Loaded previous;
 
-    /** A further condition on a certificate. */
+    /** An additional check of a peer's certificate. */
     public interface PeerCheck {
         void check(X509Certificate certificate) throws CertificateException;
     }
 
-    /** A condition on the key store's chain, given the CAs that are loaded with it. */
+    /** A check of the key store's own chain against the CAs loaded with it. */
     public interface OwnCheck {
         void check(List<X509Certificate> chain, X509TrustManager trust) throws GeneralSecurityException;
     }
@@ -122,8 +122,8 @@ public final class KeyMaterial {
     }
 
     /**
-     * @param check must hold for a peer's certificate, besides its chain being trusted
-     * @param rejection makes the exception for a rejected peer, from its message and cause
+     * @param check an additional check of a peer's certificate, once its chain is trusted
+     * @param rejection creates the exception for a rejected peer from a message and a cause
      */
     public X509ExtendedTrustManager trustManager(
             boolean verifiesHostNames, PeerCheck check, BiFunction<String, Throwable, CertificateException> rejection) {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The table of docs/design/replication.md: which answer proves what about a batch whose fate is in doubt. */
+/** How each response affects a batch whose outcome is unknown; see {@link Deliveries}. */
 class DeliveriesTest {
     private final SenderStory story = new SenderStory();
 
@@ -32,7 +32,7 @@ class DeliveriesTest {
     @EnumSource(
             value = ErrorCode.class,
             names = {"UNKNOWN_PRODUCER_ID", "OUT_OF_ORDER_SEQUENCE_NUMBER"})
-    void aBatchInDoubtIsNeverSentUnderAnotherIdentity(ErrorCode code) throws InterruptedException {
+    void batchWithUnknownOutcomeIsNeverResentUnderNewProducerId(ErrorCode code) throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(3);
         story.attempts();
@@ -63,7 +63,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void aGapInALaterEpochProvesNothingAboutAnEarlierOne() throws InterruptedException {
+    void sequenceErrorFromNewLeaderLeavesEarlierAttemptUnknown() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(1);
         story.attempts();
@@ -78,7 +78,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void whatWasRefusedEachTimeIsSentAgainUnderAnotherIdentity() throws InterruptedException {
+    void rejectedBatchesAreResentUnderNewProducerId() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(2);
         story.attempts().forEach(attempt -> story.refuse(attempt, ErrorCode.UNKNOWN_PRODUCER_ID));
@@ -90,9 +90,9 @@ class DeliveriesTest {
         assertThat(sent.stream().map(Sent::offset)).containsExactly(10L, 11L);
     }
 
-    /** A connection that is slow to open may write it only then. */
+    /** A slow connection may still write the first attempt after the retry has been encoded. */
     @Test
-    void whatWasSentUnderTheOldIdentityStaysAsItWas() throws InterruptedException {
+    void newProducerIdDoesNotModifyBufferOfEarlierAttempt() throws InterruptedException {
         acknowledged(1);
         story.send(1);
         Attempt first = story.attempts().get(0);
@@ -102,7 +102,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void aBatchInDoubtBehindOneThatIsNowhereIsNowhereEither() throws InterruptedException {
+    void unknownBatchBehindRejectedBatchIsResentUnderNewProducerId() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(2);
         story.refuse(story.attempts().get(0), ErrorCode.NOT_ENOUGH_REPLICAS);
@@ -120,7 +120,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void aBatchInDoubtBehindOneThatFailedForCertainIsNowhereEither() throws InterruptedException {
+    void unknownBatchesBehindPermanentlyFailedBatchAreResentUnderNewProducerId() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(3);
         story.refuse(story.attempts().get(0), ErrorCode.INVALID_RECORD);
@@ -138,7 +138,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void onlyWhatIsInDoubtAtTheFrontIsGivenUp() throws InterruptedException {
+    void sequenceResetFailsOnlyLeadingBatchesWithUnknownOutcome() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(2);
         List<Attempt> first = story.attempts();
@@ -155,7 +155,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void afterStartingOverARefusalIsCertainAgain() throws InterruptedException {
+    void rejectionAfterSequenceResetIsNotApplied() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(2);
         story.refuse(story.attempts().get(0), ErrorCode.NOT_ENOUGH_REPLICAS);
@@ -167,7 +167,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void aLaterAcknowledgementProvesThatTheLogHasTheEarlierOnes() throws InterruptedException {
+    void batchesBeforeAcknowledgedBatchAreRetriedWithSameProducerId() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(3);
         List<Attempt> first = story.attempts();
@@ -183,9 +183,9 @@ class DeliveriesTest {
         assertThat(sent.stream().map(Sent::offset)).containsExactly(1L, 2L, 3L);
     }
 
-    /** The log recognises a producer's last five batches: no sixth goes out before the first is settled. */
+    /** The leader deduplicates a producer's last five batches, so a sixth must wait for the first. */
     @Test
-    void theOldestUnansweredBatchStaysAmongTheLastFive() throws InterruptedException {
+    void oldestUnacknowledgedBatchStaysWithinDeduplicationWindow() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(10);
         List<Attempt> first = story.attempts();
@@ -206,7 +206,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void whatIsInDoubtWhenItsTimeIsOverLeavesAPossibleGapBehind() throws InterruptedException {
+    void batchBehindExpiredUnknownBatchAlsoFailsAsUnknown() throws InterruptedException {
         acknowledged(1);
         List<Sent> old = story.send(1);
         story.attempts();

@@ -21,9 +21,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * The producing core against simulated brokers that lose answers, break streams, deliver late, refuse, change leaders
- * (ones that resigned come back), and forget producers. Each seed is one story; a failure names its seed, and
- * {@code -Dflotilla.seed=N} repeats it alone, {@code -Dflotilla.seeds=N} runs so many.
+ * Runs the {@link Sender} against simulated brokers that drop and delay messages, break streams, reject batches, change
+ * leaders (including back to a former one) and expire producers. A failure prints its seed; {@code -Dflotilla.seed=N}
+ * repeats that seed, and {@code -Dflotilla.seeds=N} sets the number of seeds.
  */
 class ExactlyOnceSimulationTest {
     private static final int SEEDS = 60;
@@ -31,7 +31,7 @@ class ExactlyOnceSimulationTest {
     private static final int VALUES_MAX = 1_000_000;
     private static final long FAULTS_MS = 40_000;
     private static final long DELIVERY_TIMEOUT_MS = 3_000;
-    /** Longer than any copy of a batch can be on its way: what producer.id.expiration.ms promises. */
+    /** Longer than any attempt can be in flight, as producer.id.expiration.ms guarantees. */
     private static final long PRODUCER_IDLE_MS = DELIVERY_TIMEOUT_MS + 2 * SimBrokers.LATE_MS_MAX;
 
     private int startedOver;
@@ -47,15 +47,15 @@ class ExactlyOnceSimulationTest {
             new Story(seed).run();
         }
         if (only == null) {
-            assertThat(startedOver).as("stories with more than one producer id").isGreaterThan(10);
+            assertThat(startedOver).as("partitions with more than one producer id").isGreaterThan(10);
             assertThat(givenUp)
-                    .as("records given up because a refusal proved nothing")
+                    .as("records failed as UNKNOWN after a sequence error")
                     .isGreaterThan(10);
             assertThat(acknowledged).as("records acknowledged").isGreaterThan(100 * (int) count);
         }
     }
 
-    /** One seed. */
+    /** The run of one seed. */
     private final class Story implements SimBrokers.Judge {
         private final long seed;
         private final SimTime time;
@@ -63,12 +63,12 @@ class ExactlyOnceSimulationTest {
         private final Inbox inbox = new Inbox(1 << 20, 1, () -> {});
         private final Sender sender;
         private final List<List<Sent>> sent = new ArrayList<>();
-        /** Attempts of each value that were not refused for certain. */
+        /** For each value, the attempts that were not rejected as NOT_APPLIED. */
         private final Map<Long, TreeSet<Long>> possible = new TreeMap<>();
 
         private final Map<Long, Batch> attempts = new TreeMap<>();
 
-        /** One record and what became of it. */
+        /** One record and its result. */
         private final class Sent implements PendingRecord.Listener {
             private final long value;
             private long offset = -1;
@@ -80,21 +80,21 @@ class ExactlyOnceSimulationTest {
 
             @Override
             public void acknowledged(PendingRecord.Acknowledgement told) {
-                check(!isDone(), "answered twice");
+                check(!isDone(), "completed twice");
                 offset = told.offset();
             }
 
             @Override
             public void failed(FlotillaError told) {
-                check(!isDone(), "answered twice");
+                check(!isDone(), "completed twice");
                 error = told;
                 boolean certain = possible.getOrDefault(value, new TreeSet<>()).isEmpty();
                 check(
                         !certain || told.outcome() == Outcome.NOT_APPLIED,
-                        "each attempt was refused, but nobody is to know: " + told);
+                        "every attempt was rejected, but the outcome is unknown: " + told);
                 check(
                         !isSequence(told) || told.outcome() == Outcome.UNKNOWN,
-                        "given up though it could be sent again: " + told);
+                        "failed although it could have been resent: " + told);
             }
 
             boolean isDone() {
@@ -170,7 +170,7 @@ class ExactlyOnceSimulationTest {
             }
         }
 
-        /** The application: bursts and pauses, until the faults end. */
+        /** Sends bursts of records at random intervals until the faults end. */
         private void write(int partition) {
             int burst = 1 + time.random.nextInt(12);
             for (int i = 0; i < burst; i++) {
@@ -198,7 +198,7 @@ class ExactlyOnceSimulationTest {
             }
         }
 
-        /** Replication is quick, or stalls for a while. */
+        /** Replicates continuously, with occasional stalls. */
         private void replicate() {
             for (SimPartition partition : brokers.partitions) {
                 SimReplica follower = partition.replicas.get(time.random.nextInt(3));
@@ -221,7 +221,7 @@ class ExactlyOnceSimulationTest {
             time.within(time.chance(0.3) ? 60 : 1_500, this::fault);
         }
 
-        // ---- the verdict -----------------------------------------------------------------------------------------
+        // Checks the committed log against each record's result.
 
         private void judge(SimPartition partition) {
             List<Sent> records = sent.get(partition.number);
@@ -237,7 +237,7 @@ class ExactlyOnceSimulationTest {
             }
             long last = -1;
             for (Sent record : records) {
-                record.check(record.isDone(), "never answered");
+                record.check(record.isDone(), "never completed");
                 if (record.offset >= 0) {
                     record.check(
                             Long.valueOf(record.offset).equals(stored.get(record.value)),

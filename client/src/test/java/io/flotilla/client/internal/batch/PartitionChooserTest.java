@@ -72,27 +72,27 @@ class PartitionChooserTest {
     }
 
     @Test
-    void withoutQueuesEveryPartitionGetsAboutTheSame() {
+    void partitionsWithEmptyQueuesAreChosenEvenly() {
         for (int count : draws(chooser(PartitionChoice.KEYS_BY_LOAD), 4_000)) {
             assertThat(count).as("seed %d", SEED).isBetween(850, 1_150);
         }
     }
 
     @Test
-    void aPartitionWhoseBatchesPileUpGetsLess() {
-        queued[2] = 9; // the others weigh ten times as much
+    void partitionWithLongQueueIsChosenLessOften() {
+        queued[2] = 9; // weight 1, against 10 for each other partition
         int[] chosen = draws(chooser(PartitionChoice.KEYS_BY_LOAD), 3_100);
         assertThat(chosen[2]).as("seed %d", SEED).isBetween(60, 140);
     }
 
     @Test
-    void uniformLooksAtNoQueue() {
+    void uniformStrategyIgnoresQueueLength() {
         queued[2] = 9;
         assertThat(draws(chooser(PartitionChoice.KEYS_UNIFORM), 4_000)[2]).isBetween(850, 1_150);
     }
 
     @Test
-    void aPartitionWithoutALeaderIsLeftOutWhileAnyHasOne() {
+    void leaderlessPartitionIsSkippedUnlessAllAreLeaderless() {
         led[1] = false;
         assertThat(draws(chooser(PartitionChoice.KEYS_BY_LOAD), 500)[1]).isZero();
         assertThat(draws(chooser(PartitionChoice.ROUND_ROBIN), 500)[1]).isZero();
@@ -118,7 +118,7 @@ class PartitionChooserTest {
     }
 
     @Test
-    void roundRobinTakesOneAfterTheOther() {
+    void roundRobinCyclesThroughPartitions() {
         PartitionChooser chooser = chooser(PartitionChoice.ROUND_ROBIN);
         assertThat(IntStream.range(0, 8)
                         .map(i -> chooser.choose(record(new byte[] {9}, 1), partitions))

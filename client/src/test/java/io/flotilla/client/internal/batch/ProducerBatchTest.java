@@ -24,7 +24,7 @@ class ProducerBatchTest {
 
     private PendingRecord record(int valueBytes) {
         byte[] value = new byte[valueBytes];
-        random.nextBytes(value); // which no codec makes smaller
+        random.nextBytes(value); // incompressible
         return new PendingRecord(
                 new PendingRecord.Target("songs", 0, 1_700_000_000_000L),
                 new PendingRecord.Content(null, value, List.of()),

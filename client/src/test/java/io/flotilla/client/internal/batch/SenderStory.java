@@ -26,7 +26,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** A sender whose broker is the test: it sees each attempt and gives each answer. */
+/** Drives a {@link Sender} in simulated time. The test acts as the broker and responds to each attempt. */
 final class SenderStory {
     static final int DELIVERY_TIMEOUT_MS = 10_000;
     private static final long TICK_MS = 10;
@@ -41,7 +41,7 @@ final class SenderStory {
     private long revision = 1;
     private int epoch;
 
-    /** One record that was handed over, and what became of it. */
+    /** A sent record and its result. */
     static final class Sent implements PendingRecord.Listener {
         private PendingRecord.Acknowledgement acknowledged;
         private FlotillaError error;
@@ -75,7 +75,7 @@ final class SenderStory {
         }
     }
 
-    /** One batch on the wire, with the marks that it had then. */
+    /** One produce request, with the producer id and sequence that it had when sent. */
     record Attempt(ProduceCommand command, long producerId, int sequence) {
         static Attempt of(ProduceCommand command) {
             BatchView batch = BatchView.at(command.entry(), command.entry().position());
@@ -87,7 +87,7 @@ final class SenderStory {
         }
     }
 
-    /** What the sender asks for; nothing is answered but producer ids. */
+    /** Records the sender's requests. Responds only to producer id requests and probes. */
     private static final class Brokers implements ProduceTransport, WatchTransport {
         private final List<Attempt> attempts = new ArrayList<>();
         private ProduceTransport.StreamListener stream;
@@ -154,7 +154,7 @@ final class SenderStory {
                 new Sender.Ports(inbox, metadata, brokers, PartitionChoice.KEYS_BY_LOAD.factory(1, random), random));
     }
 
-    /** Hands over so many records, each a batch of its own. */
+    /** Sends {@code count} records to partition 0. */
     List<Sent> send(int count) throws InterruptedException {
         return send(0, count);
     }
@@ -189,7 +189,7 @@ final class SenderStory {
         }
     }
 
-    /** Lets time pass, pauses between attempts included. */
+    /** Advances simulated time. */
     SenderStory after(long ms) {
         for (long passed = 0; passed < ms; passed += TICK_MS) {
             advance();
@@ -199,7 +199,7 @@ final class SenderStory {
         return this;
     }
 
-    /** The broker leads in this epoch from now on, and everybody knows. */
+    /** Publishes metadata in which the broker leads all partitions in this epoch. */
     SenderStory leaderEpoch(int newEpoch) {
         epoch = newEpoch;
         PartitionView partition = new PartitionView(1, epoch, epoch, List.of(1), List.of(1), List.of());
@@ -234,7 +234,7 @@ final class SenderStory {
     }
 
     SenderStory refuse(Attempt attempt, ErrorCode code) {
-        return answer(attempt, FlotillaError.notApplied(code, "refused on request"));
+        return answer(attempt, FlotillaError.notApplied(code, "injected rejection"));
     }
 
     SenderStory answer(Attempt attempt, FlotillaError error) {
@@ -244,9 +244,9 @@ final class SenderStory {
         return this;
     }
 
-    /** Whatever is unanswered gets an unknown outcome. */
+    /** Gives every in-flight batch an unknown outcome. */
     SenderStory streamBreaks() {
-        brokers.stream.broken(FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "broken on request"));
+        brokers.stream.broken(FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "injected disconnect"));
         return after(50);
     }
 }

@@ -22,8 +22,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Three brokers and a network that loses, delays and breaks. What was sent on a stream that broke may be lost, or
- * arrive much later, when nobody waits for the answer.
+ * Three simulated brokers behind a network that drops, delays and disconnects. A request on a broken stream is either
+ * lost or delivered much later.
  */
 final class SimBrokers implements ProduceTransport, WatchTransport {
     static final String TOPIC = "songs";
@@ -32,7 +32,7 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
     private static final long TOLD_WITHIN_MS = 800;
 
     final List<SimPartition> partitions = new ArrayList<>();
-    /** How often each kind of fault hits, 0 when healed. */
+    /** Multiplies the probability of each fault; 0 disables faults. */
     double faults = 1;
 
     private final SimTime time;
@@ -42,11 +42,11 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
     private long nextProducerId = 1;
     private long revision = 1;
 
-    /** Sees what the client sends and hears. */
+    /** Observes the client's attempts and their rejections. */
     interface Judge {
         void sent(long correlationId, Batch batch);
 
-        /** The client has been told, and was waiting to hear it, that this attempt was not applied. */
+        /** The client received NOT_APPLIED for an attempt that it was still waiting for. */
         void refused(long correlationId);
     }
 
@@ -91,7 +91,7 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
         private final int broker;
         private final StreamListener listener;
         private boolean broken;
-        /** What is still on its way when the stream breaks arrives so much later, or never. */
+        /** The extra delay of requests that are in transit when the stream breaks, unless they are lost. */
         private long lateMs;
 
         private boolean lost;
@@ -120,7 +120,7 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
             }
         }
 
-        /** Decodes only now: what a slow connection still holds is what was sent, not what became of it. */
+        /** Decodes on arrival, to detect a client that modifies a buffer after sending it. */
         private void serve(ProduceCommand command) {
             if (!lost) {
                 SimBrokers.this.serve(broker, command, decoded(command), new Answers(this, command));
@@ -140,7 +140,7 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
             });
         }
 
-        /** Who knows a later epoch may have given up waiting before the answer came. */
+        /** After a leader change, the client may have abandoned the attempt before the response arrives. */
         private boolean isAwaited(ProduceCommand command) {
             Destination to = command.destination();
             return partitions.get(to.partition()).epoch() == to.leaderEpoch();
@@ -148,7 +148,7 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
 
         void breakNow() {
             close();
-            listener.broken(FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "broken on request"));
+            listener.broken(FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "injected disconnect"));
         }
 
         @Override
@@ -160,7 +160,7 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
         }
     }
 
-    /** Carries one append's answer back. */
+    /** Sends the response to one append, at most once. */
     private final class Answers implements SimReplica.Replies {
         private final Stream stream;
         private final ProduceCommand command;
@@ -221,7 +221,7 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
                 time.after(
                         command.timeoutMs(),
                         () -> replies.failed(
-                                FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "appended, then out of time")));
+                                FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "timed out after the append")));
             }
         }
         if (refusal != null) {
@@ -257,7 +257,7 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
     @Override
     public void initProducer(Endpoint broker, long timeoutMs, IdentityListener listener) {
         if (fault(0.2)) {
-            time.within(500, () -> listener.failed(FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "on request")));
+            time.within(500, () -> listener.failed(FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "injected")));
         } else {
             time.within(20, () -> listener.allocated(new Identity(nextProducerId++, 0)));
         }

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * A partition of three replicas under faults. Two of them commit; any that holds all that is committed may be elected,
- * a leader that resigned among them, with what it appended and nobody else has. Self-checked: commits never change.
+ * A partition of three replicas, of which two are needed to commit. Any replica with all committed entries may be
+ * elected, including a former leader with uncommitted entries. Asserts that committed entries are never lost.
  */
 final class SimPartition {
     private static final int QUORUM = 2;
@@ -51,7 +51,7 @@ final class SimPartition {
         return committed;
     }
 
-    /** Elects a replica; the one before learns it later, and believes until then that it leads. */
+    /** Elects a replica. The previous leader keeps accepting writes until it learns of the new epoch. */
     void elect() {
         List<SimReplica> candidates =
                 replicas.stream().filter(this::holdsAllCommitted).toList();
@@ -82,7 +82,7 @@ final class SimPartition {
         }
     }
 
-    /** One follower agrees with the leader on where they part, cuts, and takes some of what the leader has. */
+    /** Truncates a follower to where it diverges from the leader, then copies up to {@code entriesMax} entries. */
     void replicate(SimReplica follower, int entriesMax) {
         if (follower == leader) {
             return;
@@ -106,7 +106,7 @@ final class SimPartition {
         }
         int end = (int) ends[ends.length - QUORUM];
         assertThat(holdsAllCommitted(leader))
-                .as("the simulated brokers themselves")
+                .as("the simulated leader has all committed entries")
                 .isTrue();
         while (committed.size() < end) {
             committed.add(leader.log.get(committed.size()));
@@ -122,7 +122,7 @@ final class SimPartition {
         return commonWith(replica, leader.log) == replica.log.size();
     }
 
-    /** How many entries agree: where one does, all before it do. */
+    /** The length of the common prefix. If an entry matches, so do all before it. */
     private static int commonWith(SimReplica replica, List<Entry> log) {
         int common = Math.min(replica.log.size(), log.size());
         while (common > 0 && !replica.log.get(common - 1).equals(log.get(common - 1))) {

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One broker's log of a partition, and what it knows of producers: contiguous sequences, the last five batches. */
+/**
+ * One broker's log of a partition, with producer state: sequences are contiguous, and the last five batches are
+ * deduplicated.
+ */
 final class SimReplica {
     private static final int REMEMBERED = 5;
 
@@ -15,7 +18,7 @@ final class SimReplica {
     final List<Entry> log = new ArrayList<>();
     /** Acknowledgements that wait for the commit, in the order of the log. */
     final List<Waiting> waiting = new ArrayList<>();
-    /** The epoch that this broker knows, and whether it believes that it leads in it. */
+    /** The latest leader epoch that this broker knows. */
     int epoch = -1;
 
     boolean leads;
@@ -29,20 +32,20 @@ final class SimReplica {
         }
     }
 
-    /** A batch as a request brings it. */
+    /** A batch in a request. */
     record Batch(long producerId, int sequence, List<Long> values) {}
 
-    /** Who waits for an entry: the first {@code entries} of the log must be committed. */
+    /** A request that is acknowledged once the first {@code entries} of the log are committed. */
     record Waiting(int entries, Entry entry, boolean duplicate, Replies replies) {}
 
-    /** Hears how an append ended, at most once. */
+    /** Receives the result of an append. Only the first call counts. */
     interface Replies {
         void acknowledged(Entry entry, boolean duplicate);
 
         void failed(FlotillaError error);
     }
 
-    /** What the log knows of a producer. */
+    /** The deduplication state of one producer. */
     private static final class Producer {
         private final List<Integer> places = new ArrayList<>();
         private int nextSequence;
@@ -59,7 +62,7 @@ final class SimReplica {
         return log.isEmpty() ? 0 : log.get(log.size() - 1).nextOffset();
     }
 
-    /** Appends or recognises; answers why not. */
+    /** Appends or deduplicates a batch. Returns the error if it is rejected, otherwise null. */
     @Nullable
     FlotillaError append(Batch batch, long nowMs, Replies replies) {
         Producer known = producers.get(batch.producerId());
@@ -85,7 +88,7 @@ final class SimReplica {
     }
 
     static FlotillaError refused(ErrorCode code) {
-        return FlotillaError.notApplied(code, "refused on request");
+        return FlotillaError.notApplied(code, "injected rejection");
     }
 
     void take(Entry entry) {
@@ -110,16 +113,16 @@ final class SimReplica {
         }
     }
 
-    /** Whoever waits is told that nobody knows. */
+    /** Fails all pending acknowledgements with an unknown outcome. */
     void failWaiting(ErrorCode code) {
         List<Waiting> failed = List.copyOf(waiting);
         waiting.clear();
-        failed.forEach(each -> each.replies().failed(FlotillaError.unknown(code, "appended, then failed on request")));
+        failed.forEach(each -> each.replies().failed(FlotillaError.unknown(code, "lost leadership after the append")));
     }
 
     /**
-     * Forgets producers: those idle for the time that brokers promise, and busy ones, which is worse than brokers do,
-     * once no copy of their first batch can be on its way any more.
+     * Expires producers that have been idle for {@code idleMs}. Unlike a real broker, also expires active ones, once no
+     * attempt of their first batch can still be in flight.
      */
     void forgetProducers(long nowMs, long idleMs) {
         producers.entrySet().removeIf(each -> {

@@ -6,7 +6,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** Simulated time: what is due runs in order, and at one moment in the order in which it was planned. */
+/** Simulated time. Actions run in time order, and in scheduling order within one instant. */
 final class SimTime {
     private static final Comparator<Due> ORDER =
             Comparator.comparingLong(Due::nanos).thenComparingLong(Due::number);
@@ -38,12 +38,12 @@ final class SimTime {
         plans.put(new Due(nowNanos + TimeUnit.MILLISECONDS.toNanos(ms), planned++), action);
     }
 
-    /** After some time below the bound. */
+    /** Schedules an action after a random delay below {@code msMax}. */
     void within(long msMax, Runnable action) {
         after(random.nextLong(msMax), action);
     }
 
-    /** Runs the next plan, or goes on to a moment before it. */
+    /** Runs the next action, or advances to {@code untilNanos} if that is earlier. */
     void step(long untilNanos) {
         if (plans.isEmpty() || plans.firstKey().nanos() > untilNanos) {
             nowNanos = untilNanos;

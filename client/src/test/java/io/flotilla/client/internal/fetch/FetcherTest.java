@@ -47,9 +47,9 @@ class FetcherTest {
         watches.tell("songs", ID, 1, leaderEpoch);
     }
 
-    /** A watch that is alive and tells nothing: its broker is cut off from the controller. */
+    /** The watch stays open but delivers nothing, as if its broker were partitioned from the controller. */
     @Test
-    void metadataWithoutTheTopicThatTheGroupMeansIsDoubted() {
+    void metadataWithoutAssignedTopicIdIsSuspectedStale() {
         fetcher.await(SONGS_0, 1, NEXT_ID);
         after(0);
         led(0);
@@ -58,11 +58,11 @@ class FetcherTest {
         after(1_000);
 
         assertThat(watches.probes()).isPositive();
-        assertThat(leaders.reads()).as("none of the other topic").isEmpty();
+        assertThat(leaders.reads()).as("fetches of the old topic id").isEmpty();
     }
 
     @Test
-    void aQuestionForAnOffsetThatAServerFailedToAnswerIsAskedAgain() {
+    void offsetLookupIsRetriedAfterServerError() {
         fetcher.assign(SONGS_0, 1, OffsetSpec.LATEST);
         after(0);
         led(0);
@@ -77,7 +77,7 @@ class FetcherTest {
     }
 
     @Test
-    void aQuestionForAnEpochThatAServerFailedToAnswerIsAskedAgain() {
+    void epochLookupIsRetriedAfterServerError() {
         fetcher.await(SONGS_0, 1, null);
         fetcher.place(SONGS_0, 1, 7, 0);
         after(0);

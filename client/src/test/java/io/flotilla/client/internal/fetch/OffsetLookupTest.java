@@ -58,9 +58,9 @@ class OffsetLookupTest {
         }
     }
 
-    /** Each by itself, they would keep a starting broker busy with refusing them. */
+    /** Retried one by one, they would flood a broker that is starting. */
     @Test
-    void whatIsRefusedTogetherIsAskedAgainTogether() {
+    void lookupsThatFailTogetherAreRetriedInOneRequest() {
         askForAll();
         after(0);
         watch.tell("songs", new TopicId(new UUID(0, 1)), PARTITIONS, 0);
@@ -70,7 +70,7 @@ class OffsetLookupTest {
             }
             assertThat(leaders.calls().get(refusals)).hasSize(PARTITIONS);
             for (OffsetCall call : leaders.calls().get(refusals)) {
-                call.listener().failed(FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "it starts"));
+                call.listener().failed(FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "starting"));
             }
         }
         while (leaders.calls().size() <= 5) {

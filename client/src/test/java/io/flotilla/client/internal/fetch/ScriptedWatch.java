@@ -12,7 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
-/** A cluster of one broker, whose watch says what the test says. */
+/** The metadata watch of a one-broker cluster, driven by the test. */
 final class ScriptedWatch implements WatchTransport {
     static final Endpoint BROKER = new Endpoint("one", 1);
 
@@ -41,7 +41,7 @@ final class ScriptedWatch implements WatchTransport {
         return probes;
     }
 
-    /** The broker leads all partitions of a topic. */
+    /** Publishes a snapshot in which the broker leads all partitions of the topic. */
     void tell(String topic, TopicId id, int partitions, int leaderEpoch) {
         PartitionView led = new PartitionView(1, leaderEpoch, leaderEpoch, List.of(1), List.of(1), List.of());
         listener.updated(new MetadataUpdate(

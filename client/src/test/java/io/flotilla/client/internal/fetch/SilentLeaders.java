@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Remembers what it is asked, and answers nothing by itself. */
+/** Records requests, and responds only when the test does. */
 final class SilentLeaders implements FetchTransport {
     private final List<List<OffsetCall>> calls = new ArrayList<>();
     private final List<EpochListener> epochs = new ArrayList<>();
@@ -38,12 +38,12 @@ final class SilentLeaders implements FetchTransport {
         epochs.add(listener);
     }
 
-    /** Questions for offsets, by call. */
+    /** The offset lookups, grouped by request. */
     List<List<OffsetCall>> calls() {
         return calls;
     }
 
-    /** The same, all in one. */
+    /** The offset lookups of all requests. */
     List<OffsetCall> questions() {
         return calls.stream().flatMap(List::stream).toList();
     }

@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** A group's core in simulated time. */
+/** Drives a {@link GroupCore} in simulated time. */
 final class GroupStory {
     static final int POLL_MS_MAX = 60_000;
 
@@ -33,7 +33,7 @@ final class GroupStory {
                     polls,
                     announced::add,
                     new SplittableRandom(1)));
-    private long now = Long.MAX_VALUE - TimeUnit.SECONDS.toNanos(30); // clocks wrap
+    private long now = Long.MAX_VALUE - TimeUnit.SECONDS.toNanos(30); // overflows during a test
 
     GroupSnapshot snapshot() {
         return announced.isEmpty() ? GroupSnapshot.NONE : announced.get(announced.size() - 1);
@@ -43,7 +43,7 @@ final class GroupStory {
         return now;
     }
 
-    /** Does what is due, lets time pass in one step, and does what is due then. */
+    /** Runs due work, advances the time in one step, and runs due work again. */
     GroupStory after(long ms) {
         settle();
         now += TimeUnit.MILLISECONDS.toNanos(ms);
@@ -55,7 +55,7 @@ final class GroupStory {
         int steps = 0;
         while (core.advance(now) == 0) {
             if (++steps > 100) {
-                throw new AssertionError("there is always more to do at once");
+                throw new AssertionError("advance keeps returning 0");
             }
         }
     }
@@ -65,7 +65,7 @@ final class GroupStory {
         return after(0);
     }
 
-    /** Subscribed, and told to hold partitions, which the application says that it does. */
+    /** Subscribes, joins, receives these partitions and reports them as owned. */
     GroupStory holding(int memberEpoch, int... numbers) {
         subscribed("songs");
         brokers.lastFind().listener().answered(SimCoordinators.ONE);
@@ -81,7 +81,7 @@ final class GroupStory {
         core.membership().own(snapshot().life(), snapshot().revision(), SimCoordinators.partitions(numbers));
     }
 
-    /** Lets time pass in which the coordinator answers each heartbeat. */
+    /** Advances the time while the coordinator responds to each heartbeat. */
     void alive(long ms) {
         for (long passed = 0; passed < ms; passed += 500) {
             SimCoordinators.Stream stream = brokers.lastStream();
@@ -93,7 +93,7 @@ final class GroupStory {
         }
     }
 
-    /** Commits an offset of partition 0 in a life; the answer holds the failures once there is one. */
+    /** Commits an offset for partition 0. The returned list receives the errors when the commit completes. */
     List<Map<GroupPartition, FlotillaError>> commit(int life, long offset) {
         List<Map<GroupPartition, FlotillaError>> ended = new ArrayList<>();
         Map<GroupPartition, Committed> offsets = new TreeMap<>();

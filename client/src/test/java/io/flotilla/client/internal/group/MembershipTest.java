@@ -25,7 +25,7 @@ class MembershipTest {
     }
 
     @Test
-    void nobodyIsAskedBeforeItSubscribes() {
+    void noCoordinatorLookupBeforeSubscribe() {
         story.after(60_000);
         assertThat(brokers.finds).isEmpty();
     }
@@ -45,7 +45,7 @@ class MembershipTest {
     }
 
     @Test
-    void whatItHoldsIsToldAtOnceAndOnlyWhenItChanges() {
+    void ownedPartitionsAreReportedImmediatelyAndOnlyOnChange() {
         story.holding(1, 0, 1);
         assertThat(stream().heartbeats).hasSize(1);
         assertThat(stream().lastHeartbeat().owned()).contains(partitions(0, 1));
@@ -55,7 +55,7 @@ class MembershipTest {
     }
 
     @Test
-    void aChangedSubscriptionIsToldOnTheStream() {
+    void subscriptionChangeIsSentInHeartbeat() {
         story.holding(1, 0);
         story.subscribed("songs", "poems");
         assertThat(brokers.streams).hasSize(1);
@@ -64,7 +64,7 @@ class MembershipTest {
     }
 
     @Test
-    void anIncrementalChangeEndsNothing() {
+    void incrementalRevocationKeepsTheMembership() {
         story.holding(1, 0, 1, 2);
         stream().assign(2, 0, 1);
         assertThat(story.snapshot().life()).isZero();
@@ -82,7 +82,7 @@ class MembershipTest {
     }
 
     @Test
-    void whatIsTakenBackBeforeItWasTakenIsToldAsHeldAndGivenUp() {
+    void partitionRevokedBeforeApplicationSawItIsReportedOwnedThenReleased() {
         story.holding(1, 0);
         stream().assign(2, 0, 1);
         stream().assign(3, 0);
@@ -92,7 +92,7 @@ class MembershipTest {
     }
 
     @Test
-    void whatIsTakenAndGivenUpBetweenTwoMessagesIsToldAsBoth() {
+    void partitionOwnedOnlyBetweenHeartbeatsIsReportedOwnedThenReleased() {
         story.holding(1, 0);
         stream().assign(2, 0, 1);
         story.own(0, 1);
@@ -103,7 +103,7 @@ class MembershipTest {
     }
 
     @Test
-    void whatTheApplicationHasNotSeenYetIsNotToldForIt() {
+    void assignmentIsNotReportedBeforeApplicationReconcilesIt() {
         story.holding(1, 0);
         long seen = story.snapshot().revision();
         stream().assign(2, 0, 1);
@@ -116,7 +116,7 @@ class MembershipTest {
     }
 
     @Test
-    void anotherStreamMustSayAnewWhatToHold() {
+    void reconnectDiscardsTargetOfPreviousStream() {
         story.holding(1, 0);
         story.alive(2_000);
         stream().assign(2, 0, 1);
@@ -131,7 +131,7 @@ class MembershipTest {
     }
 
     @Test
-    void aPlaceThatWillBeFreeSoonIsWaitedFor() {
+    void unreleasedInstanceIdWithRetryDelayIsRetried() {
         story.subscribed("songs");
         brokers.lastFind().listener().answered(ONE);
         story.after(0);
@@ -158,7 +158,7 @@ class MembershipTest {
     }
 
     @Test
-    void aDeadCoordinatorIsLookedForAmongTheOthers() {
+    void coordinatorIsLookedUpAtOtherBrokersAfterItFails() {
         story.holding(4, 0);
         story.alive(2_000);
         stream().listener.broken(GONE);
@@ -178,7 +178,7 @@ class MembershipTest {
     }
 
     @Test
-    void aHintNeedsNoSearch() {
+    void coordinatorHintAvoidsLookup() {
         story.subscribed("songs");
         brokers.lastFind().listener().answered(ONE);
         story.after(0);
@@ -189,7 +189,7 @@ class MembershipTest {
     }
 
     @Test
-    void aLoadingCoordinatorIsAskedAgainAfterAPause() {
+    void loadingCoordinatorIsRetriedAfterBackoff() {
         story.subscribed("songs");
         brokers.lastFind().listener().answered(ONE);
         story.after(0);
@@ -206,7 +206,7 @@ class MembershipTest {
     }
 
     @Test
-    void aSilentCoordinatorIsLeftForAnotherBrokersWord() {
+    void heartbeatTimeoutClosesStreamAndLooksUpCoordinatorElsewhere() {
         story.holding(4, 0);
         story.after(1_000);
         story.after(1_900);
@@ -219,7 +219,7 @@ class MembershipTest {
     }
 
     @Test
-    void aFencedMemberHasLostEverythingAndJoinsAnew() {
+    void fencedMemberLosesPartitionsAndRejoins() {
         story.holding(4, 0, 1);
         stream().listener.refused(refusal(ErrorCode.FENCED_MEMBER_EPOCH));
         assertThat(story.snapshot().life()).isEqualTo(1);
@@ -232,12 +232,12 @@ class MembershipTest {
         stream().assign(7, 0);
         story.after(0);
         assertThat(stream().heartbeats)
-                .as("what a life that is over holds is void")
+                .as("a report from before the fencing is ignored")
                 .isEmpty();
     }
 
     @Test
-    void withoutACoordinatorItHoldsOnForItsSession() {
+    void partitionsAreKeptWithoutCoordinatorUntilSessionTimeout() {
         story.holding(4, 0);
         story.alive(1_000);
         stream().listener.broken(GONE);
@@ -253,7 +253,7 @@ class MembershipTest {
     }
 
     @Test
-    void aRefusalForGoodIsToldUntilItSubscribesAgain() {
+    void fatalErrorIsReportedUntilNextSubscribe() {
         story.subscribed("songs");
         brokers.lastFind().listener().answered(ONE);
         story.after(0);
@@ -267,7 +267,7 @@ class MembershipTest {
     }
 
     @Test
-    void aBadGroupIsRefusedAlreadyByTheSearch() {
+    void invalidGroupIdFailsAtCoordinatorLookup() {
         story.subscribed("songs");
         brokers.lastFind().listener().failed(refusal(ErrorCode.INVALID_GROUP_ID));
         story.after(0);
@@ -275,7 +275,7 @@ class MembershipTest {
     }
 
     @Test
-    void leavingWaitsForTheEndOfTheStreamButNotForLong() {
+    void leaveWaitsAtMostTwoSecondsForStreamToEnd() {
         story.holding(1, 0);
         AtomicBoolean gone = new AtomicBoolean();
         story.core.membership().leave(() -> gone.set(true));
@@ -289,7 +289,7 @@ class MembershipTest {
     }
 
     @Test
-    void aSubscriptionDuringTheGoodbyeJoinsAfterIt() {
+    void subscribeWhileLeavingRejoinsAfterwards() {
         story.holding(1, 0);
         story.core.membership().leave(() -> {});
         story.subscribed("poems");
@@ -302,7 +302,7 @@ class MembershipTest {
     }
 
     @Test
-    void aMemberThatIsNotPolledLeavesAndComesBackWhenItIs() {
+    void memberLeavesAfterMaxPollIntervalAndRejoinsOnPoll() {
         story.holding(1, 0);
         story.polls.left(story.now());
         story.alive(GroupStory.POLL_MS_MAX - 1_000);
@@ -322,7 +322,7 @@ class MembershipTest {
     }
 
     @Test
-    void aLongPollIsNoSilence() {
+    void longPollDoesNotExceedMaxPollInterval() {
         story.polls.entered();
         story.holding(1, 0);
         story.alive(GroupStory.POLL_MS_MAX * 2);

@@ -48,7 +48,7 @@ class OffsetCommitsTest {
     }
 
     @Test
-    void whoIsNoMemberCommitsFromOutside() {
+    void nonMemberCommitsWithoutMemberId() {
         var ended = story.commit(OffsetCommits.NO_LIFE, 17);
         brokers.lastFind().listener().answered(TWO);
         story.after(0);
@@ -58,7 +58,7 @@ class OffsetCommitsTest {
     }
 
     @Test
-    void commitsAreMadeOneAfterTheOther() {
+    void commitsAreSentOneAtATime() {
         story.holding(4, 0);
         var first = story.commit(0, 1);
         var second = story.commit(0, 2);
@@ -76,7 +76,7 @@ class OffsetCommitsTest {
     }
 
     @Test
-    void aStaleEpochIsTriedAgainWithTheOneThatCame() {
+    void staleMemberEpochIsRetriedWithNewEpoch() {
         story.holding(4, 0);
         var ended = story.commit(0, 17);
         brokers.lastCommit().listener().failed(refusal(ErrorCode.STALE_MEMBER_EPOCH));
@@ -88,7 +88,7 @@ class OffsetCommitsTest {
     }
 
     @Test
-    void aLifeThatIsOverCommitsNothing() {
+    void commitFromBeforeFencingIsNotSent() {
         story.holding(4, 0);
         brokers.lastStream().listener.refused(refusal(ErrorCode.FENCED_MEMBER_EPOCH));
         story.after(0);
@@ -99,7 +99,7 @@ class OffsetCommitsTest {
     }
 
     @Test
-    void whatIsRefusedForGoodIsToldAndHoldsNobodyUp() {
+    void fatalErrorFailsCommitAndDoesNotBlockNext() {
         story.holding(4, 0);
         var first = story.commit(0, 1);
         story.commit(0, 2);
@@ -110,7 +110,7 @@ class OffsetCommitsTest {
     }
 
     @Test
-    void aPartitionThatAnotherMemberHasByNowHoldsNobodyUp() {
+    void commitOfReassignedPartitionFailsAndDoesNotBlockNext() {
         story.holding(4, 0);
         var late = story.commit(0, 1);
         story.commit(0, 2);
@@ -121,7 +121,7 @@ class OffsetCommitsTest {
     }
 
     @Test
-    void onlyWhatMayStillSucceedIsTriedAgain() {
+    void retriablePartitionErrorIsRetried() {
         story.holding(4, 0);
         var ended = story.commit(0, 1);
         brokers.lastCommit().listener().answered(refused(ErrorCode.NOT_ENOUGH_REPLICAS));
@@ -131,7 +131,7 @@ class OffsetCommitsTest {
     }
 
     @Test
-    void aCommitWithoutAnAnswerEndsWhenItsTimeIsUp() {
+    void commitWithoutResponseTimesOut() {
         story.holding(4, 0);
         var ended = story.commit(0, 1);
         story.alive(31_000);
@@ -139,7 +139,7 @@ class OffsetCommitsTest {
     }
 
     @Test
-    void committedOffsetsAreAskedOfTheNextCoordinatorToo() {
+    void offsetFetchIsRetriedAtNewCoordinator() {
         List<Offsets> answers = new ArrayList<>();
         story.core.offsets().ask(partitions(0, 1), 10_000, new GroupTransport.AnswerListener<>() {
             @Override

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/** Remembers what the core asks of coordinators, and answers as the test says. */
+/** Records the client's group requests, for the test to respond to. */
 final class SimCoordinators implements GroupTransport {
     static final Endpoint ONE = new Endpoint("one", 1);
     static final Endpoint TWO = new Endpoint("two", 2);
@@ -27,14 +27,14 @@ final class SimCoordinators implements GroupTransport {
     final List<Commit> commits = new ArrayList<>();
     final List<Fetch> fetches = new ArrayList<>();
 
-    /** A question for the coordinator. */
+    /** A FindCoordinators request. */
     record Find(Endpoint asked, AnswerListener<Endpoint> listener) {}
 
-    /** A commit. */
+    /** A CommitOffsets request. */
     record Commit(
             Call call, Author author, Map<GroupPartition, Committed> offsets, AnswerListener<Refusals> listener) {}
 
-    /** A question for offsets. */
+    /** A FetchOffsets request. */
     record Fetch(Call call, Collection<GroupPartition> partitions, AnswerListener<Offsets> listener) {}
 
     /** A member's stream. */
@@ -67,7 +67,7 @@ final class SimCoordinators implements GroupTransport {
             closed = true;
         }
 
-        /** Wants the member to hold partitions, with heartbeats each second and a session of ten. */
+        /** Sends an assignment with a 1 s heartbeat interval and a 10 s session timeout. */
         void assign(int memberEpoch, int... numbers) {
             listener.assigned(new Assignment(memberEpoch, partitions(numbers), 1_000, 10_000, false));
         }

@@ -26,7 +26,7 @@ class MetadataFollowerTest {
             new MetadataFollower(brokers, List.of(ONE, TWO), new Backoff.Limits(20, 1_000), new SplittableRandom(1));
     private long now;
 
-    /** Remembers what the follower asks for. */
+    /** Records the follower's watches and probes. */
     private static final class Brokers implements WatchTransport {
         private final List<Endpoint> opened = new ArrayList<>();
         private final List<Request> requests = new ArrayList<>();
@@ -86,13 +86,13 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void nothingIsWatchedBeforeSomebodyIsInterested() {
+    void noWatchIsOpenedBeforeTopicIsFollowed() {
         after(1_000);
         assertThat(brokers.opened).isEmpty();
     }
 
     @Test
-    void aSnapshotThenChangesMakeTheView() {
+    void viewReflectsSnapshotAndLaterChanges() {
         following();
         assertThat(follower.isComplete()).isTrue();
         brokers.listener.updated(update(6, false, topic(2, 1)));
@@ -101,7 +101,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void aBrokenWatchIsResumedAtOnceElsewhere() {
+    void brokenWatchResumesImmediatelyOnAnotherBroker() {
         following();
         after(5_000);
         Endpoint first = brokers.opened.get(0);
@@ -113,7 +113,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void repeatedFailuresPauseLongerEachTime() {
+    void repeatedFailuresAreRetriedAfterBackoff() {
         follower.follow("songs");
         after(0);
         for (int attempt = 1; attempt < 12; attempt++) {
@@ -126,7 +126,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void aSilentBrokerIsLeftWhenASnapshotIsDue() {
+    void watchMovesIfSnapshotTimesOut() {
         follower.follow("songs");
         after(0);
         after(2_000);
@@ -149,7 +149,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void aResumedWatchOfADeadBrokerIsLeft() {
+    void resumedWatchMovesIfProbeFails() {
         following();
         after(5_000);
         brokers.listener.broken(GONE);
@@ -162,7 +162,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void doubtProbesASilentBrokerAndLeavesItWhenItDoesNotAnswer() {
+    void suspectWatchIsProbedAndMovesIfProbeFails() {
         following();
         after(1_000);
         follower.doubt(now);
@@ -175,7 +175,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void doubtThatLastsMovesOnEvenFromALivingBroker() {
+    void watchThatStaysSuspectMovesEvenIfProbesSucceed() {
         following();
         follower.doubt(now);
         for (int i = 0; i < 8; i++) {
@@ -188,7 +188,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void aTrustedWatchIsLeftInPeace() {
+    void watchThatIsNotSuspectIsNeitherProbedNorMoved() {
         following();
         follower.doubt(now);
         follower.trust();
@@ -198,7 +198,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void anotherTopicAsksForASnapshotOfAll() {
+    void followingAnotherTopicRequestsNewSnapshot() {
         following();
         follower.follow("films");
         assertThat(follower.isComplete()).isFalse();
@@ -209,7 +209,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void aSnapshotOfABrokerThatLagsBehindTakesNothingBack() {
+    void snapshotFromLaggingBrokerIsDiscarded() {
         following();
         follower.follow("films");
         after(0);
@@ -222,7 +222,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void anOlderEpochInANewerSnapshotTakesNoLeaderBack() {
+    void snapshotDoesNotRevertNewerLeaderEpoch() {
         following();
         follower.hint(ID, 0, new io.flotilla.model.error.LeaderHint(2, "two:2", 7));
         brokers.listener.updated(update(6, true, topic(1, 0)));
@@ -230,7 +230,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void aHintCountsOnlyWhenItsEpochIsNewer() {
+    void leaderHintIsAppliedOnlyIfItsEpochIsNewer() {
         following();
         brokers.listener.updated(update(6, false, topic(1, 3)));
         follower.hint(ID, 0, new io.flotilla.model.error.LeaderHint(2, "two:2", 3));
@@ -240,9 +240,9 @@ class MetadataFollowerTest {
                 .isEqualTo(new BrokerNode(9, new Endpoint("nine", 9), "", false));
     }
 
-    /** One of them may hold a damaged copy that is still read. */
+    /** One of them may be a corrupt replica that still serves reads. */
     @Test
-    void whereNobodyLeadsAndNobodyIsInSyncTheReplicasInServiceAreAskedInTurn() {
+    void leaderlessPartitionWithEmptyIsrRotatesThroughReplicas() {
         following();
         brokers.listener.updated(update(6, false, leaderless(List.of())));
         assertThat(follower.view().whomToAsk(ID, 0, 0)).isEqualTo(new BrokerNode(1, ONE, "", false));
@@ -251,22 +251,22 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void whereOneInSyncIsOnlyAwayNobodyElseIsAsked() {
+    void leaderlessPartitionWithIsrMemberIsNotRouted() {
         following();
         brokers.listener.updated(update(6, false, leaderless(List.of(1))));
         assertThat(follower.view().whomToAsk(ID, 0, 0)).isNull();
     }
 
-    /** Its broker has stopped, or is about to, and will lead again. */
+    /** The ELR member's broker is restarting and will lead again. */
     @Test
-    void nobodyIsAskedWhileACompleteReplicaMayComeBack() {
+    void leaderlessPartitionWithElrMemberIsNotRouted() {
         following();
         brokers.listener.updated(update(6, false, leaderless(List.of(), List.of(1))));
         assertThat(follower.view().whomToAsk(ID, 0, 0)).isNull();
     }
 
     @Test
-    void whoIsOutOfServiceIsNotAsked() {
+    void fencedReplicaIsSkipped() {
         following();
         brokers.listener.updated(new MetadataUpdate(
                 new Point("history", 6),
@@ -289,7 +289,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void anEmptySnapshotIsNoCluster() {
+    void snapshotWithoutBrokersIsDiscarded() {
         follower.follow("songs");
         after(0);
         brokers.listener.updated(new MetadataUpdate(
@@ -302,7 +302,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void aRunIsAppliedAsOne() {
+    void multiPartSnapshotIsAppliedAtomically() {
         follower.follow("songs");
         after(0);
         MetadataUpdate whole = update(5, true, topic(1, 0));

@@ -14,9 +14,9 @@ class HotMethodsTest {
     private static final FetchResponse FIELDS =
             FetchResponse.newBuilder().setCorrelationId(7).setHighWatermark(3).build();
 
-    /** A bit that went bad on the broker's disk ends no stream: whoever reads the batches says which one it is. */
+    /** A bit flipped on the broker's disk must not break the stream: the consumer reports the corrupt batch. */
     @Test
-    void anAnswerIsReadHoweverDamagedItsBatchesAre() {
+    void fetchResponseIsParsedDespiteCorruptBatches() {
         byte[] batches = twoBatches();
         for (int at = 1; at < batches.length; at++) {
             byte[] damaged = batches.clone();
@@ -37,7 +37,7 @@ class HotMethodsTest {
                 .array();
     }
 
-    /** As brokers send it: the batches behind everything else. */
+    /** Encodes a response as brokers do, with the batches after all other fields. */
     private static byte[] message(byte[] batches) {
         byte[] fields = FIELDS.toByteArray();
         return ByteBuffer.allocate(fields.length + batches.length)
