@@ -16,14 +16,14 @@
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
-    <!-- To compile against only: at run time Kafka's clients come with its brokers, from kafka/pom.xml beside this file. -->
+    <!-- Compile time only. At run time, Kafka's client comes with its broker, from kafka/pom.xml. -->
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><scope>provided</scope></dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
-        <!-- Beside the distribution, where the launcher looks for it: nothing of the product depends on it. -->
+        <!-- Built where scripts/bench.sh looks for it, outside the distribution. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration><outputDirectory>${project.build.directory}/flotilla/lib</outputDirectory></configuration>

@@ -14,7 +14,7 @@
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
     <distribution.lib>${project.build.directory}/flotilla/lib</distribution.lib>
-    <!-- The class archive costs the build some seconds; without it nodes and tools start about twice as slowly. -->
+    <!-- The class archive adds a few seconds to the build, and halves the startup time of nodes and tools. -->
     <skipClassArchive>false</skipClassArchive>
   </properties>
 
@@ -30,7 +30,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The runnable distribution is target/flotilla: whatever an earlier build left in lib would be on its class path. -->
+        <!-- Stale jars from an earlier build would be on the class path of the distribution in target/flotilla. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
@@ -66,7 +66,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Once all jars are in place: the archive knows them by time and size. A distribution without it works, too. -->
+        <!-- Runs after all jars are copied, because the archive records their times and sizes. It is optional. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>

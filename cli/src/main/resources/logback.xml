@@ -5,7 +5,7 @@
       <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} - %msg%n%ex{0}</pattern>
     </encoder>
   </appender>
-  <!-- A tool speaks through its output; FLOTILLA_LOG_LEVEL=INFO shows what the client does meanwhile. -->
+  <!-- Tools log only warnings by default; FLOTILLA_LOG_LEVEL=INFO shows the client's activity. -->
   <logger name="io.flotilla" level="${FLOTILLA_LOG_LEVEL:-WARN}"/>
   <root level="ERROR">
     <appender-ref ref="STDERR"/>

@@ -15,7 +15,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParameterException;
 
-/** Entry of the bench command, which scripts/bench.sh runs. */
+/** The bench command, which scripts/bench.sh runs. */
 @Command(
         name = "bench",
         description = "Run the same work on Flotilla and on Apache Kafka in turn, on this host, and compare.",
@@ -34,7 +34,7 @@ import picocli.CommandLine.ParameterException;
 public final class Main {
     private Main() {}
 
-    /** Exits with 0 when every round was measured, 1 when one was not, 2 for wrong usage. */
+    /** Exits with 0 if every round was measured, 1 if one failed, and 2 on a usage error. */
     public static void main(String[] args) {
         System.exit(commandLine().execute(args));
     }

@@ -1,4 +1,4 @@
-/** The bench command: the same work on Flotilla and on Apache Kafka, in turn. */
+/** The bench command: runs the same workloads alternately on Flotilla and Apache Kafka. */
 @NullMarked
 package io.flotilla.bench;
 

@@ -37,7 +37,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 
-/** Entry of the flotilla command. */
+/** The entry point of the flotilla command. */
 @Command(
         name = "flotilla",
         description = "A self-coordinating distributed log. Subcommands are Kafka's tools with Kafka's flags.",
@@ -76,7 +76,7 @@ import picocli.CommandLine.HelpCommand;
 public final class Main {
     private Main() {}
 
-    /** Runs one command and exits with its code: 0 done, 1 failed, 2 wrong usage. */
+    /** Runs one command and exits with 0 on success, 1 on failure or 2 on a usage error. */
     public static void main(String[] args) {
         System.exit(run(args));
     }
@@ -100,7 +100,10 @@ public final class Main {
         return code;
     }
 
-    /** What every start of a node says; reading the commands' annotations would cost it a fifth of its CPU time. */
+    /**
+     * Recognizes a plain server start, which bypasses picocli: parsing the annotations would add a fifth to its CPU
+     * time.
+     */
     private static boolean isPlainServer(String... args) {
         return args.length == 2 && args[0].equals("server") && !args[1].matches("-.*|stop|status");
     }

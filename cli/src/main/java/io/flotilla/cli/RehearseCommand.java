@@ -19,9 +19,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
- * Runs a small cluster in this one process and uses it as a user would, so that the JVM meets the classes that nodes
- * and tools need; run with -XX:ArchiveClassesAtExit it leaves them in an archive, from which later starts take them
- * without parsing and verifying. Part of the build (scripts/archive-classes.sh); a node's end is the process's.
+ * A training run for class data sharing: starts a small cluster in this process and runs common commands against it.
+ * With -XX:ArchiveClassesAtExit the JVM archives the loaded classes, which speeds up later starts. Run by
+ * scripts/archive-classes.sh. The nodes stop when the process exits.
  */
 @Command(
         name = "rehearse",
@@ -70,7 +70,7 @@ final class RehearseCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** As whoever watches a node does, who comes back every few seconds. */
+    /** Requests an HTTP page, as monitoring does. */
     private static void visit(String page, List<Integer> ports) throws IOException {
         try (InputStream content = URI.create("http://127.0.0.1:" + port(ports, 0, 3) + page)
                 .toURL()

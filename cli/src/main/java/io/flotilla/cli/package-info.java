@@ -1,4 +1,6 @@
-/** The flotilla command: Kafka's tool names and flags on top of the client. Decides nothing that the server decides. */
+/**
+ * The flotilla command: Kafka's tool names and flags on top of the client. Must not duplicate the server's decisions.
+ */
 @NullMarked
 package io.flotilla.cli;
 

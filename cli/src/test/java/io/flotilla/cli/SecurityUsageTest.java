@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** Wrong arguments of acls, users and configs fail before any request, and no error quotes a password. */
+/** Invalid arguments of acls, users and configs fail before any request, and no error quotes a password. */
 class SecurityUsageTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -43,7 +43,7 @@ class SecurityUsageTest {
             configs --alter --entity-type users --entity-default --add-config a=1       | 1 | producer_byte_rate
             configs --alter --entity-type users --add-config SCRAM-SHA-256=[password=hunter2] | 1 | flotilla users
             """)
-    void wrongArgumentsAreRefused(String command, int code, String message) throws IOException {
+    void invalidArgumentsAreRejected(String command, int code, String message) throws IOException {
         assertThat(errorOf(code, command.split(" ", -1))).contains(message).doesNotContain("hunter2");
     }
 

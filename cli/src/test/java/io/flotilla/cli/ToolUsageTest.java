@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 
-/** Options that do not go together are refused with code 2, before any broker is asked. */
+/** Conflicting or missing options fail with exit code 2, before any request. */
 class ToolUsageTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
@@ -52,7 +52,7 @@ class ToolUsageTest {
                     console-consumer --topic t --partition 0 --offset first              | neither earliest
                     console-consumer --topic t --partition 0 --offset 1 --from-beginning | mutually exclusive
                     """)
-    void whatDoesNotGoTogetherIsRefused(String command, String message) {
+    void conflictingOrMissingOptionsAreRejected(String command, String message) {
         StringWriter err = new StringWriter();
         CommandLine flotilla = Main.commandLine();
         flotilla.setErr(new PrintWriter(err));

@@ -74,9 +74,7 @@ class RecordSourceTest {
         PolledRecords records = new PolledRecords();
         source.collect(records);
         assertThat(records.toList()).isEmpty();
-        assertThat(positions.get(songs).position())
-                .as("the offset to commit")
-                .isZero();
+        assertThat(positions.get(songs).position()).as("the offset to commit").isZero();
 
         source.resume(List.of(songs));
         source.collect(records);

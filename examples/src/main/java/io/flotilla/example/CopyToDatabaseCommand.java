@@ -15,7 +15,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Runs the example: kill it as often as you like, and start it again. */
+/** Runs the example. It can be killed and restarted at any time. */
 @Command(
         name = "copy-to-database",
         description = {

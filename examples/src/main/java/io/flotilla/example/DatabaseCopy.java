@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Copies a topic into a database, each record exactly once, whenever and however often the process dies: it assigns the
- * partitions itself, seeks to where the database says, and commits nothing to the cluster. For the consumer's thread;
- * closes neither consumer nor database.
+ * Copies a topic into a database exactly once, despite crashes. It assigns the partitions manually, seeks to the
+ * offsets stored in the database, and commits no offsets to the cluster. Used on the consumer's thread; closes neither
+ * the consumer nor the database.
  */
 final class DatabaseCopy {
     private static final Duration POLL = Duration.ofSeconds(1);
@@ -26,9 +26,10 @@ final class DatabaseCopy {
     private final Map<TopicPartition, Position> positions;
 
     /**
-     * Takes up where the database is; partitions that it does not know begin at their first record.
+     * Resumes from the stored positions. A partition without one starts at its log start offset.
      *
-     * @param consumer with {@code auto.offset.reset=none}: a position that is gone is an error, never a gap
+     * @param consumer must have {@code auto.offset.reset=none}, so that a lost position fails instead of skipping
+     *     records
      */
     DatabaseCopy(Consumer consumer, Ledger ledger, TopicDescription topic) throws SQLException {
         this.consumer = consumer;
@@ -43,7 +44,7 @@ final class DatabaseCopy {
         positions.forEach((partition, position) -> consumer.seek(partition, position.toSeek()));
     }
 
-    /** Takes what there is to read into the database; returns how many records, 0 when none came for a second. */
+    /** Copies the records of one poll and returns their count, which is 0 if none arrives for a second. */
     int step() throws SQLException {
         List<ConsumerRecord> records = consumer.poll(POLL);
         Map<TopicPartition, Move> moves = new TreeMap<>();

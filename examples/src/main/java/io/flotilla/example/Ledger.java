@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A database file with the records of a topic and, beside them, how far each partition is: both change in one
- * transaction, so neither is ever ahead of the other. For one thread; closed by whoever opens it.
+ * A database that stores a topic's records and each partition's position. Both are updated in one transaction, so they
+ * always agree. Not thread-safe. The caller must close it.
  */
 final class Ledger implements AutoCloseable {
     private final Connection database;
@@ -25,12 +25,12 @@ final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Makes the file and its tables where they are missing.
+     * Opens the database, creating the file and its tables if necessary.
      *
-     * @param file without the ending .mv.db, which H2 adds
+     * @param file the path without the .mv.db suffix, which H2 adds
      */
     static Ledger open(Path file) throws SQLException {
-        // Without WRITE_DELAY=0 a commit may reach the file half a second later: still whole, but not at once.
+        // Without WRITE_DELAY=0, H2 may write a commit to the file up to half a second after it returns.
         Connection database = DriverManager.getConnection("jdbc:h2:" + file.toAbsolutePath() + ";WRITE_DELAY=0");
         database.setAutoCommit(false);
         try (Statement statement = database.createStatement()) {
@@ -50,9 +50,9 @@ final class Ledger implements AutoCloseable {
     }
 
     /**
-     * How far each known partition of a topic is.
+     * Returns the stored positions of a topic's partitions.
      *
-     * @throws IllegalStateException when what is in the database comes from a topic of the same name with another id
+     * @throws IllegalStateException if they belong to an earlier topic of the same name
      */
     Map<TopicPartition, Position> positions(String topic, String topicId) throws SQLException {
         Map<TopicPartition, Position> positions = new TreeMap<>();
@@ -74,7 +74,7 @@ final class Ledger implements AutoCloseable {
         return positions;
     }
 
-    /** Notes where partitions begin that it does not know yet. */
+    /** Stores the start positions of new partitions. */
     void begin(String topicId, Map<TopicPartition, Long> starts) throws SQLException {
         try (PreparedStatement insert = database.prepareStatement("INSERT INTO positions VALUES (?, ?, ?, ?, ?)")) {
             for (Map.Entry<TopicPartition, Long> start : starts.entrySet()) {
@@ -91,10 +91,10 @@ final class Ledger implements AutoCloseable {
     }
 
     /**
-     * Takes records in and moves the positions behind them, all or nothing.
+     * Atomically stores records and advances the positions past them.
      *
-     * @param moves for each partition of the records, from where to where
-     * @throws IllegalStateException when a partition is not where it should be: another process copies it, too
+     * @param moves the old and new position of each partition with records
+     * @throws IllegalStateException if a stored position has changed, because another process is also copying
      */
     void enter(List<ConsumerRecord> records, Map<TopicPartition, Move> moves) throws SQLException {
         try {

@@ -1,4 +1,4 @@
 package io.flotilla.example;
 
-/** A partition's way through one transaction. */
+/** A partition's position before and after one transaction. */
 record Move(Position from, Position to) {}

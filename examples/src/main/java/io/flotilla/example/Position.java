@@ -4,15 +4,15 @@ import io.flotilla.client.OffsetAndMetadata;
 import java.util.OptionalInt;
 
 /**
- * How far a partition is in the database.
+ * A partition's position in the database.
  *
- * @param nextOffset of the first record that is not in the database
- * @param leaderEpoch of the last one that is, -1 while there is none
+ * @param nextOffset the offset of the first record that is not yet stored
+ * @param leaderEpoch the leader epoch of the last stored record; -1 if there is none
  */
 record Position(long nextOffset, int leaderEpoch) {
     static final int NO_EPOCH = -1;
 
-    /** Where to seek; with the epoch, a log that lost its end since is noticed instead of read. */
+    /** Includes the leader epoch, so that the consumer detects log truncation. */
     OffsetAndMetadata toSeek() {
         return new OffsetAndMetadata(
                 nextOffset, leaderEpoch == NO_EPOCH ? OptionalInt.empty() : OptionalInt.of(leaderEpoch), "");

@@ -1,6 +1,6 @@
 /**
- * A worked example: records copied into a database exactly once. Uses the public client as an application would; knows
- * nothing of the cluster's inside, and nothing else knows it.
+ * An example that copies records into a database exactly once. Uses only the public client; no other module depends on
+ * it.
  */
 @NullMarked
 package io.flotilla.example;

@@ -33,7 +33,7 @@ import org.opentest4j.TestAbortedException;
  * static field gives one cluster per class and an instance field one per test. Stopped nodes are restarted before each
  * test. If a test fails, the end of each node's log is printed and the cluster's files are kept.
  *
- * <p>Thread-safe. A method that waits throws AssertionError if the cluster does not get there in two minutes.
+ * <p>Thread-safe. A method that waits throws AssertionError after two minutes.
  */
 public final class FlotillaCluster
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback, AutoCloseable {

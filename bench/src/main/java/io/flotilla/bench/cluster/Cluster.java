@@ -45,7 +45,7 @@ public final class Cluster implements AutoCloseable {
     private double killedCpuSeconds;
     private boolean failed = true;
 
-    /** Prepares the folders of so many nodes; none is started. */
+    /** Configures and formats {@code size} nodes without starting them. */
     public Cluster(Nodes nodes, Home home, Ports ports, int size, Optional<Security> security) throws IOException {
         this.nodes = nodes;
         this.folder = home.work().resolve(nodes.variant().system().name().toLowerCase(Locale.ROOT));
@@ -95,7 +95,7 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /** Starts a node, for the first time or again. */
+    /** Starts or restarts a node. */
     public void start(int node) throws IOException {
         processes.put(
                 node,
@@ -114,19 +114,19 @@ public final class Cluster implements AutoCloseable {
         process.onExit().join();
     }
 
-    /** Ends a node with SIGTERM and waits for its end. */
+    /** Stops a node with SIGTERM and waits for it to exit. */
     public void stop(int node) {
         Process process = running(node);
         process.destroy();
         process.onExit().join();
     }
 
-    /** SIGSTOP: the node keeps its ports and connections, and does nothing. */
+    /** Suspends a node with SIGSTOP. Its ports and connections stay open. */
     public void freeze(int node) throws IOException {
         signal(node, "STOP");
     }
 
-    /** SIGCONT. */
+    /** Resumes a node with SIGCONT. */
     public void thaw(int node) throws IOException {
         signal(node, "CONT");
     }
@@ -269,7 +269,7 @@ public final class Cluster implements AutoCloseable {
         return shell.run(arguments);
     }
 
-    /** The round was measured: nobody needs what the nodes leave. */
+    /** Marks the run as successful, so that close deletes the nodes' data and logs. */
     public void measured() {
         failed = false;
     }

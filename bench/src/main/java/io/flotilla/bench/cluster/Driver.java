@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A load generator's process, which tells what it measured line by line. Used by one thread. */
+/** A load generator process, which prints its results line by line. Used by one thread. */
 public final class Driver implements AutoCloseable {
     private final String name;
     private final Process process;
@@ -43,9 +43,9 @@ public final class Driver implements AutoCloseable {
     }
 
     /**
-     * The rest of the first line that starts with the word, and is waited for.
+     * Waits for a line that starts with the word, and returns the rest of it.
      *
-     * @throws IOException when the driver ends without it
+     * @throws IOException if the driver exits first
      */
     public String await(String word) throws IOException {
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
@@ -60,12 +60,12 @@ public final class Driver implements AutoCloseable {
         return process.pid();
     }
 
-    /** Tells the driver to go on. */
+    /** Sends an empty line, which starts or stops the driver's next phase. */
     public void signal() throws IOException {
         tell("");
     }
 
-    /** Gives the driver a line. */
+    /** Writes a line to the driver's standard input. */
     public void tell(String line) throws IOException {
         process.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
         process.getOutputStream().flush();

@@ -42,7 +42,7 @@ public final class FlotillaNodes implements Nodes {
         return IntStream.rangeClosed(1, size).mapToObj(one).collect(Collectors.joining(","));
     }
 
-    /** Nothing to do: a node formats its empty folder when it starts. */
+    /** A node formats its empty directory on startup. */
     @Override
     public void format(Path folder) {}
 

@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Where things are built.
+ * The paths and JVM options of a benchmark run.
  *
- * @param flotillaLib jars of the distribution
- * @param benchLib jar of the load generators
- * @param kafka folder with Kafka's jars in lib and a log4j2.properties
- * @param work folder for nodes' data, emptied after each round
+ * @param flotillaLib the jars of the distribution
+ * @param benchLib the jar of the load generators
+ * @param kafka the directory with Kafka's jars in lib, and log4j2.properties
+ * @param work the directory for node data, emptied after each round
  * @param jvmOptions additional options for every node and load generator
  */
 public record Home(Path flotillaLib, Path benchLib, Path kafka, Path work, List<String> jvmOptions) {

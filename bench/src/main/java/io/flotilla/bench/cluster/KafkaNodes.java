@@ -41,7 +41,7 @@ public final class KafkaNodes implements Nodes {
                                 .collect(Collectors.joining(",")),
                 "offsets.topic.replication.factor=" + size,
                 "log.flush.interval.messages=" + (variant == Variant.KAFKA_FSYNC ? 1 : Long.MAX_VALUE),
-                "log.initial.task.delay.ms=1000", // or no deleted topic leaves the disk for 30 s
+                "log.initial.task.delay.ms=1000", // by default, log deletion starts only after 30 s
                 "log.dirs=" + folder.resolve("data"));
     }
 

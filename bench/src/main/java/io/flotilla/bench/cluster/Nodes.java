@@ -8,15 +8,15 @@ import java.util.List;
 public interface Nodes {
     Variant variant();
 
-    /** The configuration of a combined node of so many, with its data in the folder. */
+    /** The server.properties of a combined broker and controller in a cluster of {@code size} nodes. */
     List<String> properties(int node, int size, Path folder, Ports ports);
 
-    /** Prepares a node's empty folder where the system asks for that before its first start. */
+    /** Formats a node's storage, if the system requires that before the first start. */
     void format(Path folder) throws IOException;
 
     /** The command that starts a node from the folder's server.properties. */
     List<String> command(Path folder);
 
-    /** Where clients connect to a node. */
+    /** A node's client endpoint. */
     String client(int node, Ports ports);
 }

@@ -1,6 +1,6 @@
 package io.flotilla.bench.cluster;
 
-/** Where the nodes of a cluster listen: ten ports a node from a base on. */
+/** The ports of a cluster: ten per node, starting at {@code base}. */
 public record Ports(int base) {
     private static final int PER_NODE = 10;
 

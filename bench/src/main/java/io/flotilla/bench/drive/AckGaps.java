@@ -3,7 +3,7 @@ package io.flotilla.bench.drive;
 import io.flotilla.model.time.Clock;
 import org.jspecify.annotations.Nullable;
 
-/** The times between acknowledgements. Told by the client's thread, asked by another. */
+/** Tracks the gaps between acknowledgements. Written by the client's thread and read by the driver's. */
 final class AckGaps {
     private final Clock clock;
     private final Failures failures = new Failures();
@@ -26,12 +26,12 @@ final class AckGaps {
         }
     }
 
-    /** How long the present gap has been open. */
+    /** The time since the last acknowledgement. */
     synchronized long openNanos() {
         return clock.nanos() - lastNanos;
     }
 
-    /** Records that were not acknowledged. */
+    /** The number of failed records. */
     long failed() {
         return failures.count();
     }
@@ -40,12 +40,12 @@ final class AckGaps {
         return acks;
     }
 
-    /** Forgets the gaps so far; the one that is open counts on. */
+    /** Resets the longest gap. The gap in progress still counts from the last acknowledgement. */
     synchronized void watch() {
         longestNanos = 0;
     }
 
-    /** The longest gap since {@link #watch}, a gap that is still open included. */
+    /** The longest gap since {@link #watch}, including the one in progress. */
     synchronized long longestNanos() {
         return Math.max(longestNanos, clock.nanos() - lastNanos);
     }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** Creates a topic on a cluster that may only be starting. */
+/** Creates topics and waits for them, on a cluster that may still be starting. */
 final class Creation {
     private static final long PAUSE_NANOS = 50_000_000;
     private static final long POLL_NANOS = 100_000_000;
@@ -15,7 +15,7 @@ final class Creation {
 
     private Creation() {}
 
-    /** Tries from the first moment on, until the cluster can or patience ends. */
+    /** Retries until the topic exists, for up to two minutes. */
     static void create(LoadAdmin admin, LoadAdmin.Topic topic) {
         Clock clock = new SystemClock();
         long beganNanos = clock.nanos();
@@ -25,7 +25,7 @@ final class Creation {
                 return;
             } catch (RuntimeException e) {
                 if (exists(admin, topic)) {
-                    return; // made by an attempt whose answer came too late
+                    return; // created by an attempt that timed out
                 }
                 if (clock.nanos() - beganNanos > PATIENCE_NANOS) {
                     throw e;

@@ -2,7 +2,7 @@ package io.flotilla.bench.drive;
 
 import picocli.CommandLine.Command;
 
-/** The load generators; the workloads start them in processes of their own. */
+/** The load generators, which workloads run in separate processes. */
 @Command(
         name = "drive",
         hidden = true,

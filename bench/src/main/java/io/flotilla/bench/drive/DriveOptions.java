@@ -3,7 +3,7 @@ package io.flotilla.bench.drive;
 import io.flotilla.bench.load.LoadClients;
 import picocli.CommandLine.Option;
 
-/** What every load generator is told. */
+/** The options common to all load generators. */
 final class DriveOptions {
     @Option(names = "--system", required = true, description = "flotilla or kafka")
     LoadClients system = LoadClients.FLOTILLA;

@@ -4,7 +4,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the failures of a run and keeps the first. Any thread. */
+/** Counts the failures of a run and keeps the first. Thread-safe. */
 final class Failures {
     private final AtomicReference<@Nullable Throwable> first = new AtomicReference<>();
     private final AtomicLong count = new AtomicLong();

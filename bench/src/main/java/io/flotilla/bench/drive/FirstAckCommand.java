@@ -10,7 +10,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Tries from the first moment on to create a topic on every node and to have a record acknowledged. */
+/** Creates a topic as soon as the cluster can, and writes one record to it. */
 @Command(name = "first-ack", description = "Say acknowledged as soon as a record is.")
 final class FirstAckCommand implements Callable<Integer> {
     @Mixin

@@ -13,8 +13,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Polls until it is killed. Says {@code polls NANOS} before its first poll and {@code holds PARTITIONS NANOS} whenever
- * partitions came or went, by the host's monotonic clock.
+ * A group member that polls until it is killed. Prints {@code polls NANOS} before its first poll, and {@code holds
+ * PARTITIONS NANOS} whenever its assignment changes. Times are from the host's monotonic clock.
  */
 @Command(name = "group-member", description = "Be a member of a group and tell what it holds.")
 final class GroupMemberCommand implements Callable<Integer> {

@@ -3,7 +3,7 @@ package io.flotilla.bench.drive;
 import java.util.Arrays;
 import java.util.Random;
 
-/** Values of one length, generated before the clock starts and used in turn. Immutable. */
+/** A pool of equally sized record values, generated before the measurement and used cyclically. Immutable. */
 final class Payload {
     private static final int POOL_BYTES = 16 << 20;
     private static final long SEED = 42;

@@ -1,4 +1,4 @@
-/** The load generators, each run in a process of its own. */
+/** The load generators, which run in separate processes. */
 @NullMarked
 package io.flotilla.bench.drive;
 

@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Flotilla's client under load. */
+/** Adapts Flotilla's Java client. */
 public final class FlotillaLoad implements LoadClient {
     private static final Duration GROUP_POLL = Duration.ofMillis(100);
 

@@ -21,8 +21,8 @@ public final class KafkaAcls {
     private KafkaAcls() {}
 
     /**
-     * Allows the principal all groups and the topics with this prefix. The others are for topics whose names start
-     * alike, half of them prefixed.
+     * Allows the principal all groups and the topics with this prefix. Adds {@code others} ACLs of other principals for
+     * similarly named topics, half of them prefixed.
      */
     public static void create(String bootstrap, String principal, String topicPrefix, int others) {
         List<AclBinding> acls = new ArrayList<>();

@@ -29,7 +29,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Kafka's client under load. */
+/** Adapts Kafka's Java client. */
 public final class KafkaLoad implements LoadClient {
     private static final long ANSWER_SECONDS = 5;
     private static final Duration GROUP_POLL = Duration.ofMillis(100);
@@ -140,7 +140,7 @@ public final class KafkaLoad implements LoadClient {
     }
 
     private record KafkaAdmin(Admin admin) implements LoadAdmin {
-        /** A request for each, all at once: Kafka limits how many partitions one may create. */
+        /** Sends one concurrent request per topic, because Kafka limits the partitions that a request may create. */
         @Override
         public void createTopics(List<Topic> topics) {
             List<KafkaFuture<Void>> answers = topics.stream()

@@ -2,31 +2,31 @@ package io.flotilla.bench.load;
 
 import java.util.List;
 
-/** What a benchmark asks of a cluster besides records. Each call waits a few seconds at most. */
+/** The admin operations that benchmarks need. Each call times out after a few seconds. */
 public interface LoadAdmin extends AutoCloseable {
     /**
-     * A topic that needs two in-sync replicas where it has three.
+     * A topic to create. Its min.insync.replicas is 2, or 1 for a single replica.
      *
-     * @param synced acknowledges only what is on the replicas' disks, where the system can: Flotilla's default
+     * @param synced whether Flotilla fsyncs before it acknowledges, as it does by default; ignored by Kafka
      */
     record Topic(String name, int partitions, int replicationFactor, boolean synced) {}
 
     /**
      * Creates topics with as few requests as the system allows.
      *
-     * @throws RuntimeException as long as the cluster cannot
+     * @throws RuntimeException on failure, for example while the cluster is starting
      */
     void createTopics(List<Topic> topics);
 
     void deleteTopic(String topic);
 
-    /** The brokers that lead a topic's partitions, by partition; below 1 where none does. */
+    /** The leader of each partition; -1 if it has none. */
     List<Integer> leaders(String topic);
 
     /** Whether every replica of a topic is in sync. */
     boolean isWhole(String topic);
 
-    /** How many partitions of a topic that has so many have a leader that tells where they end. */
+    /** Requests the end offsets of a topic's partitions, and returns how many were found. */
     int servedPartitions(String topic, int partitions);
 
     /** The active controller. */

@@ -2,7 +2,7 @@ package io.flotilla.bench.load;
 
 import java.util.Map;
 
-/** The Java client of one of the two systems, with the settings that both share. */
+/** An adapter over Flotilla's or Kafka's Java client, so that each load generator is written once. */
 public interface LoadClient {
     /** The settings of throughput runs, beyond acks=all and idempotence, which are both systems' defaults. */
     Map<String, String> BULK = Map.of(
@@ -10,7 +10,7 @@ public interface LoadClient {
             "batch.size", "131072",
             "buffer.memory", "67108864");
 
-    /** Every record leaves at once. */
+    /** The settings of latency runs. */
     Map<String, String> PROMPT = Map.of("linger.ms", "0");
 
     LoadProducer producer(String bootstrap, String topic, Map<String, String> settings);

@@ -2,10 +2,10 @@ package io.flotilla.bench.load;
 
 import java.util.function.Supplier;
 
-/** The systems that can be put under load; the constant's name in lower case is the system's. */
+/** The client libraries, named after their systems. */
 public enum LoadClients {
     FLOTILLA(FlotillaLoad::new),
-    /** Its classes are loaded only when asked for: Flotilla's own runs do not have them. */
+    /** A lambda defers class loading: Kafka's client is not on the class path of Flotilla's load generators. */
     KAFKA(() -> new KafkaLoad());
 
     private final Supplier<LoadClient> maker;

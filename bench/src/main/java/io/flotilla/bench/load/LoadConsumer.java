@@ -2,7 +2,7 @@ package io.flotilla.bench.load;
 
 /** A consumer of every partition of one topic, from the beginning. Used by one thread. */
 public interface LoadConsumer extends AutoCloseable {
-    /** What one poll brought. */
+    /** The size of one poll's result. */
     record Polled(long records, long valueBytes) {}
 
     /** Receives each record value during a poll. */
@@ -25,7 +25,7 @@ public interface LoadConsumer extends AutoCloseable {
         throw new IllegalStateException("no records received for 60 s");
     }
 
-    /** Starts over. */
+    /** Seeks to the beginning of all partitions. */
     void toBeginning();
 
     @Override

@@ -1,4 +1,4 @@
-/** What a load generator needs of a client, once on Flotilla's and once on Kafka's. */
+/** Adapters that give Flotilla's and Kafka's Java clients one interface. */
 @NullMarked
 package io.flotilla.bench.load;
 

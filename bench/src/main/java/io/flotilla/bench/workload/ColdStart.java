@@ -5,7 +5,7 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 
-/** From the start of the processes, on formatted and empty folders, to the first acknowledged record. */
+/** The time from starting formatted, empty nodes to the first acknowledged record. */
 record ColdStart(String name, int nodes) implements TimedWorkload {
     private static final double NANOS = 1e9;
 

@@ -7,10 +7,9 @@ import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 
 /**
- * From the first request until the end of every new partition was told.
+ * The time from the first create request until every new partition returns its end offset.
  *
- * @param afterOne whether the cluster has created one such topic before; else it has only just started, and runs all of
- *     this for the first time
+ * @param afterOne whether the cluster has already created a topic of this size; otherwise its JVMs are cold
  */
 record CreateMany(String name, int topics, int partitions, boolean afterOne) implements TimedWorkload {
     private static final int NODES = 3;

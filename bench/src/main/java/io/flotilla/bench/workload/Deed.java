@@ -3,7 +3,7 @@ package io.flotilla.bench.workload;
 import io.flotilla.bench.cluster.Cluster;
 import java.io.IOException;
 
-/** What is done to a node, and how it is undone. */
+/** A fault injected into a node, and its recovery. */
 enum Deed {
     KILL {
         @Override
@@ -29,7 +29,7 @@ enum Deed {
         }
     };
 
-    /** Returns when it has happened. */
+    /** Returns once the fault has taken effect. */
     abstract void strike(Cluster cluster, int node) throws IOException;
 
     void undo(Cluster cluster, int node) throws IOException {

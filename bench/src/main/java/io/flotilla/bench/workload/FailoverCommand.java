@@ -15,7 +15,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Lets one cluster suffer each incident many times, and compares with the goals. */
+/** Repeats each incident on one cluster, and compares the gaps between acknowledgements with the goals. */
 @Command(
         name = "failover",
         description = {

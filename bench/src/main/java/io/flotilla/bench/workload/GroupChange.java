@@ -9,21 +9,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How long a group of an idle cluster takes to settle: after a third member's first poll until each of the three holds
- * its share, or after the third was killed until the two others hold everything.
+ * The rebalance time of a group on an idle cluster: from a third member's first poll until all three own their share,
+ * or from killing the third until the other two own all partitions.
  */
 record GroupChange(String name, Kind kind, KafkaProtocol protocol) implements Workload {
     private static final int NODES = 3;
     private static final int PARTITIONS = 12;
     private static final double NANOS_PER_MS = 1e6;
 
-    /** What changes. */
+    /** Whether a member joins or is killed. */
     enum Kind {
         JOIN,
         REPLACE
     }
 
-    /** How Kafka's members join; Flotilla has one way. */
+    /** The group protocol of Kafka's consumers. Flotilla's client has only one. */
     enum KafkaProtocol {
         /** The default of Kafka's consumers. */
         CLASSIC,
@@ -91,7 +91,7 @@ record GroupChange(String name, Kind kind, KafkaProtocol protocol) implements Wo
         return cluster.drive("group-member", Topics.NAME, protocol.setting());
     }
 
-    /** When each of the members had come to hold its share, nanoseconds of the host's monotonic clock. */
+    /** Waits until each member owns its share; returns when the last one got it, on the host's monotonic clock. */
     private static long settled(List<Driver> members) throws IOException {
         String share = Integer.toString(PARTITIONS / members.size());
         long lastNanos = Long.MIN_VALUE;

@@ -3,9 +3,10 @@ package io.flotilla.bench.workload;
 import java.util.Locale;
 
 /**
- * What can befall a cluster under load, and for how long acknowledgements may stop.
+ * A failure of a cluster under load, with goals for the resulting gap between acknowledgements.
  *
- * <p>Goals: median and maximum of twenty, of three nodes on one host with acks=all and the default settings.
+ * <p>The goals are the median and maximum of twenty runs, on three nodes on one host with acks=all and default
+ * settings.
  */
 enum Incident {
     KILL_LEADER(Deed.KILL, Victim.LEADER, 500, 1_500),
@@ -15,14 +16,14 @@ enum Incident {
     FREEZE_FOLLOWER(Deed.FREEZE, Victim.FOLLOWER, 4_500, 4_500),
     ROLLING_RESTART(Deed.STOP, Victim.EACH_IN_TURN, 300, 1_000);
 
-    /** Whom it befalls. */
+    /** The node that fails. */
     enum Victim {
         /** The partition's leader, which is not the active controller. */
         LEADER,
         LEADER_AND_CONTROLLER,
         /** A follower, which is not the active controller. */
         FOLLOWER,
-        /** Every node, the next one when the one before is in sync again. */
+        /** Each node, once the previous one is in sync again. */
         EACH_IN_TURN
     }
 

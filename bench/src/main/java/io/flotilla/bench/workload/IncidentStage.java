@@ -12,7 +12,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
-/** A running cluster of three with a topic, a load on it and somebody who knows it. Used by one thread. */
+/** A three-node cluster under steady load, into which incidents are injected. Used by one thread. */
 final class IncidentStage implements AutoCloseable {
     static final int NODES = 3;
     private static final int PARTITIONS = 12;
@@ -20,7 +20,7 @@ final class IncidentStage implements AutoCloseable {
     private static final long PATIENCE_NANOS = 120_000_000_000L;
     /** Long enough for a session to end, a leader to be elected and the client to find it. */
     private static final long WATCH_NANOS = 8_000_000_000L;
-    /** A gap that has been open for less is the pace of the load. */
+    /** A shorter time since the last acknowledgement means that they have resumed. */
     private static final double OPEN_MS_MAX = 500;
 
     private final Clock clock = new SystemClock();
@@ -28,7 +28,7 @@ final class IncidentStage implements AutoCloseable {
     private final Driver knower;
     private final Driver load;
 
-    /** What one incident cost. */
+    /** The longest gap between acknowledgements, and the failed records, of one incident. */
     record Outcome(double gapMs, long failedRecords) {}
 
     IncidentStage(Cluster cluster) throws IOException {
@@ -40,7 +40,7 @@ final class IncidentStage implements AutoCloseable {
         awaitWhole();
     }
 
-    /** Lets it happen once, and leaves the cluster whole. */
+    /** Injects the incident once, then waits until all replicas are in sync again. */
     Outcome suffer(Incident incident) throws IOException {
         return incident.victim == Incident.Victim.EACH_IN_TURN ? roll(incident) : strike(incident);
     }
@@ -91,7 +91,7 @@ final class IncidentStage implements AutoCloseable {
         return load.await("told").split(" ");
     }
 
-    /** A partition whose leader is, or is not, the active controller. */
+    /** Picks a partition that the active controller leads or does not lead, as the victim requires. */
     private int chosen(Incident.Victim victim) throws IOException {
         int[] leaders = leaders();
         int controller = controller();

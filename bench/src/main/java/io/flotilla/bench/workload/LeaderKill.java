@@ -4,7 +4,7 @@ import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Driver;
 import java.io.IOException;
 
-/** The longest gap between acknowledgements when the leader of a partition dies, which is not the active controller. */
+/** The longest gap between acknowledgements after killing a partition leader that is not the active controller. */
 record LeaderKill(String name, boolean kafkaClient) implements Workload {
     private static final int NODES = 3;
     private static final int TOPICS_MAX = 20;
@@ -47,7 +47,7 @@ record LeaderKill(String name, boolean kafkaClient) implements Workload {
         }
     }
 
-    /** Creates topics until chance gives one that the active controller's node does not lead. */
+    /** Creates topics until one is led by a node other than the active controller. */
     private static String ledByAnotherThanTheController(Cluster cluster) throws IOException {
         for (int i = 0; i < TOPICS_MAX; i++) {
             String topic = Topics.NAME + i;

@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Says what there is to run. */
+/** Lists the workloads. */
 @Command(name = "list", description = "List what can be measured.")
 public final class ListCommand implements Callable<Integer> {
     @Spec

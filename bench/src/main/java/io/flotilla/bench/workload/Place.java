@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Option;
 
-/** Where clusters are set up; scripts/bench.sh knows the folders. */
+/** The options for where clusters run. scripts/bench.sh supplies the directories. */
 final class Place {
     private static final int PORTS_APART = 100;
 
@@ -49,7 +49,7 @@ final class Place {
         return work;
     }
 
-    /** Prepares a cluster of a system; none of its nodes is started. */
+    /** Configures a cluster without starting its nodes. */
     Cluster cluster(LoadClients system, int size) throws IOException {
         return cluster(system == LoadClients.KAFKA ? Variant.KAFKA : Variant.REPLICATED, size, Optional.empty());
     }

@@ -7,8 +7,8 @@ import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 
 /**
- * From the start of a node that holds many small logs until the end of every partition was told; after a clean stop, or
- * after SIGKILL.
+ * The time from restarting a node with many small logs, after a clean shutdown or SIGKILL, until every partition
+ * returns its end offset.
  */
 record Restart(String name, int partitionsPerTopic, boolean clean) implements TimedWorkload {
     private static final int TOPICS = 10;

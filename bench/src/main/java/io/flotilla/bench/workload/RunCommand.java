@@ -21,7 +21,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Measures the two systems in turn, round by round, and compares their medians. */
+/** Alternates the two systems round by round, and compares their medians. */
 @Command(
         name = "run",
         description = {

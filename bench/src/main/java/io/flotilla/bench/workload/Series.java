@@ -38,7 +38,7 @@ public final class Series {
         return values.stream().mapToDouble(value -> value).max().orElse(Double.NaN);
     }
 
-    /** "least-greatest". */
+    /** Formats the range as "min-max". */
     String range() {
         return String.format(
                 Locale.ROOT,
@@ -47,7 +47,7 @@ public final class Series {
                 max());
     }
 
-    /** The middle value, or the mean of the two in the middle; NaN of none. */
+    /** Returns NaN for an empty list. */
     public static double median(List<Double> of) {
         if (of.isEmpty()) {
             return Double.NaN;

@@ -1,6 +1,6 @@
 package io.flotilla.bench.workload;
 
-/** How many seconds something takes. */
+/** A workload whose result is a duration in seconds. */
 interface TimedWorkload extends Workload {
     @Override
     default String unit() {

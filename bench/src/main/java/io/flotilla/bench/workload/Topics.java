@@ -10,9 +10,9 @@ final class Topics {
 
     private Topics() {}
 
-    /** Waits until the cluster has created the topic on all its nodes, and has taken one record. */
+    /** Creates a topic with a replica on every node, and waits until it has acknowledged a record. */
     static void create(Cluster cluster, String topic, int partitions) throws IOException {
-        // Only Flotilla's admin client is told the durability.
+        // Only Flotilla's admin client sets the durability.
         cluster.useKafkaClient(false);
         try (Driver driver = cluster.drive(
                 "first-ack",

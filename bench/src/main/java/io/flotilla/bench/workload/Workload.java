@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** Something to measure: one figure a round, on a fresh cluster whose nodes are set up and not yet started. */
+/** A benchmark that yields one figure per round, given a configured cluster that is not yet started. */
 interface Workload {
     /**
      * A measured round.
@@ -23,7 +23,6 @@ interface Workload {
 
     String name();
 
-    /** One line that says what is measured. */
     String description();
 
     int nodes();

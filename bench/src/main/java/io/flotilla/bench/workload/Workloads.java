@@ -3,7 +3,7 @@ package io.flotilla.bench.workload;
 import java.util.List;
 import java.util.Map;
 
-/** Everything that can be measured. */
+/** The list of all workloads. */
 final class Workloads {
     private static final Consume CONSUME_1K = new Consume("consume-1k", 1, Client.OWN, Records.KIB, 1_000_000);
     private static final Consume KAFKA_CONSUME_1K =
@@ -51,7 +51,7 @@ final class Workloads {
             new GroupChange("group-join-new", GroupChange.Kind.JOIN, GroupChange.KafkaProtocol.CONSUMER),
             new GroupChange("group-replace-new", GroupChange.Kind.REPLACE, GroupChange.KafkaProtocol.CONSUMER));
 
-    /** Names that stand for some of them. */
+    /** Names for sets of workloads. */
     private static final Map<String, List<String>> SETS = Map.of(
             "groups",
             List.of("group-join", "group-replace"),
@@ -60,7 +60,7 @@ final class Workloads {
 
     private Workloads() {}
 
-    /** The workload of a name, or those that it stands for; none where nothing has it. */
+    /** The workload or set with this name; empty if there is none. */
     static List<Workload> named(String name) {
         List<String> names = SETS.getOrDefault(name, List.of(name));
         return ALL.stream().filter(workload -> names.contains(workload.name())).toList();

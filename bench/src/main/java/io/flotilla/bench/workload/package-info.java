@@ -1,4 +1,4 @@
-/** What is measured, and how two systems are compared. */
+/** The workloads, and the commands that compare the two systems on them. */
 @NullMarked
 package io.flotilla.bench.workload;
 

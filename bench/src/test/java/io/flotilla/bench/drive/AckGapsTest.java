@@ -38,14 +38,14 @@ class AckGapsTest {
     }
 
     @Test
-    void aGapThatIsOpenCounts() {
+    void gapInProgressCounts() {
         ackAt(1_010);
         nowMs = 1_500;
         assertThat(gaps.longestNanos()).isEqualTo(490 * MS);
     }
 
     @Test
-    void watchingForgetsWhatWasButNotTheOpenGap() {
+    void watchResetsLongestGapButKeepsGapInProgress() {
         ackAt(1_900);
         nowMs = 1_950;
         gaps.watch();
@@ -54,7 +54,7 @@ class AckGapsTest {
     }
 
     @Test
-    void aRecordThatWasNotAcknowledgedSpoilsTheRun() {
+    void failedRecordIsReportedAndNotCountedAsAck() {
         ackAt(1_010);
         gaps.ended(new IllegalStateException("gone"));
         assertThat(gaps.acks()).isEqualTo(1);

@@ -7,14 +7,14 @@ import org.junit.jupiter.api.Test;
 
 class SeriesTest {
     @Test
-    void theMedianIsTheMiddleOfAnyOrder() {
+    void medianOfUnsortedValues() {
         assertThat(Series.median(List.of(9.0, 1.0, 5.0))).isEqualTo(5.0);
         assertThat(Series.median(List.of(4.0, 1.0, 2.0, 100.0))).isEqualTo(3.0);
         assertThat(Series.median(List.of())).isNaN();
     }
 
     @Test
-    void theRangeIsTheLeastAndTheGreatest() {
+    void rangeIsMinimumAndMaximum() {
         Series series = new Series();
         series.add(new Workload.Figure(3, 30));
         series.add(new Workload.Figure(1, 10));

@@ -25,7 +25,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** What the cluster is made of, and whether it is ready. */
+/** Describes the cluster, or waits until it is ready. */
 @Command(
         name = "cluster",
         description = "Describe the cluster's brokers, print its id, or wait until it is ready.",
@@ -57,7 +57,7 @@ public final class ClusterCommand {
         return 0;
     }
 
-    /** What to wait for, and for how long. */
+    /** The conditions and timeout of {@code cluster ready}. */
     static final class Wait {
         @Option(
                 names = "--brokers",
@@ -152,7 +152,7 @@ public final class ClusterCommand {
         throw new CommandFailure("not ready after " + wait.timeoutMs + " ms: " + lacking);
     }
 
-    /** What is still lacking; empty when nothing is. */
+    /** Describes the first unmet condition; empty if the cluster is ready. */
     private static String lacking(Admin admin, int brokers, boolean fullIsr, OfflinePartitions offline)
             throws CommandFailure {
         ClusterDescription description = admin.describeCluster();

@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Describes and changes configs while the cluster runs. */
+/** Describes and alters dynamic configs and client quotas. */
 @Command(
         name = "configs",
         description = "Describe or alter dynamic topic and broker configs, and client quotas.",
@@ -53,7 +53,6 @@ public final class ConfigsCommand implements Callable<Integer> {
     @ArgGroup(multiplicity = "1")
     private Action action = new Action();
 
-    /** Exactly one of them. */
     static final class Action {
         @Option(names = "--describe", description = "print configs and their sources")
         private boolean describe;
@@ -232,7 +231,7 @@ public final class ConfigsCommand implements Callable<Integer> {
         return text.isEmpty() ? "-" : text;
     }
 
-    /** Splits at commas, but not within [ and ], in which Kafka's tool puts values with commas. */
+    /** Splits at commas outside brackets. As in Kafka's tool, brackets enclose a value that contains commas. */
     private static List<String> list(@Nullable String text) {
         List<String> parts = new ArrayList<>();
         if (text != null) {

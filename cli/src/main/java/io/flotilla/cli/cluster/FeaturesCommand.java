@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The level of features that a cluster runs at: raised once every node runs a new version. */
+/** Describes the cluster's feature level, or upgrades it once every node runs a new version. */
 @Command(
         name = "features",
         description = "Describe or upgrade the cluster's feature level.",
@@ -33,7 +33,6 @@ public final class FeaturesCommand implements Callable<Integer> {
     @ArgGroup(multiplicity = "1")
     private Action action = new Action();
 
-    /** Exactly one of them. */
     static final class Action {
         @Option(names = "--describe", description = "print the feature level and each broker's supported range")
         private boolean describe;

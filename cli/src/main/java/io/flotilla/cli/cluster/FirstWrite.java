@@ -21,10 +21,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/**
- * Proves that a cluster takes writes: a record that every in-sync replica acknowledges, in a topic that exists for
- * nothing else and is gone afterwards.
- */
+/** Checks that a cluster accepts writes by producing one record, with acks=all, to a temporary topic. */
 final class FirstWrite {
     private static final int REPLICAS_MAX = 3;
     private static final long PAUSE_MS = 50;
@@ -36,8 +33,8 @@ final class FirstWrite {
     private final String topic = "first-write-" + UUID.randomUUID();
 
     /**
-     * @param config of a client of the same cluster
-     * @param warning hears of what went wrong without harm
+     * @param config the producer's configuration
+     * @param warning receives non-fatal errors
      */
     FirstWrite(Admin admin, Map<String, String> config, Clock clock, Consumer<String> warning) {
         this.admin = admin;
@@ -46,7 +43,7 @@ final class FirstWrite {
         this.warning = warning;
     }
 
-    /** Returns once the record is acknowledged: by how many replicas at most. */
+    /** Waits until the record is acknowledged, and returns the topic's replication factor. */
     int await(int brokers, long deadlineNanos) throws CommandFailure, InterruptedException {
         int replicas = Math.min(REPLICAS_MAX, brokers);
         try {
@@ -58,7 +55,7 @@ final class FirstWrite {
         return replicas;
     }
 
-    /** Tries until it is there: a cluster that has just started may need more than one attempt's time. */
+    /** Retries until the deadline, because a cluster that has just started may time out the first attempts. */
     private void create(NewTopic wanted, long deadlineNanos) throws CommandFailure, InterruptedException {
         Optional<FlotillaError> refusal = refusal(() -> admin.createTopics(List.of(wanted)));
         while (refusal.isPresent() && refusal.get().code() != ErrorCode.TOPIC_ALREADY_EXISTS) {
@@ -82,7 +79,7 @@ final class FirstWrite {
         }
     }
 
-    /** What is left behind harms nobody, and the cluster that took the write is ready all the same. */
+    /** A failure to delete the topic is only a warning: the cluster is ready regardless. */
     private void forget() {
         refusal(() -> admin.deleteTopics(List.of(topic)))
                 .filter(error -> error.code() != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)

@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Shows where brokers keep their logs, and how that is. */
+/** Describes the brokers' log directories. */
 @Command(
         name = "log-dirs",
         description = {

@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The state of the metadata quorum, and its changes. */
+/** Describes the metadata quorum, and changes its voters or leader. */
 @Command(
         name = "metadata-quorum",
         description = "Describe or reconfigure the metadata quorum.",
@@ -31,7 +31,6 @@ public final class MetadataQuorumCommand {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
 
-    /** Exactly one of them. */
     static final class View {
         @Option(names = "--status", description = "leader, epoch, high watermark, lag, voters")
         private boolean status;
@@ -53,7 +52,7 @@ public final class MetadataQuorumCommand {
         return 0;
     }
 
-    /** Which controller a change is about, and how long it may take. */
+    /** The controller to add or remove, and the timeout. */
     static final class Change {
         @Option(names = "--controller-id", required = true, paramLabel = "ID", description = "the controller's node.id")
         private int controllerId;
@@ -118,7 +117,7 @@ public final class MetadataQuorumCommand {
         return change(cluster, output, timeoutMs, (quorum, patience) -> quorum.transferLeadership(to, patience));
     }
 
-    /** A change and how patiently to wait for it. */
+    /** Performs a quorum change and waits for it. */
     private interface Request {
         QuorumStep make(QuorumAdmin quorum, QuorumAdmin.Patience patience);
     }

@@ -35,7 +35,7 @@ final class OfflinePartitions {
         }
     }
 
-    /** Starts over, as when a broker has stopped serving. */
+    /** Restarts the timer, for example after a broker has stopped serving. */
     void reset() {
         count = 0;
     }

@@ -16,7 +16,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The way out when most voters are lost for good, or the metadata was restored from a copy. */
+/** Forces a new quorum after a majority of voters is permanently lost, or after restoring the metadata from a copy. */
 @Command(
         name = "recover",
         description = {

@@ -9,7 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What reading the logs of directories again has come to, for people and for programs. */
+/** Formats the scrub results of log directories as a table or as JSON. */
 final class ScrubView {
     private ScrubView() {}
 

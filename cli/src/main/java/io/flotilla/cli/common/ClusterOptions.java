@@ -19,7 +19,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** How every tool finds its cluster. */
+/** The connection options of every tool. */
 public final class ClusterOptions {
     public static final String ZOOKEEPER = "--zookeeper";
     public static final String NO_ZOOKEEPER =

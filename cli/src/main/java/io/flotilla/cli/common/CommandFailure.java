@@ -1,6 +1,6 @@
 package io.flotilla.cli.common;
 
-/** A command could not do what it was asked; the message is for people and all there is to say. */
+/** A command has failed. The message is shown to the user without a stack trace. */
 public final class CommandFailure extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -5,8 +5,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ctrl-C, or SIGTERM, while a tool works: the tool is told to stop, and the process ends when it has closed this. Made
- * by the tool's thread before anything that must come to a good end, and closed after it.
+ * Lets a tool shut down cleanly on Ctrl-C or SIGTERM. A shutdown hook runs the tool's stop action, then delays the exit
+ * until this is closed or a timeout expires. The tool's thread creates it before its clients and closes it after them.
  */
 public final class Interrupt implements AutoCloseable {
     private static final long PATIENCE_MS = 5_000;
@@ -21,21 +21,21 @@ public final class Interrupt implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(hook);
     }
 
-    /** @param patienceMs how long the tool may take to come to its end */
+    /** @param patienceMs how long the tool may take to stop */
     Interrupt(long patienceMs) {
         this.patienceMs = patienceMs;
     }
 
-    /** @param action tells the tool to stop; called on another thread, or at once when it was interrupted already */
+    /** @param action stops the tool; runs on the hook's thread, or immediately if the signal has already arrived */
     public void stops(Runnable action) {
         stop.complete(action);
     }
 
-    /** What the process does before it ends. */
+    /** The shutdown hook. */
     void happen() {
         var unused = stop.thenAccept(Runnable::run);
         try {
-            // Not for the tool's thread: that may be the one that ends the process, and waits for this.
+            // Joining the tool's thread could deadlock: it may be in System.exit, waiting for this hook.
             closed.await(patienceMs, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -48,7 +48,7 @@ public final class Interrupt implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException e) {
-            // The process is ending: the hook runs, and hears of this.
+            // The JVM is shutting down, and the latch has released the hook.
         }
     }
 }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
-/** Whether a tool answers with a table for people or JSON for programs. */
+/** The --output option: a table or JSON. */
 public final class OutputOptions {
     private static final ObjectMapper JSON = new ObjectMapper()
             .enable(SerializationFeature.INDENT_OUTPUT)
@@ -26,7 +26,7 @@ public final class OutputOptions {
         return format == Format.JSON;
     }
 
-    /** As {@link #print}, where Kafka's tool prints lines that are made to be read by programs, too. */
+    /** Like {@link #print}, for tools whose Kafka counterpart prints machine-readable lines instead of a table. */
     public void printLines(PrintWriter out, Supplier<List<String>> lines, Supplier<?> json)
             throws JsonProcessingException {
         if (format == Format.JSON) {
@@ -37,7 +37,7 @@ public final class OutputOptions {
         out.flush();
     }
 
-    /** Prints one of the two forms of the same answer; {@code json} is maps, lists, texts and numbers. */
+    /** Prints a result in the selected format. {@code json} supplies any value that Jackson can serialize. */
     public void print(PrintWriter out, Supplier<Table> table, Supplier<?> json) throws JsonProcessingException {
         if (format == Format.JSON) {
             out.println(JSON.writeValueAsString(json.get()));
@@ -47,7 +47,7 @@ public final class OutputOptions {
         }
     }
 
-    /** Writes what is buffered; who reads half of it must not take it for all. */
+    /** Flushes the output and fails if any of it was lost, so that truncated output is not mistaken for complete. */
     public static void refuseLost(PrintWriter out) throws CommandFailure {
         if (out.checkError()) {
             throw new CommandFailure("the output could not be written: the pipe is closed or the disk is full");

@@ -30,7 +30,7 @@ public record PartitionChoice(String topic, List<Integer> partitions) {
         }
     }
 
-    /** The partitions that are meant, all of which exist. */
+    /** Returns the selected partitions, and fails if one does not exist. */
     public List<TopicPartition> partitions(Admin admin) throws CommandFailure {
         TopicDescription described = admin.describeTopics(List.of(topic)).get(topic);
         if (described == null) {

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
-/** Which partitions are meant, by expressions for the names of topics and by numbers. Immutable. */
+/** Selects partitions by topic name patterns and partition numbers. Immutable. */
 public final class PartitionPatterns {
     private static final Pattern RULE = Pattern.compile("(?<topic>[^:,]+)(?::(?<from>\\d*)(?<range>-(?<end>\\d*))?)?");
 
@@ -26,7 +26,7 @@ public final class PartitionPatterns {
 
     private record Rule(Pattern topic, IntPredicate partition) {}
 
-    /** Topics that match as a whole, and of them these partitions, or all where there are none. */
+    /** Selects these partitions, or all if the list is empty, of the topics whose full name matches. */
     public static PartitionPatterns of(String topic, List<Integer> partitions) throws CommandFailure {
         return new PartitionPatterns(
                 topic + (partitions.isEmpty() ? "" : " with partitions " + partitions),
@@ -34,7 +34,8 @@ public final class PartitionPatterns {
     }
 
     /**
-     * Kafka's list: {@code topic}, {@code topic:0}, {@code topic:2-5} without 5, {@code topic:-5}, {@code topic:2-}.
+     * Parses Kafka's syntax: {@code topic}, {@code topic:0}, {@code topic:2-5} (excluding 5), {@code topic:-5} or
+     * {@code topic:2-}.
      */
     public static PartitionPatterns parse(String list) throws CommandFailure {
         List<Rule> rules = new ArrayList<>();
@@ -51,7 +52,7 @@ public final class PartitionPatterns {
         return new PartitionPatterns(list, rules);
     }
 
-    /** The partitions of these topics that are meant, in order. */
+    /** Returns the matching partitions of these topics, sorted. */
     public Collection<TopicPartition> among(Collection<TopicDescription> topics) {
         Collection<TopicPartition> chosen = new TreeSet<>();
         topics.forEach(topic -> topic.partitions().stream()

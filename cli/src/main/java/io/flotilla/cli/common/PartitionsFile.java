@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The files in which Kafka's tools name partitions and their replicas. */
+/** Reads and writes the JSON files in which Kafka's tools list topics, partitions and replicas. */
 public final class PartitionsFile {
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -29,7 +29,7 @@ public final class PartitionsFile {
         return new PartitionsFile(file, JsonFile.read(file));
     }
 
-    /** One partition of a file; without replicas where the file names none. */
+    /** One listed partition. The replicas are empty if the file gives none. */
     public record Entry(TopicPartition partition, List<Integer> replicas) {}
 
     /** The partitions of {@code {"partitions": [{"topic": ..., "partition": ..., "replicas": [...]}]}}. */
@@ -60,7 +60,7 @@ public final class PartitionsFile {
         return new TopicPartition(topic.textValue(), partition.intValue());
     }
 
-    /** The replicas of a reassignment file, in which each partition must have some. */
+    /** The target replicas of a reassignment file. Every partition must have some. */
     public Map<TopicPartition, List<Integer>> targets() throws CommandFailure {
         Map<TopicPartition, List<Integer>> targets = new TreeMap<>();
         for (Entry entry : entries()) {
@@ -78,8 +78,8 @@ public final class PartitionsFile {
     }
 
     /**
-     * Where replicas are to be on their brokers: {@code "log_dirs": ["any", "/data/2"]} beside {@code "replicas"}, one
-     * for each. Those that may be anywhere are left out.
+     * The target directories from {@code "log_dirs": ["any", "/data/2"]}, which has one entry per replica. Replicas
+     * with "any" are omitted.
      */
     public Map<TopicPartitionReplica, String> logDirs() throws CommandFailure {
         Map<TopicPartitionReplica, String> paths = new TreeMap<>();
@@ -152,7 +152,7 @@ public final class PartitionsFile {
         return array;
     }
 
-    /** A file that {@link #targets} reads, and Kafka's tools too. */
+    /** Formats a reassignment file for {@link #targets} or Kafka's tools. */
     public static String text(Map<TopicPartition, List<Integer>> targets) throws JsonProcessingException {
         List<Map<String, Object>> partitions = new ArrayList<>();
         new TreeMap<>(targets).forEach((partition, replicas) -> {

@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Says now and then what a tool is at, as long as it is: who waits for less than two seconds hears nothing. Made and
- * closed by the tool's thread; speaks on a thread of its own.
+ * Prints a tool's current step every two seconds, so a fast command prints nothing. Created and closed by the tool's
+ * thread; prints from a thread of its own.
  */
 public final class Progress implements AutoCloseable {
     private static final long INTERVAL_MS = 2_000;
@@ -20,7 +20,7 @@ public final class Progress implements AutoCloseable {
     });
     private volatile String step;
 
-    /** @param step what the tool begins with */
+    /** @param step the first step */
     public Progress(Consumer<String> out, String step) {
         this(out, step, INTERVAL_MS);
     }
@@ -31,7 +31,7 @@ public final class Progress implements AutoCloseable {
         var unused = teller.scheduleAtFixedRate(this::tell, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
     }
 
-    /** The tool is at something else now. */
+    /** Sets the current step. */
     public void at(String next) {
         step = next;
     }

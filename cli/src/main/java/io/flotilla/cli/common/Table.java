@@ -4,7 +4,7 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Rows under column heads, aligned for people. */
+/** A text table with a header row and aligned columns. */
 public final class Table {
     private static final String GAP = "  ";
 
@@ -23,7 +23,7 @@ public final class Table {
         return this;
     }
 
-    /** Whether it has no row but the heads. */
+    /** Whether it has only the header row. */
     public boolean isEmpty() {
         return rows.size() == 1;
     }

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Records that a poll returned and that a tool leaves for the next one. Stateless. */
+/** Handles records that poll returned but that a tool did not process. */
 public final class UnreadRecords {
     private UnreadRecords() {}
 
-    /** Goes back before them, so that what is committed from now on, as on close, does not count them as read. */
+    /** Seeks back to these records, so that later commits, including the one on close, do not skip them. */
     public static void giveBack(Consumer consumer, List<ConsumerRecord> unread) {
         Map<TopicPartition, Long> first = new TreeMap<>();
         unread.forEach(record -> first.putIfAbsent(record.topicPartition(), record.offset()));

@@ -65,7 +65,6 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
     @ArgGroup(multiplicity = "1")
     private Source source = new Source();
 
-    /** Exactly one of them. */
     static final class Source {
         @Option(names = "--topic", paramLabel = "NAME", description = "topic to consume")
         private @Nullable String topic;
@@ -168,7 +167,7 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
             start(consumer, config.group().isPresent());
             read(consumer, format);
         } catch (WakeupException e) {
-            // Ctrl-C: what was printed is all there is to say.
+            // Ctrl-C is a normal exit.
         } finally {
             spec.commandLine().getErr().println("Processed a total of " + processed + " messages");
         }
@@ -314,7 +313,7 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
             }
         } finally {
             stdout.flush();
-            if (out.checkError()) { // nobody knows which of them were written
+            if (out.checkError()) { // it is unknown which records were written
                 printed = 0;
             }
             processed += printed;

@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns lines into records as Kafka's console producer does, by the names of its properties: headers, then the key,
- * then the value. Immutable.
+ * Parses lines into records, with the properties of Kafka's console producer. The field order is headers, key, value.
+ * Immutable.
  *
  * <p>Lines and properties are held as ISO-8859-1 strings, one char per byte, so that every byte is preserved.
  */
@@ -39,7 +39,7 @@ final class LineFormat {
         this.properties = properties;
     }
 
-    /** A format with Kafka's defaults for what is not given; refuses names that Kafka does not have. */
+    /** Applies Kafka's defaults, and rejects unknown properties. */
     static LineFormat of(String topic, Map<String, String> given) throws CommandFailure {
         Map<String, String> properties = new TreeMap<>(DEFAULTS);
         for (Map.Entry<String, String> property : given.entrySet()) {
@@ -64,7 +64,7 @@ final class LineFormat {
         return format;
     }
 
-    /** @param number of the line, from 1 on */
+    /** @param number the line number, starting at 1 */
     @SuppressWarnings("NullAway") // key and value may be null; a record's compiled constructor does not show that
     ProducerRecord record(byte[] line, long number) throws CommandFailure {
         List<RecordHeader> headers = List.of();
@@ -85,7 +85,7 @@ final class LineFormat {
         return new ProducerRecord(topic, null, null, bytes(key), bytes(rest), headers);
     }
 
-    /** Where a separator is; -1 when it is missing and that is to be borne. */
+    /** Returns the index of a separator, or -1 if it is missing and ignore.error is set. */
     private int find(String text, String separator, long number) throws CommandFailure {
         int at = text.indexOf(text(separator));
         if (at < 0 && !is("ignore.error")) {

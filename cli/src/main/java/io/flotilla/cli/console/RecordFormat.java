@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Turns records into output as Kafka's console consumer does, by the names of its properties. Immutable. */
+/** Formats records, with the properties of Kafka's console consumer. Immutable. */
 final class RecordFormat {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Map<String, String> DEFAULTS = new TreeMap<>(Map.ofEntries(
@@ -50,7 +50,7 @@ final class RecordFormat {
         this.header = Content.of(text("headers.deserializer"));
     }
 
-    /** What the bytes of a key, a value or a header are. */
+    /** How to deserialize a key, value or header. */
     private enum Content {
         STRING(0),
         BYTE_ARRAY(0),
@@ -61,16 +61,14 @@ final class RecordFormat {
         DOUBLE(Double.BYTES),
         UUID(0);
 
-        /** 0 means any. */
+        /** The required size in bytes; 0 means any. */
         private final int size;
 
         Content(int size) {
             this.size = size;
         }
 
-        /**
-         * Kafka's class, or the last part of its name: {@code org.apache.kafka.common.serialization.LongDeserializer}.
-         */
+        /** Accepts the qualified or simple name of a Kafka deserializer, such as {@code LongDeserializer}. */
         static Content of(String deserializer) throws CommandFailure {
             return switch (deserializer.substring(deserializer.lastIndexOf('.') + 1)) {
                 case "StringDeserializer" -> STRING;
@@ -105,7 +103,7 @@ final class RecordFormat {
         }
     }
 
-    /** A format with Kafka's defaults for what is not given; refuses names that Kafka does not have. */
+    /** Applies Kafka's defaults, and rejects unknown properties. */
     static RecordFormat of(Map<String, String> given) throws CommandFailure {
         Map<String, String> properties = new TreeMap<>(DEFAULTS);
         for (Map.Entry<String, String> property : given.entrySet()) {
@@ -119,7 +117,7 @@ final class RecordFormat {
         return new RecordFormat(properties);
     }
 
-    /** The record with the end of its line. */
+    /** Formats a record, including the line separator. */
     byte[] format(ConsumerRecord record, TimestampType timestampType) throws CommandFailure {
         List<byte[]> fields = new ArrayList<>();
         if (prints("print.timestamp")) {
@@ -147,7 +145,7 @@ final class RecordFormat {
         return join(fields, text("key.separator"), text("line.separator"));
     }
 
-    /** All of the record as a line of JSON, whatever is to be printed of it; texts are what the deserializers make. */
+    /** Formats the whole record as one line of JSON. Applies the deserializers and ignores the print.* properties. */
     String json(ConsumerRecord record) throws CommandFailure {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("topic", record.topic());

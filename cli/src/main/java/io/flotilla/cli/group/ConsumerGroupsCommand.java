@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Lists, describes and deletes consumer groups, and sets how far they have come. */
+/** Lists, describes and deletes consumer groups, and resets their offsets. */
 @Command(
         name = "consumer-groups",
         description = {
@@ -54,7 +54,6 @@ public final class ConsumerGroupsCommand implements Callable<Integer> {
     @ArgGroup(multiplicity = "1")
     private Action action = new Action();
 
-    /** Exactly one of them. */
     static final class Action {
         @Option(names = "--list", description = "list all groups; with --state, include their states")
         private boolean list;

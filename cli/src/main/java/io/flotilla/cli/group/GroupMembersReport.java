@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** The members of groups, and what they hold. */
+/** The members of groups and their assignments. */
 record GroupMembersReport(List<ConsumerGroupDescription> groups, boolean verbose) implements GroupReport {
     @Override
     public Table table() {

@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** How far groups have come in each partition, how far behind its end that is, and who reads it. */
+/** The committed offset, lag and owner of each partition of some groups. */
 final class GroupOffsetsReport implements GroupReport {
     private static final double MS_PER_SECOND = 1e3;
 
@@ -30,10 +30,10 @@ final class GroupOffsetsReport implements GroupReport {
     }
 
     /**
-     * A partition that a group has committed for, or that one of its members holds.
+     * A partition that has a committed offset or is assigned to a member.
      *
-     * @param lag null without a commit, and when nobody can tell: the partition has no leader, or its topic is no more
-     * @param end null likewise, but known where nothing was committed
+     * @param lag null without a committed offset, or if the partition has no leader or its topic was deleted
+     * @param end the log end offset; null if the partition has no leader or its topic was deleted
      */
     private record Row(
             String group,

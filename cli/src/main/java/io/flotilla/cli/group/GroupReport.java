@@ -4,7 +4,7 @@ import io.flotilla.cli.common.Table;
 import java.util.List;
 import java.util.Map;
 
-/** One view of consumer groups, for people and for programs. */
+/** A report on consumer groups, as a table or as JSON. */
 interface GroupReport {
     /** Kafka's columns. */
     Table table();

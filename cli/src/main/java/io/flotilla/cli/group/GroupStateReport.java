@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The groups themselves: who coordinates them, and how they are. */
+/** The coordinator and state of each group. */
 record GroupStateReport(List<ConsumerGroupDescription> groups, boolean verbose) implements GroupReport {
     @Override
     public Table table() {

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Works out where a group without members is to go on, within what its partitions hold. One thread. */
+/** Computes the new offsets of an empty group, clamped to each partition's range. Not thread-safe. */
 final class OffsetReset {
     private static final Clock CLOCK = new SystemClock();
 
@@ -36,7 +36,7 @@ final class OffsetReset {
     /** Read once for all groups, since it may be a pipe. */
     private @Nullable OffsetsCsv file;
 
-    /** @param warning hears of offsets that had to be brought into range */
+    /** @param warning receives a message for each offset that was clamped */
     OffsetReset(Admin admin, ResetOptions options, Consumer<String> warning) {
         this.admin = admin;
         this.options = options;
@@ -99,7 +99,7 @@ final class OffsetReset {
         return since(partitions, moment(scenario));
     }
 
-    /** Where it is; where it has not been anywhere, at the end. */
+    /** The committed offset, or the latest offset for a partition without one. */
     private Map<TopicPartition, Long> current(
             Collection<TopicPartition> partitions, Map<TopicPartition, CommittedOffset> committed)
             throws CommandFailure {
@@ -125,13 +125,13 @@ final class OffsetReset {
                 throw new CommandFailure("--shift-by: the group has no committed offset for " + partition);
             }
             long shifted = offset.offset() + by;
-            // A sum that has run over is beyond either end, on the side that it was meant for.
+            // An overflow saturates, and is then clamped to the log end.
             offsets.put(partition, by > 0 && shifted < 0 ? Long.MAX_VALUE : shifted);
         }
         return offsets;
     }
 
-    /** At the first record since then; where there is none, at the end. */
+    /** The first record at or after the timestamp, or the latest offset if there is none. */
     private Map<TopicPartition, Long> since(Collection<TopicPartition> partitions, long timestampMs)
             throws CommandFailure {
         Map<TopicPartition, Long> offsets = new TreeMap<>(all(partitions, OffsetSpec.latest()));
@@ -181,7 +181,7 @@ final class OffsetReset {
         return offsets;
     }
 
-    /** Offsets of partitions all of which must be readable. */
+    /** Looks up offsets, and fails if a partition does not exist or has no leader. */
     private Map<TopicPartition, Long> all(Collection<TopicPartition> partitions, OffsetSpec spec)
             throws CommandFailure {
         Map<TopicPartition, Long> offsets = ReadablePartitions.offsets(admin, partitions, spec);

@@ -10,11 +10,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Offsets of as many partitions as can be asked: those of topics that exist, and that have a leader. Stateless. */
+/** Looks up offsets, skipping partitions that do not exist or have no leader. */
 final class ReadablePartitions {
     private ReadablePartitions() {}
 
-    /** The offsets; a partition that cannot be asked is missing, and so is one where no record qualifies. */
+    /** Also omits partitions in which no record matches. */
     static Map<TopicPartition, Long> offsets(Admin admin, Collection<TopicPartition> partitions, OffsetSpec spec) {
         Map<TopicPartition, OffsetSpec> specs = new TreeMap<>();
         Set<TopicPartition> readable = of(admin, partitions);

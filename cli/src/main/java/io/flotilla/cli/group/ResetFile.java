@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Where groups are to go on, as Kafka's files have it: lines of {@code topic,partition,offset} for one group, of
+ * The result of an offset reset. Its CSV form is Kafka's: {@code topic,partition,offset} for one group, and
  * {@code group,topic,partition,offset} for several.
  *
  * @param offsets by group and partition

@@ -15,12 +15,11 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
 
-/** Where groups are to go on, of which partitions, and whether it is meant. */
+/** The options of --reset-offsets: the new offsets, the partitions, and whether to execute. */
 final class ResetOptions {
     @ArgGroup
     private @Nullable Scenario scenario;
 
-    /** Exactly one of them. */
     static final class Scenario {
         @Option(names = "--to-earliest", description = "with --reset-offsets: reset to the earliest offset")
         boolean toEarliest;
@@ -92,7 +91,7 @@ final class ResetOptions {
         return export;
     }
 
-    /** What to do; only after {@link #defect} found none. */
+    /** The selected kind of reset. Call it only if {@link #defect} is empty. */
     Scenario scenario() {
         if (scenario == null) {
             throw new IllegalStateException("no scenario was given");
@@ -100,7 +99,7 @@ final class ResetOptions {
         return scenario;
     }
 
-    /** What is wrong with the options together, for the user. */
+    /** Returns a usage error if the options conflict or are incomplete. */
     Optional<String> defect(boolean resetting, boolean deletingOffsets) {
         boolean chosen = allTopics || !topics.isEmpty();
         boolean fromFile = scenario != null && scenario.fromFile != null;
@@ -132,9 +131,9 @@ final class ResetOptions {
     private record Rule(boolean holds, String otherwise) {}
 
     /**
-     * The partitions that were chosen.
+     * Returns the selected partitions.
      *
-     * @param committed those that the group has committed for
+     * @param committed the partitions for which the group has committed offsets
      */
     Collection<TopicPartition> partitions(Admin admin, Collection<TopicPartition> committed) throws CommandFailure {
         if (allTopics) {

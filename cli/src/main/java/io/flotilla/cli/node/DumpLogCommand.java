@@ -29,7 +29,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Shows the files of a log directory as they lie on the disk, and says what in them is wrong. Needs no broker. */
+/** Dumps or verifies the files of a log directory. Needs no broker. */
 @Command(
         name = "dump-log",
         description = {
@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
 public final class DumpLogCommand implements Callable<Integer> {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** One line for each thing, so that a large segment needs no memory. */
+    /** Both print one line per entry, so that a large segment can be streamed. */
     enum Format {
         TEXT,
         JSON

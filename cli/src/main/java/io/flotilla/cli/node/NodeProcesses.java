@@ -35,7 +35,7 @@ final class NodeProcesses {
 
     private NodeProcesses() {}
 
-    /** Starts a copy of this JVM, waits until it listens, and says how it went. */
+    /** Starts the node in a new JVM with this JVM's options, waits until it listens, and returns a status message. */
     static String start(Path file, Map<String, String> overrides, NodeConfig config)
             throws IOException, InterruptedException, CommandFailure {
         Path log = Files.createDirectories(Path.of(System.getenv().getOrDefault("LOG_DIR", "logs")))

@@ -24,7 +24,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Takes brokers out of placement, and empties them. */
+/** Describes, cordons and drains brokers. */
 @Command(
         name = "brokers",
         description = "Describe, cordon, uncordon or drain brokers.",
@@ -43,7 +43,6 @@ public final class BrokersCommand implements Callable<Integer> {
     @ArgGroup(multiplicity = "1")
     private Action action = new Action();
 
-    /** Exactly one of them. */
     static final class Action {
         @Option(names = "--describe", description = "list brokers with their replica and leader counts")
         private boolean describe;
@@ -101,7 +100,7 @@ public final class BrokersCommand implements Callable<Integer> {
         Map<TopicPartition, List<Integer>> wanted =
                 CurrentReplicas.afterMoves(present, admin.listPartitionReassignments());
         Map<TopicPartition, List<Integer>> plan = new ReplicaPlan(racks).empty(broker, wanted);
-        // What an earlier drain has begun is only waited for.
+        // Reassignments that an earlier drain started are awaited, not submitted again.
         wanted.keySet()
                 .removeIf(partition ->
                         present.getOrDefault(partition, List.of()).stream().noneMatch(replica -> replica == broker));
@@ -116,7 +115,7 @@ public final class BrokersCommand implements Callable<Integer> {
         return refused != 0 ? refused : Math.max(all.await(), throttle == null ? 0 : all.verify(false));
     }
 
-    /** A broker, and what it has to do. */
+    /** A broker with its replica and leader counts. */
     private record Load(BrokerDescription broker, int replicas, int leaderships, int preferred) {
         String state() {
             return broker.fenced()

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The replicas of partitions, by partition, the preferred leader first. */
+/** Computes each partition's replica list, preferred leader first. */
 final class CurrentReplicas {
     private CurrentReplicas() {}
 
-    /** As they are; of a partition that is being moved, old and new ones together. */
+    /** The current replicas. During a reassignment, they include both old and new ones. */
     static Map<TopicPartition, List<Integer>> of(Map<String, TopicDescription> topics) {
         Map<TopicPartition, List<Integer>> replicas = new TreeMap<>();
         topics.values()
@@ -22,7 +22,7 @@ final class CurrentReplicas {
         return replicas;
     }
 
-    /** As they will be when the moves under way have ended: what another plan must start from. */
+    /** The replicas once ongoing reassignments complete. A new plan must start from these. */
     static Map<TopicPartition, List<Integer>> afterMoves(
             Map<TopicPartition, List<Integer>> present, Collection<PartitionReassignment> moves) {
         Map<TopicPartition, List<Integer>> replicas = new TreeMap<>(present);
@@ -30,7 +30,7 @@ final class CurrentReplicas {
         return replicas;
     }
 
-    /** As they were before the moves under way: what one goes back to. */
+    /** The replicas before ongoing reassignments started, for a rollback. */
     static Map<TopicPartition, List<Integer>> beforeMoves(
             Map<TopicPartition, List<Integer>> present, Collection<PartitionReassignment> moves) {
         Map<TopicPartition, List<Integer>> replicas = new TreeMap<>(present);

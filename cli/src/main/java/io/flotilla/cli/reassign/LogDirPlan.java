@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The part of a plan that says in which log directories replicas are to be. */
+/** The part of a reassignment that moves replicas between log directories. */
 final class LogDirPlan {
     private static final String RATE = BrokerConfigKey.REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND.key();
     private static final int REPLICAS_AT_ONCE_MAX = 1000;
@@ -37,11 +37,11 @@ final class LogDirPlan {
     }
 
     /**
-     * Where a replica is.
+     * The log directory of a replica.
      *
-     * @param dir null for one that its broker does not have
-     * @param future where it is moving to; null for nowhere
-     * @param lag offsets that the copy there lacks
+     * @param dir null if the broker has no log for it
+     * @param future the directory that it is moving to; null if it is not moving
+     * @param lag the offset lag of the future replica
      */
     record Place(@Nullable String dir, @Nullable String future, long lag) {
         static final Place NONE = new Place(null, null, 0);
@@ -50,12 +50,12 @@ final class LogDirPlan {
             return log.future() ? new Place(dir, path, log.offsetLag()) : new Place(path, future, lag);
         }
 
-        /** Whether the replica is, for good, where it should be. */
+        /** Whether the replica is in this directory and is not moving. */
         boolean isIn(String path) {
             return future == null && dir != null && Path.of(dir).equals(Path.of(path));
         }
 
-        /** What the replica is doing, in words. */
+        /** Describes the replica's progress towards this directory. */
         String state(String path) {
             if (isIn(path)) {
                 return "is in " + path;
@@ -66,7 +66,7 @@ final class LogDirPlan {
         }
     }
 
-    /** Where all replicas of these brokers and topics are. */
+    /** The log directories of all replicas of these brokers and topics. */
     static Map<TopicPartitionReplica, Place> places(
             Admin admin, Collection<Integer> brokers, Collection<String> topics) {
         Map<TopicPartitionReplica, Place> places = new TreeMap<>();
@@ -98,7 +98,7 @@ final class LogDirPlan {
         return brokers;
     }
 
-    /** Begins all of it, before the replicas that are yet to come are begun; exit code 1 when some were refused. */
+    /** Starts the moves; call it before the reassignment creates new replicas. Returns 1 if any is rejected. */
     int execute(@Nullable Long throttle) {
         if (wanted.isEmpty()) {
             return 0;
@@ -120,7 +120,7 @@ final class LogDirPlan {
         return refused == 0 ? 0 : 1;
     }
 
-    /** Says where each replica is; exit code 0 when all are where they should be. */
+    /** Prints each replica's progress. Returns 0 if all are in their target directories. */
     int verify(boolean preserveThrottles) {
         if (wanted.isEmpty()) {
             return 0;
@@ -140,7 +140,7 @@ final class LogDirPlan {
         return done == wanted.size() ? 0 : 1;
     }
 
-    /** Leaves replicas that are moving where they are; exit code 0 when none is moving any more. */
+    /** Cancels the ongoing moves. Returns 1 if a cancellation is rejected. */
     int cancel() {
         Map<TopicPartitionReplica, String> back = new TreeMap<>();
         if (!wanted.isEmpty()) {

@@ -25,7 +25,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Plans, begins, watches and cancels moves of partitions to other brokers, and to other log directories of theirs. */
+/** Generates, executes, verifies and cancels reassignments between brokers and between log directories. */
 @Command(
         name = "reassign-partitions",
         description = "Reassign partitions between brokers or a broker's log directories, or change their "
@@ -45,7 +45,6 @@ public final class ReassignPartitionsCommand implements Callable<Integer> {
     @ArgGroup(multiplicity = "1")
     private Action action = new Action();
 
-    /** Exactly one of them. */
     static final class Action {
         @Option(names = "--generate", description = "print a proposed reassignment without executing it")
         private boolean generate;
@@ -177,7 +176,7 @@ public final class ReassignPartitionsCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** In JSON, log-dirs --describe shows them. */
+    /** Table output only. For JSON, use log-dirs --describe. */
     private static Table betweenLogDirs(Admin admin) {
         Table table = new Table("Topic", "Partition", "Broker", "LogDir", "FutureLogDir", "OffsetLag");
         LogDirPlan.places(admin, List.of(), List.of()).forEach((replica, place) -> {

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** How far a plan of where partitions go is, at one moment. */
+/** A snapshot of a reassignment plan's progress. */
 final class ReassignmentProgress {
     private final Map<TopicPartition, List<Integer>> targets;
     private final Map<TopicPartition, List<Integer>> present;
@@ -17,8 +17,8 @@ final class ReassignmentProgress {
 
     /**
      * @param targets the plan
-     * @param present the replicas that there are, by partition; old and new ones together while they are being moved
-     * @param moves all that are under way, those of others too; from before {@code present} was asked
+     * @param present the current replicas, including both old and new ones during a reassignment
+     * @param moves all ongoing reassignments, including those outside the plan; must be fetched before {@code present}
      */
     ReassignmentProgress(
             Map<TopicPartition, List<Integer>> targets,
@@ -29,24 +29,27 @@ final class ReassignmentProgress {
         moves.forEach(move -> this.moves.put(move.partition(), move));
     }
 
-    /** Partitions that are where they should be. */
+    /** The number of partitions that match their target. */
     int done() {
         return (int) targets.keySet().stream().filter(this::isDone).count();
     }
 
-    /** Partitions on their way to where they should be. */
+    /** The number of partitions that are being reassigned to their target. */
     int moving() {
         return (int) targets.entrySet().stream()
                 .filter(target -> isMovingTo(target.getKey(), target.getValue()))
                 .count();
     }
 
-    /** Partitions of the plan that are being moved, wherever to. */
+    /** The number of the plan's partitions that are being reassigned to any target. */
     int underWay() {
         return (int) targets.keySet().stream().filter(moves::containsKey).count();
     }
 
-    /** Partitions that will not get where they should be: their moves were changed or cancelled, or they are gone. */
+    /**
+     * The partitions that will not reach their target: their reassignment was changed or cancelled, or they were
+     * deleted.
+     */
     List<TopicPartition> astray() {
         return targets.entrySet().stream()
                 .filter(target -> !isDone(target.getKey()) && !isMovingTo(target.getKey(), target.getValue()))
@@ -54,7 +57,7 @@ final class ReassignmentProgress {
                 .toList();
     }
 
-    /** Brokers of the plan to which nothing comes any more, whoever began it: they need no throttle. */
+    /** The plan's brokers on which no reassignment has a replica catching up, so that they need no throttle. */
     Set<Integer> settledBrokers() {
         Set<Integer> brokers = new TreeSet<>();
         targets.values().forEach(brokers::addAll);
@@ -65,7 +68,7 @@ final class ReassignmentProgress {
         return brokers;
     }
 
-    /** What a partition of the plan is doing, in words. */
+    /** Describes one partition's progress. */
     String state(TopicPartition partition) {
         PartitionReassignment move = moves.get(partition);
         List<Integer> replicas = present.get(partition);

@@ -21,10 +21,10 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out one plan of where partitions go: begins it, says how far it is, cancels it. */
+/** Executes, verifies or cancels one plan of reassignments between brokers. */
 final class ReassignmentRun {
     private static final String RATE = BrokerConfigKey.FOLLOWER_REPLICATION_THROTTLED_RATE.key();
-    /** Keeps a request far below the controller's limit of one command, 1 MiB. */
+    /** Keeps a request far below the controller's limit of 1 MiB per command. */
     private static final int PARTITIONS_AT_ONCE_MAX = 1000;
 
     private final Admin admin;
@@ -37,7 +37,7 @@ final class ReassignmentRun {
         this.out = out;
     }
 
-    /** Begins all of it; exit code 1 when some partition was refused. */
+    /** Starts the reassignments. Returns 1 if any is rejected. */
     int execute(@Nullable Long throttle) throws JsonProcessingException {
         Map<TopicPartition, List<Integer>> present =
                 CurrentReplicas.beforeMoves(CurrentReplicas.of(topics()), admin.listPartitionReassignments());
@@ -46,7 +46,7 @@ final class ReassignmentRun {
         out.println(PartitionsFile.text(present));
         out.println();
         if (throttle != null) {
-            Set<Integer> brokers = new TreeSet<>(); // wherever replicas may come
+            Set<Integer> brokers = new TreeSet<>(); // every broker that may receive a replica
             targets.values().forEach(brokers::addAll);
             limit(brokers, ConfigChange.set(RATE, Long.toString(throttle)));
             out.println("new replicas fetch at most " + throttle
@@ -58,7 +58,7 @@ final class ReassignmentRun {
         return refused == 0 ? 0 : 1;
     }
 
-    /** Says how far it is, and lifts what is not needed any more; exit code 0 when every partition is there. */
+    /** Prints the progress and removes throttles that are no longer needed. Returns 0 if all partitions are done. */
     int verify(boolean preserveThrottles) {
         ReassignmentProgress now = progress();
         targets.keySet().forEach(partition -> out.println(partition + ": " + now.state(partition)));
@@ -75,7 +75,9 @@ final class ReassignmentRun {
         return all ? 0 : 1;
     }
 
-    /** Waits for the end, and says every other second how far it is; exit code 1 when somebody changed the moves. */
+    /**
+     * Waits for completion, printing progress every two seconds. Returns 1 if a reassignment was changed or cancelled.
+     */
     int await() {
         ReassignmentProgress now = progress();
         while (now.moving() > 0) {
@@ -102,7 +104,7 @@ final class ReassignmentRun {
         return astray.isEmpty() ? 0 : 1;
     }
 
-    /** Exit code 0 when nothing of it is under way any more. */
+    /** Cancels the plan's reassignments. Returns 0 if none is still ongoing. */
     int cancel() {
         Map<TopicPartition, List<Integer>> moving = new TreeMap<>();
         for (PartitionReassignment move : admin.listPartitionReassignments()) {
@@ -149,13 +151,13 @@ final class ReassignmentRun {
         return refused;
     }
 
-    /** Moves are asked first: one that has ended since is seen as done, and not as cancelled. */
+    /** Lists reassignments before replicas, so that one that completes in between is not mistaken for cancelled. */
     private ReassignmentProgress progress() {
         List<PartitionReassignment> moves = admin.listPartitionReassignments();
         return new ReassignmentProgress(targets, CurrentReplicas.of(topics()), moves);
     }
 
-    /** The topics of the plan that are there. */
+    /** The plan's topics that exist. */
     private Map<String, TopicDescription> topics() {
         Set<String> names = new TreeSet<>();
         targets.keySet().forEach(partition -> names.add(partition.topic()));
@@ -171,7 +173,7 @@ final class ReassignmentRun {
         }
     }
 
-    /** What others move keeps its throttle. */
+    /** Removes the throttles, except on brokers where another reassignment still needs them. */
     private void lift(ReassignmentProgress now) {
         limit(now.settledBrokers(), ConfigChange.delete(RATE));
     }

@@ -13,17 +13,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Where replicas should go, with as few moves as it takes. A replica stays where it may; one that must move goes to the
- * broker with the fewest replicas among the racks that its partition does not use yet. Made anew for each plan.
+ * Plans replica placement with few moves. A replica that must move goes to the broker with the fewest replicas,
+ * preferring racks that its partition does not use yet. Use a new instance for each plan.
  */
 final class ReplicaPlan {
-    /** Racks by broker: those that replicas may go to. Without a rack, a broker is one of its own. */
+    /** The rack of each eligible broker. A broker without a rack counts as a rack of its own. */
     private final Map<Integer, String> racks;
 
     private final Map<Integer, Integer> replicas = new TreeMap<>();
     private final Map<Integer, Integer> leaders = new TreeMap<>();
 
-    /** @param racks of the brokers that replicas may go to; empty text means no rack */
+    /** @param racks the rack of each eligible broker; empty if it has none */
     ReplicaPlan(Map<Integer, String> racks) {
         this.racks = new TreeMap<>();
         racks.forEach((broker, rack) -> this.racks.put(broker, rack.isEmpty() ? "\0" + broker : rack));
@@ -34,11 +34,10 @@ final class ReplicaPlan {
     }
 
     /**
-     * Spreads partitions evenly over the brokers, replicas and preferred leaders alike, as far as racks allow: no move
-     * makes a partition use fewer racks.
+     * Balances replicas and preferred leaders across the brokers, without reducing any partition's number of racks.
      *
-     * @param present replicas by partition, the preferred leader first
-     * @return the same for every partition, also for those that stay as they are
+     * @param present the replicas of each partition, preferred leader first
+     * @return the target replicas of every partition, including unchanged ones
      */
     Map<TopicPartition, List<Integer>> spread(Map<TopicPartition, List<Integer>> present) throws CommandFailure {
         present.values().forEach(all -> all.forEach(this::count));
@@ -57,7 +56,7 @@ final class ReplicaPlan {
         replicas.computeIfPresent(broker, (id, count) -> count + 1);
     }
 
-    /** Moves one replica at a time from a broker with more to one with fewer, until none has two more than another. */
+    /** Moves one replica at a time until the brokers' counts differ by at most one, or the racks allow no move. */
     private void evenReplicas(Map<TopicPartition, List<Integer>> plan) {
         while (true) {
             Move best = null;
@@ -82,7 +81,7 @@ final class ReplicaPlan {
 
     private record Move(TopicPartition partition, int from, int to, int gap) {}
 
-    /** A partition whose replica can go from one broker to the other; rather one that the broker is not to lead. */
+    /** Finds a replica that can move between these brokers, preferring one that is not a preferred leader. */
     private Optional<Move> move(Map<TopicPartition, List<Integer>> plan, int from, int to, int gap) {
         return plan.entrySet().stream()
                 .filter(partition -> partition.getValue().contains(from)
@@ -105,7 +104,7 @@ final class ReplicaPlan {
         return after.size() >= before.size();
     }
 
-    /** Puts another replica first, one partition at a time, until no broker is to lead two more than it could spare. */
+    /** Reorders replicas until no preferred leader leads two partitions more than another replica of its partition. */
     private void evenLeaders(Map<TopicPartition, List<Integer>> plan) {
         plan.values().forEach(brokers -> leaders.computeIfPresent(brokers.get(0), (id, count) -> count + 1));
         boolean moved = true;
@@ -131,9 +130,9 @@ final class ReplicaPlan {
     }
 
     /**
-     * Takes a broker's replicas away from it.
+     * Moves all replicas off a broker.
      *
-     * @param present replicas of all partitions of the cluster; what is elsewhere counts and stays
+     * @param present the replicas of all partitions; those on other brokers stay and count as load
      * @return only the partitions that change
      */
     Map<TopicPartition, List<Integer>> empty(int broker, Map<TopicPartition, List<Integer>> present)
@@ -151,7 +150,7 @@ final class ReplicaPlan {
         return plan;
     }
 
-    /** Fills the places of those that go, so that who stays keeps its place. */
+    /** Replaces each departing replica in place, so that the remaining ones keep their positions. */
     private List<Integer> complete(TopicPartition partition, List<Integer> before, List<Integer> staying)
             throws CommandFailure {
         Set<Integer> taken = new TreeSet<>(staying);

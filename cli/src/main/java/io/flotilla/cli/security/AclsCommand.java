@@ -41,7 +41,6 @@ public final class AclsCommand implements Callable<Integer> {
     @ArgGroup(multiplicity = "1")
     private Action action = new Action();
 
-    /** Exactly one of them. */
     static final class Action {
         @Option(names = "--add", description = "add ACLs and print them")
         private boolean add;

@@ -44,7 +44,6 @@ public final class UsersCommand implements Callable<Integer> {
     @ArgGroup(multiplicity = "1")
     private Action action = new Action();
 
-    /** Exactly one of them. */
     static final class Action {
         @Option(names = "--list", description = "print the users and their mechanisms")
         private boolean list;

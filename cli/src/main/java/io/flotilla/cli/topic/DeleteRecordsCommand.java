@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Deletes records before their time. */
+/** Deletes records below given offsets, regardless of retention. */
 @Command(
         name = "delete-records",
         description = "Permanently delete the records of partitions below an offset.",

@@ -21,7 +21,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Says why things are as they are. */
+/** Explains the controller's decisions. */
 @Command(name = "explain", description = "Explain the controller's decisions.", mixinStandardHelpOptions = true)
 public final class ExplainCommand {
     @Spec
@@ -53,13 +53,13 @@ public final class ExplainCommand {
         return 0;
     }
 
-    /** What brokers know of damaged logs of the partition's replicas; the controller knows only that there are some. */
+    /** Adds the details of corrupt replicas from their brokers. The controller knows only that they are corrupt. */
     private static PartitionExplanation withDamage(Admin admin, PartitionExplanation explained) {
         TopicPartition partition = explained.partition();
         List<Integer> suspects = explained.state().replicas().stream()
                 .filter(broker -> !explained.state().isr().contains(broker))
                 .toList();
-        if (suspects.isEmpty()) { // which would ask every broker
+        if (suspects.isEmpty()) { // an empty list would query every broker
             return explained;
         }
         List<String> findings = new ArrayList<>(explained.findings());
@@ -82,7 +82,7 @@ public final class ExplainCommand {
                 return new TopicPartition(text.substring(0, dash), Integer.parseInt(text.substring(dash + 1)));
             }
         } catch (IllegalArgumentException e) {
-            // said below
+            // reported below
         }
         throw new CommandFailure(text + " is not a valid TOPIC-PARTITION, such as orders-0");
     }

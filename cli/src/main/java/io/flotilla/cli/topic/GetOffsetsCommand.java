@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Prints offsets of partitions: the first, the end, or the first since a moment. */
+/** Prints the earliest or latest offsets of partitions, or those at a timestamp. */
 @Command(
         name = "get-offsets",
         description = {
@@ -46,7 +46,7 @@ public final class GetOffsetsCommand implements Callable<Integer> {
     @ArgGroup
     private @Nullable Choice choice;
 
-    /** At most one of them; all topics without. */
+    /** Mutually exclusive options; the default is all topics. */
     static final class Choice {
         @Option(names = "--topic", paramLabel = "REGEX", description = "topics whose full name matches")
         private @Nullable String topic;
@@ -99,9 +99,7 @@ public final class GetOffsetsCommand implements Callable<Integer> {
         }
     }
 
-    /**
-     * All in one call; one by one only when that fails, so that one partition without a leader does not hide others.
-     */
+    /** Looks up all partitions at once. If that fails, retries each one, so that one failure does not hide the rest. */
     private static void ask(
             Admin admin, OffsetSpec wanted, Map<TopicPartition, Long> offsets, Map<TopicPartition, String> failures) {
         Map<TopicPartition, OffsetSpec> specs = new TreeMap<>();
@@ -148,7 +146,7 @@ public final class GetOffsetsCommand implements Callable<Integer> {
                 return timestampMs;
             }
         } catch (NumberFormatException e) {
-            // Said below.
+            // Reported below.
         }
         throw new ParameterException(
                 spec.commandLine(),

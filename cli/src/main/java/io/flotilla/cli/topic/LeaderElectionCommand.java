@@ -25,7 +25,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Elects leaders by command. */
+/** Triggers leader elections. */
 @Command(
         name = "leader-election",
         description = "Trigger a preferred or unclean leader election.",
@@ -51,7 +51,6 @@ public final class LeaderElectionCommand implements Callable<Integer> {
     @ArgGroup(multiplicity = "1")
     private Which which = new Which();
 
-    /** Exactly one of them. */
     static final class Which {
         @Option(names = "--all-topic-partitions", description = "every partition of the cluster")
         private boolean all;

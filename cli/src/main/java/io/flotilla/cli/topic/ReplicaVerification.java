@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Compares what the replicas of a topic hold below the high watermark. */
+/** Compares the replicas of a topic below the high watermark. */
 final class ReplicaVerification {
     private static final int DIGITS = 16;
 
@@ -28,7 +28,7 @@ final class ReplicaVerification {
         this.output = output;
     }
 
-    /** Exit code 0 when all replicas of every partition hold the same bytes up to its end, 1 otherwise. */
+    /** Returns 0 if all replicas of every partition are identical up to its high watermark, otherwise 1. */
     int verify(String topic) throws JsonProcessingException {
         Map<TopicPartition, Long> ends = ends(topic);
         List<ReplicaDigest> digests = admin.verifyReplicas(topic, List.of());
@@ -59,7 +59,7 @@ final class ReplicaVerification {
         return equal && whole ? 0 : 1;
     }
 
-    /** Of what can be read now; a partition without a leader has none. */
+    /** The high watermark of each partition that has a leader. */
     private Map<TopicPartition, Long> ends(String topic) {
         Map<TopicPartition, OffsetSpec> latest = new HashMap<>();
         admin.describeTopics(List.of(topic)).values().stream()

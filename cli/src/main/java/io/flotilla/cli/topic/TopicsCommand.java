@@ -49,7 +49,6 @@ public final class TopicsCommand implements Callable<Integer> {
     @ArgGroup(multiplicity = "1")
     private Action action = new Action();
 
-    /** Exactly one of them. */
     static final class Action {
         @Option(names = "--create", description = "create the topic")
         private boolean create;
@@ -160,7 +159,7 @@ public final class TopicsCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** As Kafka's tool has it, the assignments name all partitions; those that are there already stay as they are. */
+    /** As in Kafka's tool, the assignment lists all partitions, and the existing ones are left unchanged. */
     private int alter(Admin admin) throws CommandFailure {
         if (partitions < 1) {
             throw new CommandFailure("--alter needs --partitions; other configs are changed by 'flotilla configs'");

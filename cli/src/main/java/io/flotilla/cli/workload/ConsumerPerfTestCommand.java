@@ -34,7 +34,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Measures how fast records are read. */
+/** Measures consumer throughput. */
 @Command(
         name = "consumer-perf-test",
         description = {
@@ -118,7 +118,7 @@ public final class ConsumerPerfTestCommand implements Callable<Integer> {
 
     private long joinedMs;
 
-    /** How much had come at a moment. */
+    /** The totals at a point in time. */
     private record Reading(long atMs, long records, long bytes) {}
 
     @Override
@@ -180,7 +180,7 @@ public final class ConsumerPerfTestCommand implements Callable<Integer> {
         }
     }
 
-    /** Hears of an interval that is over. */
+    /** Receives each completed reporting interval. */
     private interface Intervals {
         void over(Reading from, Reading to);
     }

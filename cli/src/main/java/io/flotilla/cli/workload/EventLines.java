@@ -8,7 +8,7 @@ import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** What happens to a verifiable client, a line of JSON each, as Kafka's system tests read it. Safe for any thread. */
+/** Prints a verifiable client's events as JSON lines, in the format of Kafka's system tests. Thread-safe. */
 final class EventLines {
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -24,7 +24,7 @@ final class EventLines {
         print(name, Map.of());
     }
 
-    /** @param fields maps, lists, texts and numbers, printed in their order behind the time and the name */
+    /** @param fields printed in iteration order, after the timestamp and the name */
     synchronized void print(String name, Map<String, ?> fields) {
         Map<String, Object> event = new LinkedHashMap<>();
         event.put("timestamp", clock.wallMs());

@@ -3,7 +3,7 @@ package io.flotilla.cli.workload;
 import io.flotilla.model.time.Clock;
 import java.util.concurrent.TimeUnit;
 
-/** Keeps a sender to so many records a second. One thread. */
+/** Limits a sender to a number of records per second. Not thread-safe. */
 final class Pace {
     private final Clock clock;
     private final double perSecond;
@@ -16,7 +16,7 @@ final class Pace {
         this.beganNanos = clock.nanos();
     }
 
-    /** Waits until so many records may have been sent since the beginning. */
+    /** Sleeps until the average rate, with {@code sent} records so far, is within the limit. */
     void await(long sent) {
         if (perSecond > 0) {
             long due = (long) (sent / perSecond * TimeUnit.SECONDS.toNanos(1));

@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Measures how fast records are acknowledged. */
+/** Measures producer throughput and latency. */
 @Command(
         name = "producer-perf-test",
         description = "Measure producer throughput and acknowledgement latency.",
@@ -64,7 +64,6 @@ public final class ProducerPerfTestCommand implements Callable<Integer> {
     @ArgGroup(multiplicity = "1")
     private Payload payload = new Payload();
 
-    /** Exactly one of them. */
     static final class Payload {
         @Option(
                 names = "--record-size",
@@ -172,10 +171,10 @@ public final class ProducerPerfTestCommand implements Callable<Integer> {
     }
 
     /**
-     * What is told in the end.
+     * The final report.
      *
-     * @param steady without the records that came first, if they are told apart
-     * @param metrics of the producer, by their names; empty when nobody wants them
+     * @param steady the summary without the warm-up records, if there were any
+     * @param metrics the producer's metrics; empty unless requested
      */
     private record Run(ProducerStats.Summary all, Optional<ProducerStats.Summary> steady, Map<String, Double> metrics) {
         List<String> lines() {
@@ -196,7 +195,7 @@ public final class ProducerPerfTestCommand implements Callable<Integer> {
         }
     }
 
-    /** What is sent, one after the other. */
+    /** Supplies the record values. */
     private interface Values {
         byte[] next(long number);
     }

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /**
- * How many records were acknowledged, and after how long. Locked: told by the producer's thread, asked by the tool's.
+ * Throughput and latency statistics. Thread-safe: the producer's thread writes them and the tool's thread reads them.
  */
 final class ProducerStats {
     /** Longer latencies count as this in the percentiles. */
@@ -28,7 +28,7 @@ final class ProducerStats {
     private Sum window = new Sum();
     private long windowBeganNanos;
 
-    /** @param progress hears a line for each window of so many milliseconds in which something was acknowledged */
+    /** @param progress receives a line for each window in which a record was acknowledged */
     ProducerStats(long nowNanos, long windowMs, Consumer<String> progress) {
         this.beganNanos = nowNanos;
         this.windowBeganNanos = nowNanos;
@@ -36,7 +36,7 @@ final class ProducerStats {
         this.progress = progress;
     }
 
-    /** Records, bytes and latencies of some time. */
+    /** Totals over a period. */
     private static final class Sum {
         private long records;
         private long bytes;
@@ -87,7 +87,7 @@ final class ProducerStats {
             double averageMs,
             double maxMs,
             List<Long> latenciesMs) {
-        /** Kafka's line. */
+        /** The summary line in Kafka's format. */
         String text() {
             return String.format(
                     Locale.ROOT,

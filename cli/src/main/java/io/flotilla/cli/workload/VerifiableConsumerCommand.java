@@ -31,7 +31,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Reads as a member of a group, and says what it was given, read and committed. */
+/** Consumes in a group, and prints its assignments, records and commits as events. */
 @Command(
         name = "verifiable-consumer",
         description = "Consume in a group and print each event as a line of JSON, as Kafka's tool does.",
@@ -102,7 +102,7 @@ public final class VerifiableConsumerCommand implements Callable<Integer> {
             consumer.subscribe(List.of(topic), tellOfPartitions(events));
             read(consumer, events);
         } catch (WakeupException e) {
-            // Ctrl-C: the consumer is closed, and that is the end.
+            // Ctrl-C is a normal exit.
         } finally {
             events.print("shutdown_complete");
         }
@@ -155,7 +155,7 @@ public final class VerifiableConsumerCommand implements Callable<Integer> {
         }
     }
 
-    /** Says what came; returns the offsets behind it. */
+    /** Prints the consumed records, and returns the offsets to commit. */
     private Map<TopicPartition, OffsetAndMetadata> tellOfRecords(List<ConsumerRecord> records, EventLines events) {
         Map<TopicPartition, List<ConsumerRecord>> byPartition = new TreeMap<>();
         for (ConsumerRecord record : records) {
@@ -193,7 +193,7 @@ public final class VerifiableConsumerCommand implements Callable<Integer> {
         return fields;
     }
 
-    /** A commit that fails because the group moved on is told, and is no end: what is read again is told again. */
+    /** A failed commit is printed but is not fatal. Redelivered records are printed again. */
     private static void commit(Consumer consumer, Map<TopicPartition, OffsetAndMetadata> offsets, EventLines events) {
         Map<String, Object> fields = new LinkedHashMap<>();
         List<Map<String, Object>> places = new ArrayList<>();

@@ -21,7 +21,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Sends the numbers from 0 on, and says of each whether it was acknowledged. */
+/** Produces increasing integers from 0, and prints the result of each send. */
 @Command(
         name = "verifiable-producer",
         description = {
@@ -101,7 +101,7 @@ public final class VerifiableProducerCommand implements Callable<Integer> {
         }
     }
 
-    /** Returns how many were sent. */
+    /** Returns the number of records sent. */
     private long send(Map<String, String> config, EventLines events) {
         long beganMs = CLOCK.wallMs();
         long sent = 0;

@@ -23,18 +23,18 @@ class InterruptTest {
     }
 
     @Test
-    void theProcessWaitsForTheToolButNotForItsThread() throws InterruptedException {
+    void shutdownHookWaitsForCloseButNotForToolThread() throws InterruptedException {
         interrupt.stops(() -> events.add("stop"));
         Thread hook = happens();
         assertThat(events.take()).isEqualTo("stop");
         events.add("closes");
         interrupt.close();
-        hook.join(); // while this thread, the tool's, lives on
+        hook.join(); // the tool's thread is still alive
         assertThat(events).containsExactly("closes", "ends");
     }
 
     @Test
-    void whoIsInterruptedBeforeThereIsAnythingToStopHearsOfItThen() throws InterruptedException {
+    void stopActionRegisteredAfterSignalRunsImmediately() throws InterruptedException {
         Thread hook = happens();
         while (hook.getState() != Thread.State.TIMED_WAITING) {
             Thread.onSpinWait();

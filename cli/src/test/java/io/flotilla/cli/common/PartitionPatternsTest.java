@@ -28,14 +28,13 @@ class PartitionPatternsTest {
                     a:1,b:2        | b        | 1 | false
                     orders:        | orders   | 5 | true
                     """)
-    void aListSaysWhichPartitionsAreMeant(String list, String topic, int partition, boolean meant)
-            throws CommandFailure {
+    void patternListSelectsPartitions(String list, String topic, int partition, boolean meant) throws CommandFailure {
         assertThat(PartitionPatterns.parse(list).matches(new TopicPartition(topic, partition)))
                 .isEqualTo(meant);
     }
 
     @Test
-    void aTopicMayComeWithNumbers() throws CommandFailure {
+    void topicPatternCanBeLimitedToPartitions() throws CommandFailure {
         PartitionPatterns patterns = PartitionPatterns.of("orders", List.of(0, 2));
 
         assertThat(patterns.matches(new TopicPartition("orders", 2))).isTrue();
@@ -44,7 +43,7 @@ class PartitionPatternsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "a,", ":1", "a:x", "a:1-2-3", "a:99999999999", "a("})
-    void whatIsNoListIsSaid(String list) {
+    void malformedListIsRejected(String list) {
         assertThatThrownBy(() -> PartitionPatterns.parse(list)).isInstanceOf(CommandFailure.class);
     }
 }

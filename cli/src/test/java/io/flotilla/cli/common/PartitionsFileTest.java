@@ -13,13 +13,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The files of Kafka's tools. */
+/** Reading and writing the JSON files of Kafka's tools. */
 class PartitionsFileTest {
     @TempDir
     Path folder;
 
     @Test
-    void whatIsWrittenIsRead() throws Exception {
+    void writtenFileRoundTrips() throws Exception {
         Map<TopicPartition, List<Integer>> targets =
                 Map.of(new TopicPartition("a", 0), List.of(1, 2), new TopicPartition("b", 3), List.of(3));
 
@@ -44,7 +44,7 @@ class PartitionsFileTest {
     }
 
     @Test
-    void whatIsWrongIsNamed() {
+    void invalidReassignmentFileIsRejectedWithCause() {
         refused("{}", "no list 'partitions'");
         refused("{\"partitions\":[]}", "lists no partitions");
         refused("{\"partitions\":[{\"topic\":\"a\"}]}", "does not specify a topic and partition");
@@ -65,7 +65,7 @@ class PartitionsFileTest {
     }
 
     @Test
-    void whatIsWrongWithLogDirsIsNamed() {
+    void invalidLogDirsAreRejectedWithCause() {
         for (String dirs : List.of("[\"any\"]", "\"any\"", "[\"any\",\"any\",\"any\"]")) {
             refusedLogDirs(dirs, "foo-1 has 2 replicas");
         }
@@ -90,7 +90,7 @@ class PartitionsFileTest {
     }
 
     @Test
-    void whatIsWrongWithOffsetsIsNamed() {
+    void invalidOffsetsAreRejectedWithCause() {
         String twice = "{\"topic\":\"a\",\"partition\":0,\"offset\":1}";
         refusedOffsets("{\"partitions\":[" + twice + "," + twice + "]}", "a-0 is listed twice");
         refusedOffsets("{\"partitions\":[" + twice + "],\"version\":2}", "version 2 is not supported");

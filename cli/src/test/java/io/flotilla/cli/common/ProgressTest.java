@@ -12,7 +12,7 @@ class ProgressTest {
     private final BlockingQueue<String> said = new LinkedBlockingQueue<>();
 
     @Test
-    void whoWaitsHearsAgainAndAgainWhatTheToolIsAt() throws InterruptedException {
+    void currentStepIsPrintedRepeatedly() throws InterruptedException {
         try (Progress progress = new Progress(said::add, "listing groups", 1)) {
             assertThat(said.take()).isEqualTo("still listing groups ...");
             assertThat(said.take()).isEqualTo("still listing groups ...");
@@ -26,7 +26,7 @@ class ProgressTest {
     }
 
     @Test
-    void whatIsDoneSoonIsDoneInSilence() {
+    void fastCommandPrintsNothing() {
         try (Progress progress = new Progress(said::add, "listing groups")) {
             progress.at("describing 300 groups");
         }

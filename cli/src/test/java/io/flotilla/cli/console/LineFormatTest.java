@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class LineFormatTest {
     @Test
-    void aLineIsAValue() throws CommandFailure {
+    void wholeLineIsTheValueByDefault() throws CommandFailure {
         ProducerRecord record = LineFormat.of("songs", Map.of()).record(bytes("a\tb"), 1);
 
         assertThat(record.key()).isNull();
@@ -43,7 +43,7 @@ class LineFormatTest {
     }
 
     @Test
-    void aLineWithoutItsSeparatorIsNamedOrTakenAsAValue() throws CommandFailure {
+    void missingSeparatorFailsUnlessErrorsAreIgnored() throws CommandFailure {
         LineFormat strict = LineFormat.of("songs", Map.of("parse.key", "true"));
         LineFormat lenient = LineFormat.of("songs", Map.of("parse.key", "true", "ignore.error", "true"));
 
@@ -54,7 +54,7 @@ class LineFormatTest {
     }
 
     @Test
-    void aMistypedNameIsRefusedWithTheNearest() {
+    void unknownPropertyIsRejectedWithSuggestion() {
         assertThatThrownBy(() -> LineFormat.of("songs", Map.of("parse.kye", "true")))
                 .hasMessageContaining("parse.key is");
     }

@@ -21,14 +21,14 @@ class RecordFormatTest {
             List.of(new RecordHeader("a", ByteBuffer.wrap(utf8("1"))), new RecordHeader("b", null)));
 
     @Test
-    void aValueIsALine() throws CommandFailure {
+    void onlyTheValueIsPrintedByDefault() throws CommandFailure {
         assertThat(RecordFormat.of(Map.of()).format(RECORD, CREATE_TIME))
                 .asString(StandardCharsets.UTF_8)
                 .isEqualTo("größe\n");
     }
 
     @Test
-    void everythingComesInKafkasOrder() throws CommandFailure {
+    void fieldsArePrintedInKafkasOrder() throws CommandFailure {
         RecordFormat all = RecordFormat.of(Map.of(
                 "print.timestamp", "true",
                 "print.partition", "true",
@@ -48,7 +48,7 @@ class RecordFormatTest {
     }
 
     @Test
-    void programsGetAllOfARecordInALine() throws CommandFailure {
+    void jsonPrintsWholeRecordOnOneLine() throws CommandFailure {
         assertThat(RecordFormat.of(Map.of()).json(RECORD))
                 .isEqualTo("{\"topic\":\"songs\",\"partition\":3,\"offset\":42,\"epoch\":2,\"timestamp\":1700,"
                         + "\"headers\":[{\"key\":\"a\",\"value\":\"1\"},{\"key\":\"b\",\"value\":null}],"
@@ -58,7 +58,7 @@ class RecordFormatTest {
     }
 
     @Test
-    void numbersAreReadByTheNameOfKafkasClass() throws CommandFailure {
+    void numericDeserializersAreSelectedByKafkaClassName() throws CommandFailure {
         RecordFormat numbers = RecordFormat.of(Map.of(
                 "print.key", "true",
                 "key.deserializer", "org.apache.kafka.common.serialization.LongDeserializer",
@@ -74,7 +74,7 @@ class RecordFormatTest {
     }
 
     @Test
-    void aMistypedNameIsRefusedWithTheNearest() {
+    void unknownPropertyIsRejectedWithSuggestion() {
         assertThatThrownBy(() -> RecordFormat.of(Map.of("print.kye", "true"))).hasMessageContaining("print.key is");
         assertThatThrownBy(() -> RecordFormat.of(Map.of("value.deserializer", "AvroDeserializer")))
                 .hasMessageContaining("AvroDeserializer");

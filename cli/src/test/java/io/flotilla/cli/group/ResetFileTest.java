@@ -26,7 +26,7 @@ class ResetFileTest {
     Path folder;
 
     @Test
-    void whatIsExportedOfOneGroupCanBeReadForAnother() throws Exception {
+    void singleGroupExportAppliesToAnyGroup() throws Exception {
         Map<TopicPartition, Long> offsets = Map.of(ORDERS_0, 5L, ORDERS_1, 7L);
         Path file = exported(Map.of("billing", offsets));
 
@@ -35,7 +35,7 @@ class ResetFileTest {
     }
 
     @Test
-    void ofSeveralGroupsEachReadsItsOwn() throws Exception {
+    void multiGroupExportAppliesToEachGroupSeparately() throws Exception {
         Path file = exported(new TreeMap<>(Map.of("billing", Map.of(ORDERS_0, 5L), "shipping", Map.of(ORDERS_0, 6L))));
 
         assertThat(OffsetsCsv.read(file).offsets("shipping")).containsExactly(Map.entry(ORDERS_0, 6L));
@@ -93,7 +93,7 @@ class ResetFileTest {
                 "topic,partition,offset,new-offset",
                 "orders,0,1\norders,0,2"
             })
-    void aLineThatSaysNothingClearIsNamed(String text) throws Exception {
+    void invalidOrAmbiguousRowIsRejectedWithItsLineNumber(String text) throws Exception {
         Path file = Files.writeString(folder.resolve("bad"), text);
 
         assertThatThrownBy(() -> OffsetsCsv.read(file).offsets("billing"))

@@ -30,7 +30,7 @@ class ConfigCommandTest {
     Path folder;
 
     @Test
-    void aGoodFileIsSaidToBeGoodAndWhatHasNoEffectIsSaidToo() throws IOException {
+    void validFileIsAcceptedWithWarningForUnusedKey() throws IOException {
         Path file = Files.writeString(folder.resolve("server.properties"), """
                 process.roles=broker
                 node.id=4

@@ -81,7 +81,7 @@ class DumpLogCommandTest {
     }
 
     @Test
-    void aSegmentIsShownAndItsRecordsWithDeep() {
+    void segmentDumpIncludesRecordsOnlyWithDeep() {
         assertThat(run(segment)).isZero();
         assertThat(output.toString())
                 .contains("# " + segment, "batch position: 0 baseOffset: 0", "leaderEpoch: 4", "codec: none")
@@ -107,7 +107,7 @@ class DumpLogCommandTest {
     }
 
     @Test
-    void aSoundDirectoryIsVerifiedAndADamagedOneExitsWithOne() throws IOException {
+    void verifyExitsWithOneOnlyForCorruptLog() throws IOException {
         assertThat(run("--verify", directory)).isZero();
         assertThat(output.toString()).contains("sound startOffset: 0 endOffset: 2 segments: 1 batches: 2");
 
@@ -122,7 +122,7 @@ class DumpLogCommandTest {
     }
 
     @Test
-    void nothingIsChanged() throws IOException {
+    void dumpDoesNotModifyFiles() throws IOException {
         byte[] before = Files.readAllBytes(segment);
         assertThat(run("--verify", directory)).isZero();
         assertThat(run("--deep", directory)).isZero();
@@ -131,7 +131,7 @@ class DumpLogCommandTest {
     }
 
     @Test
-    void wrongUseIsSaid() throws IOException {
+    void invalidPathsAreReported() throws IOException {
         assertThat(run()).isEqualTo(2);
         assertThat(errors.toString()).contains("specify at least one file or directory");
         assertThat(run(directory.resolve("nowhere"))).isOne();

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** A plan made while partitions move starts from where they go, not from old and new replicas together. */
+/** A plan made during a reassignment starts from its target, not from the union of old and new replicas. */
 class CurrentReplicasTest {
     private static final TopicPartition MOVING = new TopicPartition("orders", 0);
     private static final TopicPartition STILL = new TopicPartition("orders", 1);
@@ -29,7 +29,7 @@ class CurrentReplicasTest {
     }
 
     @Test
-    void whatOneGoesBackToIsFromBeforeTheMove() {
+    void rollbackUsesReplicasFromBeforeTheReassignment() {
         assertThat(CurrentReplicas.beforeMoves(PRESENT, MOVES))
                 .containsEntry(MOVING, List.of(1, 2, 3))
                 .containsEntry(STILL, List.of(2, 1, 3));

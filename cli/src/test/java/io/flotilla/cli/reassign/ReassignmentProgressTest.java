@@ -21,7 +21,7 @@ class ReassignmentProgressTest {
     private final List<PartitionReassignment> moves = new ArrayList<>();
 
     @Test
-    void aPartitionThatIsBeingMovedIsNotThereYet() {
+    void partitionBeingReassignedIsNotDone() {
         moving(FIRST, List.of(1, 2, 4), 4);
 
         assertThat(progress().done()).isEqualTo(1);
@@ -31,9 +31,9 @@ class ReassignmentProgressTest {
         assertThat(progress().state(SECOND)).isEqualTo("done");
     }
 
-    /** Whoever waits for it would wait for ever. */
+    /** Otherwise a tool that awaits the reassignment would wait forever. */
     @Test
-    void aCancelledMoveIsAstrayWhetherItIsBackOrOnItsWay() {
+    void cancelledReassignmentIsOffTargetDuringAndAfterRollback() {
         moving(FIRST, List.of(1, 2, 3), 4);
         present.put(SECOND, List.of(2, 1, 3));
 
@@ -44,7 +44,7 @@ class ReassignmentProgressTest {
     }
 
     @Test
-    void aDeletedPartitionIsAstray() {
+    void deletedPartitionIsOffTarget() {
         present.remove(SECOND);
 
         assertThat(progress().done()).isEqualTo(1);
@@ -53,7 +53,7 @@ class ReassignmentProgressTest {
     }
 
     @Test
-    void aBrokerKeepsItsThrottleWhileAnythingComesToIt() {
+    void brokerKeepsThrottleWhileAnyNewReplicaIsCatchingUp() {
         moving(FIRST, List.of(1, 2, 3), 4); // cancelled, and waiting for the old replicas
         moving(new TopicPartition("others", 0), List.of(2, 3), 2);
 
@@ -61,7 +61,7 @@ class ReassignmentProgressTest {
     }
 
     @Test
-    void aBrokerWhereAllIsInSyncNeedsNoThrottle() {
+    void brokerWhoseNewReplicasAreInSyncNeedsNoThrottle() {
         moves.add(new PartitionReassignment(
                 FIRST, List.of(1, 2, 3, 4), List.of(1, 2, 4), List.of(4), List.of(3), List.of(1, 4), 1));
 

@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Where a plan puts replicas: evenly, over racks, and with as few moves as it takes. */
+/** A plan balances replicas across brokers and racks with few moves. */
 class ReplicaPlanTest {
     @Test
-    void whatIsEvenStaysAsItIs() throws CommandFailure {
+    void balancedAssignmentIsUnchanged() throws CommandFailure {
         Map<TopicPartition, List<Integer>> present = partitions(List.of(1, 2, 3), List.of(2, 3, 1), List.of(3, 1, 2));
 
         assertThat(new ReplicaPlan(brokers(1, 2, 3)).spread(present)).isEqualTo(present);
@@ -41,7 +41,7 @@ class ReplicaPlanTest {
     }
 
     @Test
-    void anEmptiedBrokerKeepsNothingAndOthersKeepTheirPlaces() throws CommandFailure {
+    void drainMovesAllReplicasOfBrokerAndKeepsOthersInPlace() throws CommandFailure {
         Map<TopicPartition, List<Integer>> present = partitions(List.of(1, 2), List.of(2, 3), List.of(3, 1));
 
         Map<TopicPartition, List<Integer>> plan = new ReplicaPlan(brokers(2, 3, 4)).empty(1, present);
@@ -62,7 +62,7 @@ class ReplicaPlanTest {
     }
 
     @Test
-    void tooFewBrokersAreNamed() {
+    void tooFewEligibleBrokersIsRejected() {
         assertThatThrownBy(() -> new ReplicaPlan(brokers(2)).empty(1, partitions(List.of(1, 2))))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("orders-0")

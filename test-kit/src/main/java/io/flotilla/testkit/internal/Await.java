@@ -13,7 +13,7 @@ import org.awaitility.core.ConditionTimeoutException;
 public final class Await {
     private Await() {}
 
-    /** Fails with the name of the condition when it does not come true in time. */
+    /** Waits for a condition, and fails with its name on timeout. */
     public static void until(String condition, Duration within, BooleanSupplier holds) {
         nothingLacks(within, () -> holds.getAsBoolean() ? "" : condition);
     }

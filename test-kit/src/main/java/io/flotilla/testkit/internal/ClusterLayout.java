@@ -74,7 +74,7 @@ public final class ClusterLayout {
         if (behindProxies) {
             properties.put("advertised.listeners", "CLIENT://" + client(id) + ",INTERNAL://" + internal(id));
         }
-        // What a role does not need is left out, so that the tests show that it is not needed.
+        // Keys that a role does not need are omitted, so that the tests prove that they are optional.
         if (controller && joins) {
             properties.merge("listeners", ",RAFT://127.0.0.1:" + raftPort(id), String::concat);
         } else if (controller) {

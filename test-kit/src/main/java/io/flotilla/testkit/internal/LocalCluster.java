@@ -30,7 +30,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The nodes of a cluster on this host, their files, and waits on the cluster's state. Not thread-safe. */
+/** The nodes of a local cluster and their files, with methods to wait for cluster states. Not thread-safe. */
 public class LocalCluster<N extends TestNode> implements AutoCloseable {
     protected static final Duration READY = Duration.ofMinutes(2);
     private static final int PROBE_TIMEOUT_MS = 5_000;

@@ -47,7 +47,9 @@ class ExactlyOnceSimulationTest {
             new Story(seed).run();
         }
         if (only == null) {
-            assertThat(startedOver).as("partitions with more than one producer id").isGreaterThan(10);
+            assertThat(startedOver)
+                    .as("partitions with more than one producer id")
+                    .isGreaterThan(10);
             assertThat(givenUp)
                     .as("records failed as UNKNOWN after a sequence error")
                     .isGreaterThan(10);
