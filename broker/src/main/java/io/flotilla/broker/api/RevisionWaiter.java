@@ -40,7 +40,7 @@ public final class RevisionWaiter {
     /**
      * An image of at least this revision. Cancel it to stop waiting.
      *
-     * @return fails with REQUEST_TIMED_OUT, not applied, when the caller's time is over, 30 s without a deadline
+     * @return fails with REQUEST_TIMED_OUT, NOT_APPLIED, at the caller's deadline, or after 30 s if it has none
      */
     public CompletableFuture<MetadataImage> await(long revision, CallContext caller) {
         CompletableFuture<MetadataImage> applied = metadata.reached(revision);

@@ -9,14 +9,14 @@ import io.flotilla.proto.v1.TopicRef;
 import java.util.Optional;
 
 /**
- * A topic as a request names it: by its name, by its id, or by both, which must then match.
+ * A topic in a request: its name, its id, or both, which must then match.
  *
  * @param name empty when only the id is given
  */
 public record TopicReference(String name, Optional<TopicId> id) {
     private static final int ID_BYTES = 16;
 
-    /** Reads the reference; throws {@link FlotillaException} with INVALID_REQUEST when it names nothing. */
+    /** Parses a reference; throws {@link FlotillaException} with INVALID_REQUEST if it is empty or malformed. */
     public static TopicReference of(TopicRef message) {
         int idBytes = message.getId().size();
         if (idBytes != 0 && idBytes != ID_BYTES) {

@@ -4,14 +4,14 @@ import io.flotilla.broker.metadata.Backoff;
 import io.flotilla.model.error.Invariant;
 
 /**
- * How a follower treats its streams.
+ * Flow control and timeouts of a follower's replica streams.
  *
- * @param creditBytes bytes of batches from one leader that this broker holds at most, but for one answer
- * @param heartbeatNanos how often the leader hears of this follower, whatever else is said
- * @param silenceNanosMax an open stream on which nothing came for this long is given up
- * @param openNanosMax an attempt that the leader has not accepted for this long is given up; longer, because a process
- *     that has just started is slow, and giving up would start it all over
- * @param backoff waits between attempts to open a stream
+ * @param creditBytes limit on buffered batches from one leader; one response may exceed it
+ * @param heartbeatNanos interval of heartbeats to the leader, regardless of other traffic
+ * @param silenceNanosMax idle timeout of an open stream
+ * @param openNanosMax timeout for the leader to accept a stream; longer, because a new process is slow and a retry
+ *     would start over
+ * @param backoff between attempts to open a stream
  */
 public record FetcherSettings(
         long creditBytes, long heartbeatNanos, long silenceNanosMax, long openNanosMax, Backoff backoff) {
@@ -31,7 +31,7 @@ public record FetcherSettings(
                 silenceNanosMax);
     }
 
-    /** 16 MiB of credit, a heartbeat every 500 ms, 2 s of silence, 10 s to open, 20 to 500 ms between attempts. */
+    /** 16 MiB of credit, 500 ms heartbeats, a 2 s idle timeout, a 10 s open timeout, and 20 to 500 ms of backoff. */
     public static FetcherSettings defaults() {
         return new FetcherSettings(16L << 20, 500 * MS, 2_000 * MS, 10_000 * MS, new Backoff(20 * MS, 500 * MS, 0));
     }

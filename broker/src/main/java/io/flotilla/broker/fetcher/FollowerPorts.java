@@ -4,7 +4,7 @@ import io.flotilla.broker.partition.replication.FollowerPartition;
 import io.flotilla.model.id.PartitionId;
 import java.util.Optional;
 
-/** Finds the replicas that run on this broker. Safe for any thread. */
+/** Looks up the replicas on this broker. Thread-safe. */
 @FunctionalInterface
 public interface FollowerPorts {
     Optional<FollowerPartition> find(PartitionId partition);

@@ -20,23 +20,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps what replicas of a reassignment fetch, all those of this broker together, within
- * follower.replication.throttled.rate. Their fetches go one after another, each as soon as the rate has paid for what
- * those before it may bring; what one did not bring is given back with its answer.
+ * Limits the combined fetch rate of the replicas that reassignments add to this broker
+ * (follower.replication.throttled.rate). Each fetch reserves its maximum size and is sent once the rate has covered the
+ * earlier reservations. Its response refunds the unused bytes.
  *
- * <p>A replica that has all that was committed when its leader last answered may be about to join the in-sync replicas,
- * where acknowledgements wait for it before the metadata says so here: its fetches are counted, and never held.
- * Replicas that are in sync once are not even counted, and other followers never are. Safe for any thread; nothing to
- * close.
+ * <p>A replica that has reached the leader's last known high watermark is counted but never delayed: it may be joining
+ * the ISR, and acknowledgements wait for it before this broker's metadata shows that. ISR members and other followers
+ * are not counted. Thread-safe.
  */
 public final class FollowerThrottle implements ReplicaRequestSender {
-    /**
-     * So much is asked for at once while a rate holds: large answers to many partitions would exceed it for a while.
-     */
+    /** Size limit of a throttled fetch: large responses for many partitions would exceed the rate in bursts. */
     static final int FETCH_BYTES_MAX = 64 << 10;
 
     private static final double SECOND_NANOS = 1e9;
-    /** How long held fetches wait before somebody looks at the metadata again, which may set them free. */
+    /** How often delayed fetches are checked against the metadata, which may lift their throttle. */
     private static final long LOOK_NANOS = 200_000_000L;
 
     private final ReplicaRequestSender fetcher;
@@ -45,21 +42,21 @@ public final class FollowerThrottle implements ReplicaRequestSender {
     private final ControlLoop loop;
     private final Clock clock;
 
-    // Guarded by this:
-    /** Fetches that wait, in the order of their turns. */
+    // The following fields are guarded by this.
+    /** Delayed fetches, oldest first. */
     private final Map<PartitionId, ThrottledFetch> held = new LinkedHashMap<>();
-    /** What fetches under way may bring, by partition; 0 for one that is only counted when it has come. */
+    /** Bytes reserved for each in-flight fetch; 0 if it is counted only when its response arrives. */
     private final Map<PartitionId, Integer> reserved = new TreeMap<>();
 
     private final Map<PartitionId, Committed> committed = new TreeMap<>();
-    /** What was let through and the rate has not paid for; 0 or more. */
+    /** Bytes reserved or received that the rate has not covered yet; at least 0. */
     private double owedBytes;
 
     /** A fetch is released only when nothing is owed, so only the latest reservation can be unpaid. */
     private @Nullable PartitionId lastReserved;
 
     private long paidAtNanos;
-    /** A timer will look at what is held, at lookAtNanos. */
+    /** Whether a check of the delayed fetches is scheduled, at nextCheckNanos. */
     private boolean looking;
 
     private long lookAtNanos;
@@ -67,16 +64,14 @@ public final class FollowerThrottle implements ReplicaRequestSender {
 
     private volatile boolean busy;
 
-    /** A fetch that waits for its turn. */
     private record ThrottledFetch(int leaderId, ReplicaRequest question, int bytes) {}
 
-    /** What the leader of an epoch last said is committed. */
+    /** The last high watermark received from the leader of an epoch. */
     private record Committed(int leaderEpoch, long highWatermark) {}
 
     /**
-     * @param fetcher the way to the leaders
+     * @param fetcher sends the requests that pass the throttle
      * @param image the applied metadata
-     * @param brokerId this broker
      */
     public FollowerThrottle(
             ReplicaRequestSender fetcher, Supplier<MetadataImage> image, int brokerId, ControlLoop loop, Clock clock) {
@@ -131,7 +126,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
             send(partition, turn);
             return;
         }
-        held.put(partition, turn); // in the place of the one that waits, if there is one
+        held.put(partition, turn); // replaces a delayed fetch, keeping its place
         sendDueFetches();
     }
 
@@ -145,7 +140,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
                         fetch.logEnd(), fetch.reportedOffset(), fetch.lastEpoch(), fetch.logStart(), bytes));
     }
 
-    /** Sends the fetches whose turn it is. */
+    /** Sends delayed fetches while the quota allows. */
     private void sendDueFetches() {
         long rate = refillQuota();
         Iterator<Map.Entry<PartitionId, ThrottledFetch>> waiting =
@@ -175,7 +170,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
         }
     }
 
-    /** Sets free what need not wait any more, whether it is its turn or not. */
+    /** Releases the fetches that are no longer throttled, then those that are due. */
     private void checkThrottled() {
         synchronized (this) {
             looking = false;
@@ -208,7 +203,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
         }
     }
 
-    /** The fetch under way brought so much: what was kept for it beyond that is free again. */
+    /** Replaces a fetch's reservation with the bytes that it actually returned. */
     private void releaseReservation(PartitionId partition, int bytes) {
         Integer kept = reserved.remove(partition);
         if (kept != null) {
@@ -225,7 +220,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
                 : Long.parseLong(configs.value(brokerId, BrokerConfigKey.FOLLOWER_REPLICATION_THROTTLED_RATE));
     }
 
-    /** Lets the time that has passed pay; returns the rate. */
+    /** Credits the time since the last refill, and returns the rate. */
     private long refillQuota() {
         long rate = rate();
         long nowNanos = clock.nanos();
@@ -235,7 +230,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
         return rate;
     }
 
-    /** Whether a replica comes with a reassignment and is not in sync yet. */
+    /** Whether a reassignment is adding the local replica, and it is not in the ISR yet. */
     private boolean isThrottled(PartitionId partition) {
         return image.get()
                 .topics()
@@ -249,7 +244,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
         busy = !held.isEmpty() || !reserved.isEmpty() || !committed.isEmpty();
     }
 
-    /** The partition as the fetcher should see it, so that its answers are counted. */
+    /** Wraps a partition so that its responses count against the quota. */
     public FollowerPartition counted(PartitionId id, FollowerPartition partition) {
         return busy ? new Counted(id, partition) : partition;
     }

@@ -5,11 +5,11 @@ import io.flotilla.proto.internal.v1.FetchReplicaResponse;
 import java.nio.ByteBuffer;
 
 /**
- * An answer of a leader as it came.
+ * A message from a leader, with its batches unparsed.
  *
- * @param fields the answer without its batches
+ * @param fields the message without its batches
  * @param batches entries of field 1, unchecked
  * @param message holds the batches; the receiver closes it
- * @param defect why the message could not be read; empty when it could
+ * @param defect the parse error, or empty
  */
 record GrpcReplicaFrame(FetchReplicaResponse fields, ByteBuffer batches, MessagePool.Lease message, String defect) {}

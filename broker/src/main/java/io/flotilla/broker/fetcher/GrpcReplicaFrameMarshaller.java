@@ -8,7 +8,7 @@ import io.flotilla.proto.internal.v1.FetchReplicaResponse;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 
-/** Reads leaders' answers with one copy and without parsing a batch. Safe for any thread. */
+/** Reads FetchReplica responses with one copy and without parsing their batches. Thread-safe. */
 final class GrpcReplicaFrameMarshaller extends IncomingMarshaller<GrpcReplicaFrame> {
     private final MessagePool pool;
 

@@ -28,9 +28,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica stream over gRPC, the follower's end. Questions come from any thread and are gathered: whoever finds
- * nobody sending sends all that waits in one message, and cancels the call once that is wanted, for a message after
- * that would be a breach. Ends with its call.
+ * The follower's end of a replica stream over gRPC. Any thread may queue requests. One thread at a time drains the
+ * queue into merged messages. That thread also cancels the call, because gRPC forbids sending after a cancellation.
  */
 final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> implements ReplicaTransport.Stream {
     private static final int POSITIONS_PER_MESSAGE_MAX = 1_024;
@@ -42,14 +41,16 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
     private final Queue<ReplicaPosition> positions = new ConcurrentLinkedQueue<>();
     private final AtomicLong grantedBytes = new AtomicLong();
     private final AtomicBoolean heartbeatDue = new AtomicBoolean();
-    /** Reasons to look what is to be sent that nobody has worked off; who makes it 1 sends. */
+    /** Pending wake-ups; the thread that raises it from 0 drains the queue. */
     private final AtomicInteger work = new AtomicInteger();
 
     private final AtomicBoolean closed = new AtomicBoolean();
-    /** Why this end gives the call up, until whoever sends has cancelled it. */
+    /** The reason for a pending cancellation, which the draining thread carries out. */
     private final AtomicReference<@Nullable String> cancelDue = new AtomicReference<>();
 
-    /** @param failed hears how the call ended, when the peer or the transport ended it */
+    /**
+     * @param failed called with the status if the peer or the transport ends the call
+     */
     GrpcReplicaStream(
             ClientCall<FetchReplicaRequest, GrpcReplicaFrame> call,
             ReplicaTransport.Events events,
@@ -59,11 +60,11 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
         this.failed = failed;
     }
 
-    /** Opens the stream; nothing else may be called before. */
+    /** Opens the stream. Must be called first. */
     void start(ReplicaStreamParams params, long creditBytes) {
         work.set(1);
         call.start(this, new Metadata());
-        // What may come is bounded by the credit.
+        // The credit bounds the inbound data.
         call.request(Integer.MAX_VALUE);
         call.sendMessage(FetchReplicaRequest.newBuilder()
                 .setOpen(OpenReplicaStream.newBuilder()
@@ -114,7 +115,7 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
         workOnce();
     }
 
-    /** Has what waits sent, by this thread unless another does it already. */
+    /** Drains the queue on this thread, unless another thread is already draining it. */
     private void workOnce() {
         if (work.getAndIncrement() == 0) {
             work();
@@ -205,7 +206,7 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
         }
     }
 
-    /** The leader breaks the protocol. */
+    /** Closes the stream after a protocol violation by the leader. */
     private void fail(String defect) {
         if (closed.compareAndSet(false, true)) {
             cancel(defect);

@@ -9,8 +9,8 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 
 /**
- * Replica streams over gRPC. Safe for any thread; the wiring closes the channels. Calls run on the transport's own
- * threads: what they touch hands over at once.
+ * Opens replica streams over gRPC. Thread-safe; does not own the channels. Callbacks run on the transport's threads and
+ * must not block.
  */
 public final class GrpcReplicaTransport implements ReplicaTransport {
     private static final CallOptions OPTIONS = CallOptions.DEFAULT.withExecutor(Runnable::run);
@@ -18,7 +18,9 @@ public final class GrpcReplicaTransport implements ReplicaTransport {
     private final GrpcChannels channels;
     private final MethodDescriptor<FetchReplicaRequest, GrpcReplicaFrame> method;
 
-    /** @param channels to internal listeners, with room for a leader's largest answer */
+    /**
+     * @param channels to internal listeners; their message size limit must fit a leader's largest response
+     */
     public GrpcReplicaTransport(GrpcChannels channels, MessagePool pool) {
         this.channels = channels;
         var generated = ReplicationServiceGrpc.getFetchReplicaMethod();

@@ -7,7 +7,7 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Finds both ends of replica streams in the applied metadata. Safe for any thread when the supplier is. */
+/** Looks up both ends of a replica stream in the applied metadata. Thread-safe if the supplier is. */
 public final class ImagePeers implements ReplicaPeers {
     private final Supplier<MetadataImage> image;
     private final int brokerId;
@@ -16,7 +16,6 @@ public final class ImagePeers implements ReplicaPeers {
     /**
      * @param image the applied metadata
      * @param brokerId this broker
-     * @param incarnation this run of it
      */
     public ImagePeers(Supplier<MetadataImage> image, int brokerId, IncarnationId incarnation) {
         this.image = image;

@@ -17,28 +17,28 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The stream to one leader: open while partitions want something of it, opened again with a growing pause when it
- * breaks, given up when the leader falls silent or either end's registration changes. Questions and answers pass
- * through on their callers' threads; its coming and going is the control loop's. Closed by its fetcher.
+ * The replica stream to one leader. It stays open while partitions fetch from that leader, and reconnects with backoff
+ * after a failure, an idle timeout or a change of either broker's registration. Requests and responses pass through on
+ * their callers' threads; the control loop opens and closes the stream. Closed by its fetcher.
  */
 final class LeaderStream {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderStream.class);
 
     private final int leaderId;
     private final FetcherContext context;
-    /** Partitions that asked and have not stopped. */
+    /** Partitions that have sent a request and no Stop since. */
     private final Set<PartitionId> wanting = ConcurrentHashMap.newKeySet();
-    /** The attempt whose events count; null between attempts. Written on the control loop. */
+    /** Null between attempts. Events of other attempts are ignored. Written on the control loop. */
     private volatile @Nullable Attempt current;
 
     /** Ticks since the leader last responded. Unlike a timestamp, this ignores pauses of our own process. */
     private final AtomicLong silentTicks = new AtomicLong();
 
-    // The control loop's alone:
+    // The following fields are confined to the control loop.
     private Backoff backoff;
-    /** A timer will try to open the stream. */
+    /** Whether a reconnect is scheduled. */
     private boolean retrying;
-    /** A timer will look after the stream. */
+    /** Whether a tick is scheduled. */
     private boolean ticking;
 
     private boolean closed;
@@ -61,7 +61,7 @@ final class LeaderStream {
         }
     }
 
-    /** Sends what was asked. */
+    /** Sends the queued requests. */
     void send() {
         Attempt attempt = current;
         if (attempt != null) {
@@ -110,7 +110,7 @@ final class LeaderStream {
             return;
         }
         Attempt attempt = new Attempt(params.get(), context.clock().nanos());
-        current = attempt; // from now on nobody who asks calls us: the stream must be looked after
+        current = attempt; // enqueue() no longer wakes the loop, so ticks must run
         keepTicking();
         attempt.begin();
     }
@@ -142,7 +142,7 @@ final class LeaderStream {
         if (!isNeeded()) {
             drop();
             ticking = false;
-            if (!wanting.isEmpty()) { // somebody asked while the stream still was there
+            if (!wanting.isEmpty()) { // a partition enqueued a request just before the drop
                 wanted();
             }
             return;
@@ -172,16 +172,16 @@ final class LeaderStream {
         }
     }
 
-    /** One stream, from the attempt to open it to its end. Its events come on the transport's threads. */
+    /** One connection attempt and the resulting stream. Its events arrive on the transport's threads. */
     private final class Attempt implements ReplicaTransport.Events {
         private static final int GRANTS_PER_CREDIT = 4;
 
         private final ReplicaStreamParams params;
-        /** Bytes taken since credit was last given back. */
+        /** Bytes consumed since credit was last granted. */
         private final AtomicLong takenBytes = new AtomicLong();
 
         private volatile ReplicaTransport.@Nullable Stream stream;
-        /** The leader has accepted the stream, and partitions ask on it. Written on the control loop. */
+        /** Whether the leader has accepted the stream. Written on the control loop. */
         private volatile boolean accepted;
 
         private volatile long heardAtNanos;
@@ -195,7 +195,7 @@ final class LeaderStream {
             stream = context.transport().open(params, context.settings().creditBytes(), this);
         }
 
-        /** What is asked before the leader accepts is dropped: then every partition is told to ask anew. */
+        /** Drops requests until the leader accepts the stream; every partition then sends its request again. */
         void ask(PartitionId partition, ReplicaRequest request) {
             ReplicaTransport.Stream open = stream;
             if (accepted && open != null) {
@@ -224,7 +224,7 @@ final class LeaderStream {
             }
         }
 
-        /** Why the stream is worth no more waiting; empty while it is. */
+        /** Why the stream must be closed, or empty if it is healthy. */
         String trouble(Optional<ReplicaStreamParams> wanted, long nowNanos) {
             FetcherSettings settings = context.settings();
             if (nowNanos - heardAtNanos >= (accepted ? settings.silenceNanosMax() : settings.openNanosMax())) {
@@ -289,7 +289,7 @@ final class LeaderStream {
         public void onClosed(FlotillaError why) {
             context.loop().execute(() -> {
                 if (current == this) {
-                    // A leader that is down is tried again and again: only the loss of a stream is news.
+                    // A leader that is down is retried continually, so log only the loss of an open stream.
                     LOG.atLevel(accepted ? Level.INFO : Level.DEBUG)
                             .log("Replica stream to broker {} ended: {}", leaderId, why);
                     current = null;

@@ -10,22 +10,21 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The way from this broker's following partitions to their leaders: one stream to each leader, opened when a partition
- * first asks and kept while any has asked without a stop. Safe for any thread; closed by the wiring before its
- * transport.
+ * Routes the requests of this broker's followers to their leaders, over one stream per leader. A stream opens on the
+ * first request and closes when all its partitions have stopped. Thread-safe; close it before its transport.
  */
 public final class ReplicaFetcher implements ReplicaRequestSender, AutoCloseable {
     private final FetcherContext context;
-    /** By leader; a link stays for the life of the process, its stream comes and goes. */
+    /** By leader id. Entries are never removed; each opens and closes its own stream. */
     private final Map<Integer, LeaderStream> leaders = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
 
     /**
-     * What a fetcher is made of.
+     * The fetcher's dependencies.
      *
-     * @param loop owns the streams' comings and goings
-     * @param partitions who gets the answers
+     * @param loop opens and closes the streams
+     * @param partitions receive the responses
      */
     public record FetcherContext(
             FetcherSettings settings,
@@ -63,7 +62,7 @@ public final class ReplicaFetcher implements ReplicaRequestSender, AutoCloseable
                 .toList();
     }
 
-    /** Gives up all streams; what is asked from now on is dropped. */
+    /** Closes all streams and drops later requests. */
     @Override
     public void close() {
         closed = true;

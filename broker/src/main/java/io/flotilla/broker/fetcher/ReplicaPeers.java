@@ -2,9 +2,9 @@ package io.flotilla.broker.fetcher;
 
 import java.util.Optional;
 
-/** Who this broker is and where leaders are, by the applied metadata. Safe for any thread. */
+/** Looks up this broker's registration and its leaders in the applied metadata. Thread-safe. */
 public interface ReplicaPeers {
-    /** How to open a stream to the leader; empty while either end is not registered. */
+    /** The parameters of a stream to the leader; empty unless both brokers are registered. */
     Optional<ReplicaStreamParams> streamParams(int leaderId);
 
     /** Whether the broker is registered, unfenced and not shutting down. */

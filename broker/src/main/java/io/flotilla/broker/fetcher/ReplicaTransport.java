@@ -5,46 +5,42 @@ import io.flotilla.broker.partition.replication.ReplicaRequest;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 
-/**
- * Opens replica streams to leaders: gRPC, a simulator's network, or whatever measures better. Safe for any thread; the
- * wiring closes what it is made of.
- */
+/** Opens replica streams to leaders, over gRPC or a simulated network. Thread-safe. */
 public interface ReplicaTransport {
     /**
-     * Begins to open a stream, without waiting.
+     * Opens a stream without blocking.
      *
-     * @param creditBytes bytes of batches that may be under way before {@link Stream#grant} gives more
-     * @param events hears of the stream, one call at a time, possibly before this method returns
+     * @param creditBytes bytes of batches that the leader may send before {@link Stream#grant} adds more
+     * @param events called serially, possibly before this method returns
      */
     Stream open(ReplicaStreamParams params, long creditBytes, Events events);
 
-    /** One stream, until it closes. Safe for any thread; does nothing once closed. */
+    /** A replica stream. Thread-safe; calls are ignored once it is closed. */
     interface Stream {
-        /** Takes a question for the next {@link #send}; questions arrive in order or not at all. */
+        /** Queues a request for the next {@link #send}. Requests arrive in order or not at all. */
         void enqueue(PartitionId partition, ReplicaRequest request);
 
-        /** Sends what was asked since the last time, in few messages. */
+        /** Sends the queued requests, merged into as few messages as possible. */
         void send();
 
         /** Lets the leader send this many more bytes of batches. */
         void grant(long bytes);
 
-        /** Tells the leader that this end is alive. */
         void heartbeat();
 
-        /** Ends the stream; no event follows but those under way. */
+        /** Closes the stream. Only events that are already in flight may follow. */
         void close();
     }
 
-    /** Hears of one stream. Must not block. */
+    /** The callbacks of one stream. They must not block. */
     interface Events {
-        /** The leader said something that is no answer: it accepted the stream, or is alive. */
+        /** The leader sent a heartbeat. The first one means that it accepted the stream. */
         void onHeartbeat();
 
         /** @param release must be called once the response's batches are no longer used */
         void onResponse(PartitionId partition, ReceivedResponse response, Runnable release);
 
-        /** The stream is closed, or was never opened; the last event. */
+        /** The stream closed or failed to open. No event follows. */
         void onClosed(FlotillaError why);
     }
 }

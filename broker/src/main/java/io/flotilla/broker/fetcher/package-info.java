@@ -1,6 +1,6 @@
 /**
- * The follower's side of replication: one stream to each leader for all partitions between the two brokers. Carries
- * questions and answers, never decides on a log; must not know gRPC outside its Grpc classes.
+ * The follower's side of replication: one stream per leader broker, shared by all partitions. Carries requests and
+ * responses, and makes no decisions about logs. Only the Grpc classes may use gRPC.
  */
 @NullMarked
 package io.flotilla.broker.fetcher;

@@ -5,11 +5,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A partition as this broker's applied metadata shows it.
+ * A partition's state in this broker's applied metadata.
  *
- * @param leaderEpoch rises with every leadership
- * @param partitionEpoch rises with every change; what proposals are compared with
- * @param replicas every replica, the leader included
+ * @param leaderEpoch increases with every election
+ * @param partitionEpoch increases with every change; an ISR proposal must match it
+ * @param replicas all replicas, including the leader
  * @param isr the committed in-sync replicas, ascending
  * @param minIsr min.insync.replicas of the topic, at least 1
  */
@@ -27,12 +27,12 @@ public record CommittedPartition(
         return List.of(sorted);
     }
 
-    /** How many in-sync replicas the high watermark needs to move: min ISR, capped by the replica count. */
+    /** The ISR size that the high watermark needs to advance: min ISR, capped at the replication factor. */
     public int isrSizeMin() {
         return Math.min(minIsr, replicas.size());
     }
 
-    /** Whether the high watermark is frozen and acks=all refused. */
+    /** Below min ISR the high watermark is frozen and acks=all is rejected. */
     public boolean belowMinIsr() {
         return isr.size() < isrSizeMin();
     }

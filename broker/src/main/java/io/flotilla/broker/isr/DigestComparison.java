@@ -20,9 +20,9 @@ public record DigestComparison(List<Integer> mismatched, boolean hasMajority) {
     }
 
     /**
-     * Compares the copies that could be read.
+     * Compares the digests that could be read.
      *
-     * @param replicas how many the partition has, those included that could not be asked
+     * @param replicas the replication factor, which includes unreachable replicas
      * @param copies digests by broker
      */
     public static DigestComparison of(int replicas, SortedMap<Integer, String> copies) {
@@ -45,9 +45,7 @@ public record DigestComparison(List<Integer> mismatched, boolean hasMajority) {
         return mismatched.isEmpty();
     }
 
-    /**
-     * Whether the broker must fetch its copy anew. Not from a leader that is wrong itself: that one gives way first.
-     */
+    /** Whether the broker must fetch its log again. If the leader is corrupt too, followers wait for a new one. */
     public boolean mustRefetch(int broker, int leader) {
         return hasMajority && mismatched.contains(broker) && (broker == leader || !mismatched.contains(leader));
     }

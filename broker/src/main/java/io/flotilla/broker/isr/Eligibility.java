@@ -1,8 +1,8 @@
 package io.flotilla.broker.isr;
 
-/** Who may join an ISR, by the applied metadata of the moment. */
+/** Decides from the applied metadata which brokers may join an ISR. */
 @FunctionalInterface
 public interface Eligibility {
-    /** Whether this run of the broker is registered, not fenced and not shutting down. */
+    /** Whether the broker is registered with this epoch, unfenced and not shutting down. */
     boolean mayJoin(int brokerId, long brokerEpoch);
 }

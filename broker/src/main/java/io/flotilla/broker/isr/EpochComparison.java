@@ -3,8 +3,8 @@ package io.flotilla.broker.isr;
 /** How the leader epoch in a request compares with the leader's own (R2). */
 public enum EpochComparison {
     CURRENT,
-    /** The sender lives in the past: fenced. */
+    /** The sender's epoch is older: the request is fenced. */
     STALE,
-    /** The sender knows a later leadership: it must try later, and this leader is deposed. */
+    /** The sender's epoch is newer: this leader has been replaced, and the sender must retry. */
     NEWER
 }

@@ -3,6 +3,6 @@ package io.flotilla.broker.isr;
 /** Finds where leader epochs end in a log. */
 @FunctionalInterface
 public interface EpochEnds {
-    /** The largest epoch of the log that is at most the asked one, and its end. */
+    /** The log's largest epoch not above the requested one, and its end offset. */
     EpochEnd endOf(int askedEpoch);
 }

@@ -3,17 +3,14 @@ package io.flotilla.broker.isr;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a follower's log stands.
+ * The offsets of a follower's log.
  *
- * @param logStart its first offset
- * @param logEnd offset after its last record
- * @param lastEpoch epoch of its last batch, -1 when it holds none
- * @param reportedOffset its durable end on synced topics, its log end on replicated ones
+ * @param lastEpoch the epoch of its last batch, or -1 if it is empty
+ * @param reportedOffset its durable end offset on synced topics, its log end offset on replicated ones
  */
 public record FollowerLog(long logStart, long logEnd, int lastEpoch, long reportedOffset) {
     /**
-     * Where a log of these bounds and epochs, which this one follows, has gone another way; null when it has not, or
-     * begins behind this one's end (rule R1).
+     * The diverging epoch (R1). Null if this log matches the leader's, or ends before the leader's log start offset.
      */
     public @Nullable EpochEnd divergence(long leadersStart, long leadersEnd, EpochEnds leaders) {
         if (logEnd < leadersStart) {

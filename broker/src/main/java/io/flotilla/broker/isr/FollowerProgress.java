@@ -1,8 +1,8 @@
 package io.flotilla.broker.isr;
 
-/** What a leader knows of one replica in its current epoch. Owned by the leader's state. */
+/** The leader's view of one replica in the current leader epoch. Owned by {@link LeaderState}. */
 final class FollowerProgress {
-    /** Stands for "nothing heard in this epoch". */
+    /** The replica has not reported in this epoch. */
     static final long NOTHING = -1;
 
     /** A replica is slow when its lag exceeds the maximum divided by this. */
@@ -15,22 +15,22 @@ final class FollowerProgress {
     private final long logRevision;
     /** Epoch that the follower's fetch stream was opened with, or {@link #NOTHING}. */
     private long streamBrokerEpoch = NOTHING;
-    /** Session in which the replica's log was found to agree with ours, or {@link #NOTHING}. */
+    /** The session in which the replica's log matched the leader's, or {@link #NOTHING}. */
     private long session = NOTHING;
     /** The replica holds all offsets below this, at the topic's durability; {@link #NOTHING} before its first fetch. */
     private long reportedOffset = NOTHING;
-    /** The largest round that it has seen; 0 before the first. */
+    /** The latest confirmation round that the replica has echoed (R15); 0 before the first. */
     private long seenRound;
-    /** When it last spoke in this epoch; Long.MIN_VALUE before. */
+    /** When its last request in this epoch arrived; Long.MIN_VALUE before the first. */
     private long heardAtNanos = Long.MIN_VALUE;
-    /** The last moment known at which it held all that the log held. */
+    /** The latest known time at which the replica had the leader's whole log. */
     private long caughtUpAtNanos;
-    /** It counts as slow before this time. */
+    /** The replica counts as slow until this time. */
     private long slowUntilNanos;
 
-    /** Proven dead, and not heard since. */
+    /** A probe confirmed that its broker is dead, and no request has arrived since. */
     private boolean lost;
-    /** When it may next be proposed for the ISR. */
+    /** The earliest time at which it may be proposed for the ISR. */
     private long joinAtNanos;
 
     FollowerProgress(int brokerId, long logRevision, long nowNanos) {
@@ -41,7 +41,7 @@ final class FollowerProgress {
         this.slowUntilNanos = nowNanos;
     }
 
-    /** Judges a message before its offset is believed. */
+    /** Checks a report's log revision, broker epoch and session. */
     ReportStatus validate(ReplicaReport report) {
         if (report.logRevision() != logRevision) {
             return ReportStatus.UNKNOWN_REPLICA;
@@ -55,12 +55,12 @@ final class FollowerProgress {
         return ReportStatus.TAKEN;
     }
 
-    /** Whether the message belongs to the session whose log was found to agree with ours. */
+    /** Whether the report belongs to the session in which the logs matched. */
     boolean matches(ReplicaReport report) {
         return report.brokerEpoch() == streamBrokerEpoch && report.session() == session;
     }
 
-    /** Starts a session in which the replica's log agrees with ours. */
+    /** Records that the replica's log matches the leader's in the report's session. */
     void startSession(ReplicaReport report) {
         if (!matches(report)) {
             streamBrokerEpoch = report.brokerEpoch();
@@ -102,8 +102,8 @@ final class FollowerProgress {
     }
 
     /**
-     * Whether a replica outside the ISR may join it (R3). A late one may not, or a frozen replica at a frozen high
-     * watermark would leave and join for ever.
+     * Whether a replica outside the ISR may join it (R3). A lagging replica may not: if both it and the high watermark
+     * were stuck, it would leave and rejoin forever.
      */
     boolean canJoinIsr(long joinOffset, LagCheck lagCheck, Eligibility eligibility) {
         return reportedOffset >= joinOffset
@@ -113,8 +113,7 @@ final class FollowerProgress {
     }
 
     /**
-     * The leader begins to wait for its followers: one that has not spoken yet has all the time from now on, not what
-     * is left since the leadership began.
+     * Gives a follower that has not fetched yet the full maximum lag, counted from now instead of from the election.
      */
     void startLagTimer(long nowNanos) {
         if (reportedOffset == NOTHING) {
@@ -122,7 +121,7 @@ final class FollowerProgress {
         }
     }
 
-    /** Whether time alone may change what becomes of the replica. */
+    /** Whether the passage of time alone may move the replica into or out of the ISR. */
     boolean needsTicks(CommittedPartition committed, long logEnd, boolean wantsNothing) {
         if (committed.isr().contains(brokerId)) {
             return lost || (reportedOffset == NOTHING ? !wantsNothing : reportedOffset < logEnd);
@@ -130,7 +129,7 @@ final class FollowerProgress {
         return !lost && reportedOffset != NOTHING;
     }
 
-    /** Takes the proof that the run of the broker behind the stream is dead; false when a later one has spoken. */
+    /** Marks the replica's broker as dead. Returns false if a later incarnation has already fetched. */
     boolean markDead(long brokerEpoch) {
         if (brokerEpoch < streamBrokerEpoch) {
             return false;

@@ -4,27 +4,27 @@ import io.flotilla.model.error.Invariant;
 import java.util.function.LongSupplier;
 
 /**
- * One followership of a partition: how the follower makes its log agree with the leader's (R1), and which answers it
- * believes (R10). Owned by the partition's loop; another leader or epoch gets a new one.
+ * A follower's state in one leader epoch: decides how to truncate its log (R1) and which responses to discard (R10).
+ * Confined to the partition loop; each leader epoch gets a new instance.
  *
- * <p>The follower never truncates to a high watermark: each question carries the epoch of its last batch; where the
- * logs disagree the leader names the end of the largest epoch that it has up to that one, and the follower cuts back to
- * the smaller of the two ends and asks again (KIP-101, KIP-279).
+ * <p>The follower never truncates to the high watermark. Each fetch carries the epoch of its last batch. If the logs
+ * diverge, the leader returns its largest epoch not above that one, with the end offset. The follower truncates to the
+ * smaller of the two end offsets and fetches again (KIP-101, KIP-279).
  */
 public final class FollowerState {
     private final int leaderEpoch;
     private final LongSupplier sessions;
     private FollowerLog log;
-    /** A new one after each truncation and restart, so that answers to earlier questions are told apart. */
+    /** Changes after each truncation and restart, so that responses to earlier requests can be discarded. */
     private long session;
     /** All offsets below this are committed; at most the log end. */
     private long highWatermark;
-    /** The largest round seen in an answer. */
+    /** The latest confirmation round received from the leader (R15). */
     private long seenRound;
 
     /**
-     * @param sessions gives sessions, each greater than all that this run of the broker used before
-     * @param highWatermark the last that this replica knew; lowered to the log end
+     * @param sessions supplies session ids, increasing within this broker incarnation
+     * @param highWatermark the last one known to this replica; capped at the log end offset
      */
     public FollowerState(int leaderEpoch, FollowerLog log, LongSupplier sessions, long highWatermark) {
         this.leaderEpoch = leaderEpoch;
@@ -34,7 +34,7 @@ public final class FollowerState {
         this.highWatermark = Math.min(highWatermark, log.logEnd());
     }
 
-    /** Decides on an answer; {@code own} finds where an epoch ends in the follower's log. */
+    /** Decides how to handle a response. {@code own} looks up epochs in the follower's log. */
     public FollowerStep onResponse(LeaderResponse response, EpochEnds own) {
         if (response.leaderEpoch() != leaderEpoch) {
             return new FollowerStep.Discard("the response is for leader epoch " + response.leaderEpoch());
@@ -64,7 +64,7 @@ public final class FollowerState {
         boolean common = leaders.epoch() != EpochEnd.NO_EPOCH && ours.epoch() != EpochEnd.NO_EPOCH;
         boolean reaches = leaderLogStart <= log.logStart() && log.logStart() <= leaders.endOffset();
         if (leaders.epoch() != EpochEnd.NO_EPOCH && ours.epoch() == EpochEnd.NO_EPOCH && reaches) {
-            // All that is left here is of later epochs; the leader goes on where it was given up.
+            // The whole local log has later epochs. Empty it, and fetch from its start, which the leader has.
             return new FollowerStep.TruncateTo(log.logStart(), log.logStart() < highWatermark);
         }
         if (!common || target < log.logStart()) {
@@ -73,17 +73,14 @@ public final class FollowerState {
         return new FollowerStep.TruncateTo(target, target < highWatermark);
     }
 
-    /**
-     * The log was cut back, or restarted, as {@link #onResponse} asked; a high watermark above its end comes down
-     * (R11).
-     */
+    /** The log was truncated or restarted as {@link #onResponse} decided. Keeps the high watermark within it (R11). */
     public void onTruncated(FollowerLog now) {
         log = now;
         session = sessions.getAsLong();
         highWatermark = Math.max(now.logStart(), Math.min(highWatermark, now.logEnd()));
     }
 
-    /** The empty log begins anew within the batch that its leader's log starts within: nothing of it goes back. */
+    /** The empty log restarted at the batch that contains the leader's log start offset. Keeps the session. */
     public void onStartedWithin(FollowerLog now) {
         log = now;
     }
@@ -103,7 +100,7 @@ public final class FollowerState {
         session = sessions.getAsLong();
     }
 
-    /** Adopts the leader's high watermark, once the log agrees and the answer's batches are in it (R9). */
+    /** Adopts the leader's high watermark. Call it once the logs match and the response is appended (R9). */
     public void adoptHighWatermark(long leaders) {
         highWatermark = Math.max(highWatermark, Math.min(leaders, log.logEnd()));
     }

@@ -1,25 +1,24 @@
 package io.flotilla.broker.isr;
 
-/** What a follower must do with its log now. */
+/** The action that a follower takes on a leader's response. */
 public sealed interface FollowerStep {
-    /** Nothing: the answer is late, or of another leadership. */
+    /** Ignore the response: it is stale or from another leader epoch. */
     record Discard(String reason) implements FollowerStep {}
 
     /**
-     * Cut the log back to the offset, then ask again.
+     * Truncate the log to the offset, then fetch again.
      *
-     * @param belowHighWatermark whether this drops records that had been committed: only after an unclean election
+     * @param belowHighWatermark whether this removes committed records, which happens only after an unclean election
      */
     record TruncateTo(long offset, boolean belowHighWatermark) implements FollowerStep {}
 
     /**
-     * Drop the whole log and start at the offset, then ask again.
+     * Delete the whole log, restart it at the offset, then fetch again.
      *
-     * @param belowHighWatermark whether this drops records that had been committed and that the leader still has to
-     *     hold
+     * @param belowHighWatermark whether this removes committed records at or above the leader's log start offset
      */
     record RestartAt(long offset, boolean belowHighWatermark) implements FollowerStep {}
 
-    /** Append what came, if anything, then adopt the leader's high watermark. */
+    /** Append the batches, if any, then adopt the leader's high watermark. */
     record Append() implements FollowerStep {}
 }

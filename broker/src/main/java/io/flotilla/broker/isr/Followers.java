@@ -8,18 +8,18 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** All replicas of a partition but the leader's own, and those of them that the high watermark waits for. */
+/** The progress of a partition's followers, and the subset that the high watermark waits for. */
 final class Followers {
     private final int leader;
     private final Map<Integer, FollowerProgress> byBroker = new TreeMap<>();
-    /** Members of (committed ISR union ISR of the change under way). */
+    /** The followers in the maximal ISR. */
     private List<FollowerProgress> maximal = List.of();
 
     Followers(int leader) {
         this.leader = leader;
     }
 
-    /** Takes the replicas of applied metadata; one with another log starts from nothing (R8). */
+    /** Applies the replica list from the metadata. A new log revision resets a replica's progress (R8). */
     void updateReplicas(List<ReplicaView> replicas, long nowNanos) {
         Map<Integer, FollowerProgress> known = new TreeMap<>(byBroker);
         byBroker.clear();
@@ -64,7 +64,6 @@ final class Followers {
         return slowest;
     }
 
-    /** Whether time alone may change what becomes of one of them. */
     boolean needsTicks(CommittedPartition committed, long logEnd, boolean wantsNothing) {
         for (FollowerProgress follower : byBroker.values()) {
             if (follower.needsTicks(committed, logEnd, wantsNothing)) {

@@ -5,10 +5,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one ISR change that a leader may have under way (R4). While it is, its members count for the high watermark. It
- * ends when applied metadata shows a later partition epoch, or on a refusal of its only send. A send of unknown outcome
- * is settled by proposing the committed ISR at the same partition epoch: whichever of the two is committed first kills
- * the other.
+ * A leader's single in-flight ISR change (R4). Its members count towards the high watermark until the applied metadata
+ * shows a later partition epoch, or its only attempt is rejected. After an unknown outcome the leader settles it by
+ * proposing the committed ISR at the same partition epoch: the first of the two to commit fences the other.
  */
 final class IsrChange {
     private enum Phase {
@@ -19,11 +18,11 @@ final class IsrChange {
     }
 
     private Phase phase = Phase.NONE;
-    /** The last send, which an outcome must name. */
+    /** The latest attempt. Outcomes of earlier attempts are ignored. */
     private @Nullable IsrProposal lastSend;
-    /** Members of the change itself, whatever settles it. */
+    /** The originally proposed ISR; settling does not change it. */
     private List<Integer> members = List.of();
-    /** State that all sends of this change are based on. */
+    /** The partition epoch of all attempts of this change. */
     private int basePartitionEpoch;
 
     private int sends;
@@ -60,9 +59,9 @@ final class IsrChange {
     }
 
     /**
-     * Takes the outcome of a send.
+     * Handles the outcome of an attempt.
      *
-     * @return whether the change ended here, without effect
+     * @return true if the change ended without being applied
      */
     boolean onOutcome(IsrProposal proposal, ProposalOutcome outcome, long retryAtNanos) {
         if (phase != Phase.SENT || proposal != lastSend) {
@@ -82,7 +81,7 @@ final class IsrChange {
         return false;
     }
 
-    /** Ends the change if applied metadata has left the state that it was based on. */
+    /** Ends the change once the applied metadata has a later partition epoch. */
     void onPartitionEpoch(int partitionEpoch) {
         if (isInFlight() && partitionEpoch > basePartitionEpoch) {
             end();

@@ -3,12 +3,11 @@ package io.flotilla.broker.isr;
 import java.util.List;
 
 /**
- * What a leader asks of the controller.
+ * A leader's request to change the ISR.
  *
- * @param leaderEpoch the proposer's leadership
- * @param partitionEpoch the state it is based on; the controller takes it only if that is still current
- * @param isr proposed members, ascending by broker
- * @param resign whether the leader gives its leadership to another member
+ * @param partitionEpoch the controller rejects the proposal unless this is still current
+ * @param isr the proposed members, ascending by broker id
+ * @param resign whether the leader hands its leadership to another member
  */
 public record IsrProposal(int leaderEpoch, int partitionEpoch, List<IsrMember> isr, boolean resign) {
     public IsrProposal {

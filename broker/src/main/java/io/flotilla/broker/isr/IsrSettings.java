@@ -3,13 +3,13 @@ package io.flotilla.broker.isr;
 import io.flotilla.model.error.Invariant;
 
 /**
- * How long a leader bears with its followers, its controller and its own disk.
+ * The timeouts of a partition leader.
  *
- * @param lagNanosMax a replica that was not caught up for this long leaves the ISR (replica.lag.time.max.ms)
- * @param sampleNanos distance of the moments at which "caught up" is checked
- * @param sessionNanos a leader that heard nobody for this long refuses writes (broker.session.timeout.ms)
- * @param retryNanos pause before a refused proposal, or one of unknown outcome, is followed by another
- * @param drainNanosMax how long a planned move waits for pending acknowledgements
+ * @param lagNanosMax a replica that has not caught up for this long leaves the ISR (replica.lag.time.max.ms)
+ * @param sampleNanos interval of the log end samples that measure lag
+ * @param sessionNanos a leader that is isolated for this long rejects writes (broker.session.timeout.ms)
+ * @param retryNanos backoff after a proposal that was rejected or has an unknown outcome
+ * @param drainNanosMax how long a planned handover waits for pending acknowledgements
  */
 public record IsrSettings(long lagNanosMax, long sampleNanos, long sessionNanos, long retryNanos, long drainNanosMax) {
     private static final long MS = 1_000_000L;

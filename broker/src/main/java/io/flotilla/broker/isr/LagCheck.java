@@ -2,7 +2,7 @@ package io.flotilla.broker.isr;
 
 /** The time, log end offset and recent samples against which replica lag is measured (R17). */
 record LagCheck(long nowNanos, long logEnd, boolean atRest, LogEndSamples samples, long lagNanosMax) {
-    /** The last moment at which a replica that reports the offset held all that the log held then. */
+    /** The latest time at which the leader's log ended at or below the reported offset. */
     long caughtUpAtNanos(long reportedOffset, long knownNanos) {
         if (reportedOffset >= logEnd || (atRest && reportedOffset == FollowerProgress.NOTHING)) {
             return nowNanos;

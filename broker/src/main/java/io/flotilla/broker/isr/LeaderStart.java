@@ -3,13 +3,11 @@ package io.flotilla.broker.isr;
 import io.flotilla.model.error.Invariant;
 
 /**
- * Where a leadership starts.
+ * A leader's state at the start of its epoch.
  *
- * @param brokerId the leader
- * @param brokerEpoch its registration
- * @param logEnd end of its log, the leader epoch's start offset
- * @param reportedOffset its own durable end on synced topics, its log end on replicated ones; at most logEnd
- * @param highWatermark the last that it knew; at most logEnd
+ * @param logEnd its log end offset, which is the epoch's start offset
+ * @param reportedOffset its durable end offset on synced topics, logEnd on replicated ones; at most logEnd
+ * @param highWatermark the last one known to it; at most logEnd
  */
 public record LeaderStart(int brokerId, long brokerEpoch, long logEnd, long reportedOffset, long highWatermark) {
     public LeaderStart {

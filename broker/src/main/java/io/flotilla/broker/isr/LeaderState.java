@@ -7,12 +7,11 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * One leadership of a partition, from its election to its end: how far each replica is, the high watermark, and the ISR
- * that the leader wants. Owned by the partition's loop; a later leadership gets a new one. Rules: R2-R5, R8, R12-R15,
- * R17 of docs/design/replication.md.
+ * A leader's state in one leader epoch: follower progress, the high watermark and ISR proposals. Confined to the
+ * partition loop; each epoch gets a new instance. Implements R2-R5, R8, R12-R15 and R17 of docs/design/replication.md.
  */
 public final class LeaderState {
-    /** How long a follower may take for its first word while nothing is wanted of it, in times of the lag allowed. */
+    /** Grace period for a follower's first fetch on an idle partition, in multiples of the maximum lag. */
     private static final int REST_IN_LAGS = 5;
 
     private final LeaderStart start;
@@ -25,19 +24,17 @@ public final class LeaderState {
     private final IsrChange change = new IsrChange();
 
     private CommittedPartition committed;
-    /** Committed ISR union the ISR of the change under way, ascending. */
+    /** The union of the committed and the proposed ISR, ascending. */
     private List<Integer> maximalIsr = List.of();
-    /** Offset of the next record; never goes back. */
+    /** The offset of the next record; never decreases. */
     private long logEnd;
     /** The leader holds all offsets below this at the topic's durability; at most logEnd. */
     private long ownReported;
-    /**
-     * Every member of the maximal ISR holds all offsets below this; at most ownReported once it moved; never goes back.
-     */
+    /** Every member of the maximal ISR has all offsets below this. Advances only up to ownReported; never decreases. */
     private long highWatermark;
-    /** Number of questions about the end of the log. */
+    /** The confirmation round: the number of end-offset queries in this epoch (R15). */
     private long round;
-    /** No proposal before this. */
+    /** The earliest time for the next proposal. */
     private long proposeAtNanos;
 
     public LeaderState(LeaderStart start, CommittedPartition committed, IsrSettings settings, long nowNanos) {
@@ -57,7 +54,6 @@ public final class LeaderState {
         applyMetadata(committed, nowNanos);
     }
 
-    // ---- what happens -------------------------------------------------------------------------------------------
 
     /** The leader appended up to the offset. */
     public void onAppended(long newLogEnd, long nowNanos) {
@@ -75,7 +71,7 @@ public final class LeaderState {
         maybeAdvanceHighWatermark();
     }
 
-    /** Compares the epoch that another broker shows; a newer one ends this leader's writing (R13). */
+    /** Compares another broker's leader epoch with ours. A newer one fences this leader (R13). */
     public EpochComparison onEpochSeen(int epoch) {
         if (epoch == committed.leaderEpoch()) {
             return EpochComparison.CURRENT;
@@ -87,13 +83,13 @@ public final class LeaderState {
         return EpochComparison.NEWER;
     }
 
-    /** Judges a follower's message without believing its offset: for questions that come before its log agrees. */
+    /** Validates a follower's request without using its offset, since its log may still diverge. */
     public ReportStatus validate(ReplicaReport report) {
         FollowerProgress progress = followers.find(report.brokerId());
         return progress == null ? ReportStatus.UNKNOWN_REPLICA : progress.validate(report);
     }
 
-    /** A fetch in this epoch by a follower whose log agrees with ours up to the offset that it fetches from. */
+    /** Handles a fetch in this epoch by a follower whose log matches the leader's up to the fetch offset. */
     public ReportStatus onFetch(ReplicaReport report, long nowNanos) {
         ReportStatus status = validate(report);
         if (status == ReportStatus.TAKEN) {
@@ -105,7 +101,7 @@ public final class LeaderState {
         return status;
     }
 
-    /** A report between fetches; it counts only in a session whose log was found to agree. */
+    /** Handles an offset report between fetches. It counts only in a session in which the logs matched. */
     public ReportStatus onReport(ReplicaReport report, long nowNanos) {
         ReportStatus status = validate(report);
         if (status != ReportStatus.TAKEN) {
@@ -120,7 +116,7 @@ public final class LeaderState {
         return status;
     }
 
-    /** The run of a broker behind a replica stream is proven dead: stream closed, then a refused probe. */
+    /** A follower's broker is confirmed dead: its stream closed and its endpoint refused the probes. */
     public void onReplicaLost(int brokerId, long brokerEpoch) {
         FollowerProgress progress = followers.find(brokerId);
         if (progress != null && progress.markDead(brokerEpoch)) {
@@ -128,7 +124,7 @@ public final class LeaderState {
         }
     }
 
-    /** Applied metadata shows a new state of this leadership. */
+    /** Applies a change of the partition within this leader epoch. */
     public void onMetadata(CommittedPartition applied, long nowNanos) {
         Invariant.check(
                 applied.leaderEpoch() == committed.leaderEpoch(),
@@ -142,7 +138,7 @@ public final class LeaderState {
         applyMetadata(applied, nowNanos);
     }
 
-    /** What became of a proposal that {@link #decide} returned. */
+    /** Handles the outcome of a proposal that {@link #decide} returned. */
     public void onOutcome(IsrProposal proposal, ProposalOutcome outcome, long nowNanos) {
         long retryAtNanos = nowNanos + settings.retryNanos();
         if (change.onOutcome(proposal, outcome, retryAtNanos)) {
@@ -157,27 +153,26 @@ public final class LeaderState {
         }
     }
 
-    /** Before the process ends (R14): writes are refused, and once all is acknowledged the leader resigns. */
+    /** Drains for shutdown (R14): rejects writes, and resigns once all pending ones are acknowledged. */
     public void drain(long nowNanos) {
         guard.drain(nowNanos);
     }
 
-    /** The same for another leader that the controller planned; only for as long as the controller is there (R13). */
+    /** Drains for a handover that the controller planned. Suspended while the controller is unreachable (R13). */
     public void drainAsPlanned(long nowNanos) {
         guard.drainAsPlanned(nowNanos);
     }
 
-    /** Gives up a planned move: writes are taken again. */
+    /** Cancels a planned handover and accepts writes again. */
     public void endDrain() {
         guard.endDrain();
     }
 
-    /** Looks at who was heard; before {@link #decide}, when time has passed. */
+    /** Suspends or resumes a planned drain. Call it before {@link #decide} when time has passed. */
     public void onContacts(long nowNanos, LastContactTimes contacts) {
         guard.onContacts(nowNanos, contacts);
     }
 
-    // ---- what it wants ------------------------------------------------------------------------------------------
 
     /** The proposal to send now, if any. Called after each event that may matter, and at every tick. */
     public Optional<IsrProposal> decide(long nowNanos, Eligibility eligibility) {
@@ -197,22 +192,20 @@ public final class LeaderState {
         return wanted.equals(committed.isr()) ? Optional.empty() : begin(proposal(wanted, false));
     }
 
-    /** Whether writes are taken now; asked before every append. */
+    /** Whether the leader accepts writes now. Checked before every append. */
     public WriteStatus mayWrite(long nowNanos, LastContactTimes contacts) {
         return guard.status(nowNanos, contacts, committed, followers);
     }
 
-    /**
-     * Registers a question about the end of the log (R15); the round goes out with every later answer to a follower.
-     */
+    /** Starts a confirmation round for an end-offset query (R15). Later responses to followers carry the round. */
     public long startReadRound(long nowNanos) {
         endGracePeriod(nowNanos);
         return ++round;
     }
 
     /**
-     * Whether a question of this round may be answered: nobody can have led a later epoch when it came. Below min ISR
-     * the members prove nothing, for an eligible replica outside the ISR may be elected without them (R6).
+     * Whether no later epoch can have had a leader when this round started. Below min ISR, confirmation by the ISR
+     * proves nothing, because an ELR member can be elected without it (R6).
      */
     public boolean isReadRoundConfirmed(long askedRound) {
         return !guard.fenced()
@@ -226,7 +219,7 @@ public final class LeaderState {
         return guard.drains() || !committed.isr().contains(brokerId);
     }
 
-    /** Whether time alone may change what this leader wants. */
+    /** Whether the passage of time alone may lead to a proposal. */
     public boolean needsTicks() {
         return change.isInFlight()
                 || guard.drains()
@@ -234,7 +227,6 @@ public final class LeaderState {
                 || followers.needsTicks(committed, logEnd, isIdle());
     }
 
-    // ---- what it shows ------------------------------------------------------------------------------------------
 
     public int leaderEpoch() {
         return committed.leaderEpoch();
@@ -244,12 +236,12 @@ public final class LeaderState {
         return committed;
     }
 
-    /** Committed ISR union the ISR of a change under way, ascending. */
+    /** The union of the committed and the proposed ISR, ascending. */
     public List<Integer> maximalIsr() {
         return maximalIsr;
     }
 
-    /** Offset at which this leadership began. */
+    /** The start offset of this leader epoch. */
     public long epochStart() {
         return start.logEnd();
     }
@@ -270,7 +262,7 @@ public final class LeaderState {
         return round;
     }
 
-    /** What a replica reported in this epoch, -1 for nothing. */
+    /** A replica's reported offset in this epoch, or -1. */
     public long reportedBy(int brokerId) {
         if (brokerId == start.brokerId()) {
             return ownReported;
@@ -279,20 +271,19 @@ public final class LeaderState {
         return progress == null ? FollowerProgress.NOTHING : progress.reportedOffset();
     }
 
-    /** Records that the slowest follower lacks of those that have reported in this epoch; 0 without any. */
+    /** The largest lag, in records, among the followers that have reported in this epoch; 0 if none has. */
     public long followerLagMax() {
         return logEnd - followers.slowestReported(logEnd);
     }
 
-    /** Broker epoch of the run whose log was last found to agree with ours in this leader epoch, -1 for none. */
+    /** The broker epoch of the follower's latest matching fetch in this leader epoch, or -1. */
     public long followerBrokerEpoch(int brokerId) {
         FollowerProgress progress = followers.find(brokerId);
         return progress == null ? FollowerProgress.NOTHING : progress.streamBrokerEpoch();
     }
 
-    // ---- inside -------------------------------------------------------------------------------------------------
 
-    /** Whenever the committed ISR or the change has changed. */
+    /** Must be called whenever the committed or the proposed ISR changes. */
     private void updateMaximalIsr() {
         if (change.members().isEmpty()) {
             maximalIsr = committed.isr();
@@ -317,8 +308,8 @@ public final class LeaderState {
     }
 
     /**
-     * The epoch of the member's own stream. A committed member that has not fetched yet is named by its registration in
-     * the same metadata that shows it in the ISR: registering anew would have taken it out (R6).
+     * The broker epoch of the member's fetch stream. For a committed member that has not fetched yet, the epoch in the
+     * metadata is safe: registering again would have removed it from the ISR (R6).
      */
     private long brokerEpochOf(int brokerId) {
         if (brokerId == start.brokerId()) {
@@ -368,12 +359,12 @@ public final class LeaderState {
         return new LagCheck(nowNanos, logEnd, inGracePeriod(nowNanos), samples, settings.lagNanosMax());
     }
 
-    /** Whether no record waits for the followers, nobody has asked for the log's end, and no leadership is to move. */
+    /** Whether all records are committed, no end-offset query has arrived, and no drain is pending. */
     private boolean isIdle() {
         return round == 0 && highWatermark >= logEnd && !guard.drains();
     }
 
-    /** Whether one that has not spoken yet may take its time: its broker may have thousands of new replicas to make. */
+    /** Whether followers may still delay their first fetch: their brokers may be creating thousands of replicas. */
     private boolean inGracePeriod(long nowNanos) {
         return isIdle() && nowNanos - beganAtNanos < REST_IN_LAGS * settings.lagNanosMax();
     }

@@ -17,7 +17,7 @@ final class LogEndSamples {
         this.distanceNanos = distanceNanos;
     }
 
-    /** Remembers the log end of now, unless the last sample is nearer than the distance. */
+    /** Records a sample, unless the previous one is more recent than the sampling interval. */
     void take(long nowNanos, long logEnd) {
         if (size > 0 && nowNanos - atNanos[index(size - 1)] < distanceNanos) {
             return;

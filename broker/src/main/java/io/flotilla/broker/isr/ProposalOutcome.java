@@ -1,15 +1,15 @@
 package io.flotilla.broker.isr;
 
-/** What became of one send of a proposal. */
+/** The outcome of one attempt to send an ISR proposal. */
 public enum ProposalOutcome {
-    /** Committed; it counts once the leader's own applied metadata shows it. */
+    /** Committed. It takes effect when the leader applies that metadata. */
     ACCEPTED,
-    /** Decided against, for certain. */
+    /** Rejected, and definitely not applied. */
     REFUSED,
-    /** Decided against, because a member is fenced, shutting down or of another incarnation. */
+    /** Rejected because a member is fenced, is shutting down or has a stale broker epoch. */
     INELIGIBLE,
-    /** Sent, and nobody knows: it may be committed at any later time. */
+    /** Sent without a definite result; it may still commit at any later time. */
     UNKNOWN,
-    /** For certain never reached a controller. */
+    /** Definitely never reached a controller. */
     NOT_SENT
 }

@@ -1,14 +1,13 @@
 package io.flotilla.broker.isr;
 
 /**
- * What a follower says of its replica, in the leader's current epoch.
+ * A follower's progress report in the current leader epoch.
  *
- * @param brokerId the follower
  * @param brokerEpoch the epoch that its fetch stream was opened with
- * @param logRevision revision from which on its log counts
- * @param session rises with each of its truncations and restarts
- * @param reportedOffset its durable end on synced topics, its log end on replicated ones
- * @param seenRound the largest round that it saw in an answer of this epoch
+ * @param logRevision the metadata revision that identifies its log (R8)
+ * @param session increases with each truncation and restart
+ * @param reportedOffset its durable end offset on synced topics, its log end offset on replicated ones
+ * @param seenRound the latest confirmation round that it received in this epoch
  */
 public record ReplicaReport(
         int brokerId, long brokerEpoch, long logRevision, long session, long reportedOffset, long seenRound) {}

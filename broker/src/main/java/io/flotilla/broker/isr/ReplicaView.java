@@ -1,10 +1,9 @@
 package io.flotilla.broker.isr;
 
 /**
- * One replica as the applied metadata shows it.
+ * A replica in the applied metadata.
  *
- * @param brokerId where it lives
- * @param logRevision revision from which on its log counts; another one begins from nothing (R8)
- * @param brokerEpoch the broker's registration in the same metadata, -1 when it is not registered
+ * @param logRevision the metadata revision that identifies its log; a new one resets its progress (R8)
+ * @param brokerEpoch its broker's epoch in the same metadata, or -1 if it is not registered
  */
 public record ReplicaView(int brokerId, long logRevision, long brokerEpoch) {}

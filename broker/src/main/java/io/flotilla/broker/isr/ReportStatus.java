@@ -2,12 +2,11 @@ package io.flotilla.broker.isr;
 
 /** The result of validating a follower's request on the leader. */
 public enum ReportStatus {
-    /** It counts. */
     TAKEN,
-    /** Overtaken by a later message of the same replica; needs no answer. */
+    /** Superseded by a later request of the same replica; needs no response. */
     LATE,
-    /** From an earlier run of the follower's broker. */
+    /** From an earlier incarnation of the follower's broker. */
     STALE_BROKER_EPOCH,
-    /** From no replica that this leader knows: the follower or the leader has metadata to catch up with. */
+    /** The broker or its log revision is unknown to this leader: one of them has stale metadata. */
     UNKNOWN_REPLICA
 }

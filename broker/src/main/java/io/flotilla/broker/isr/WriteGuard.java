@@ -1,14 +1,14 @@
 package io.flotilla.broker.isr;
 
-/** Decides whether a leader still takes writes (R13, R14). */
+/** Decides whether a leader accepts writes (R13, R14). */
 final class WriteGuard {
     private final IsrSettings settings;
     private final long beganAtNanos;
     private boolean newerEpochShown;
     private boolean draining;
-    /** Whether the drain is for another leader that the controller planned, and not for the end of this process. */
+    /** Whether the drain is for a handover that the controller planned, rather than for shutdown. */
     private boolean planned;
-    /** A planned drain does not count while the controller that must end it is silent. */
+    /** A planned drain is suspended while the controller, which must complete it, is unreachable. */
     private boolean suspended;
 
     private long drainingSinceNanos;
@@ -50,25 +50,25 @@ final class WriteGuard {
         suspended = false;
     }
 
-    /** Whether writes are refused for a drain now. */
+    /** Whether a drain currently rejects writes. */
     boolean draining() {
         return draining && !suspended;
     }
 
-    /** Whether a drain waits for something, if only for the controller. */
+    /** Whether a drain is pending, even if it is suspended. */
     boolean drains() {
         return draining;
     }
 
-    /** Whether a drain has waited long enough for its pending acknowledgements. */
+    /** Whether the drain has timed out waiting for pending acknowledgements. */
     boolean drainOver(long nowNanos) {
         return draining() && nowNanos - drainingSinceNanos >= settings.drainNanosMax();
     }
 
     /**
-     * Nobody but the controller ends a planned drain. After a session without it, and no sooner than a drain may take,
-     * the leader goes on as R13 has it, and drains anew, for its acknowledgements, when the controller is back. That it
-     * resigned before does no harm: whoever is elected late fences it.
+     * Only the controller can complete a planned drain. Once it has been silent for a session timeout and the drain has
+     * timed out, the leader resumes as in R13, and restarts the drain when the controller returns. An earlier
+     * resignation is harmless: a leader that is elected late fences this one.
      */
     void onContacts(long nowNanos, LastContactTimes contacts) {
         boolean silent = nowNanos - contacts.controllerHeardAtNanos() >= settings.sessionNanos();

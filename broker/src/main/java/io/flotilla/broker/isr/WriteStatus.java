@@ -3,9 +3,9 @@ package io.flotilla.broker.isr;
 /** Whether a leader accepts writes (R13, R14). */
 public enum WriteStatus {
     WRITABLE,
-    /** A later leadership exists. */
+    /** A newer leader epoch exists. */
     DEPOSED,
-    /** For a session neither the controller nor enough replicas were heard: a later leadership may exist. */
+    /** Neither the controller nor enough replicas were heard for a session timeout: a newer leader may exist. */
     ISOLATED,
     /** The leadership is about to move. */
     DRAINING

@@ -77,7 +77,7 @@ public final class LeaderEpochCache {
         }
     }
 
-    /** Removes epochs that end at or before the new log start offset; the first remaining one starts there. */
+    /** Removes epochs that end at or before the new log start offset, and clamps the next one to it. */
     void truncateFromStart(long logStart, long logEnd) {
         while (starts.size() > 1 && starts.get(1).startOffset() <= logStart) {
             starts.remove(0);

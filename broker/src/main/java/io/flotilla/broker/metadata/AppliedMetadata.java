@@ -6,10 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * The metadata that this broker has applied: every listener has seen a change before readers do. Changes are made on
- * the follower's loop; any thread reads.
- */
+/** The metadata image that this broker has applied. Updated on the metadata follower's loop; any thread may read it. */
 public final class AppliedMetadata {
     private final ControlLoop loop;
     private final List<MetadataListener> listeners;
@@ -20,9 +17,8 @@ public final class AppliedMetadata {
     private record Waiting(long revision, CompletableFuture<MetadataImage> future) {}
 
     /**
-     * @param loop the follower's loop
-     * @param listeners the first one begins to make a change real before readers see it; the others are told when they
-     *     can
+     * @param loop the metadata follower's loop
+     * @param listeners the first is called before the new image is published, the others afterwards
      */
     public AppliedMetadata(ControlLoop loop, List<MetadataListener> listeners) {
         this(loop, listeners, BrokerConfigsImage.EMPTY);
@@ -35,12 +31,12 @@ public final class AppliedMetadata {
         this.listeners = List.copyOf(listeners);
     }
 
-    /** The image that the replicas were told of; empty, at revision 0, before the first snapshot. */
+    /** The latest image; empty, at revision 0, before the first snapshot. */
     public MetadataImage image() {
         return image;
     }
 
-    /** Node id of the active controller as the feed last told it, or -1. */
+    /** The node id of the active controller according to the feed, or -1. */
     public int controllerId() {
         return controllerId;
     }

@@ -1,12 +1,11 @@
 package io.flotilla.broker.metadata;
 
 /**
- * How long to wait before the next attempt: short at first, twice as long after each failure. A value; belongs to
- * whoever attempts.
+ * Exponential backoff between retries. Immutable.
  *
- * @param firstNanos wait after the first failure
- * @param maxNanos longest wait
- * @param failures in a row so far
+ * @param firstNanos the delay after the first failure
+ * @param maxNanos the maximum delay
+ * @param failures the number of consecutive failures
  */
 public record Backoff(long firstNanos, long maxNanos, int failures) {
     private static final long MS = 1_000_000L;

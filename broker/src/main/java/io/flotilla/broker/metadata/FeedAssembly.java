@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Puts the parts of one feed stream together: an image changes by whole snapshots and whole revisions only, and never
- * goes back. Belongs to one stream and its follower's loop; a broken stream's assembly is thrown away with its parts.
+ * Assembles the parts of one feed stream into whole snapshots and revisions; the image never moves back. Confined to
+ * the follower's loop, and discarded with its stream.
  */
 final class FeedAssembly {
     private MetadataImage image;
@@ -27,10 +27,10 @@ final class FeedAssembly {
     }
 
     /**
-     * The image as of the parts received.
+     * Adds a part of a snapshot.
      *
-     * @return what the part completed, if it did
-     * @throws FeedBreach when the feed contradicts itself or what was applied before
+     * @return the change, if the part completes one
+     * @throws FeedBreach if the part is out of order, or older than the applied image
      */
     Optional<MetadataChange> snapshot(SnapshotPart part) {
         if (!assemblingHistory.equals(part.historyId())) {
@@ -99,7 +99,7 @@ final class FeedAssembly {
         return taken;
     }
 
-    /** The feed broke its promise; the stream is dropped and another one resumes. */
+    /** The feed violated its protocol. The follower closes the stream and opens another. */
     static final class FeedBreach extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

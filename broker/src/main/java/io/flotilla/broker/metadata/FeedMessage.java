@@ -3,7 +3,7 @@ package io.flotilla.broker.metadata;
 import io.flotilla.model.delta.MetadataRecord;
 import java.util.List;
 
-/** What a metadata feed says. */
+/** A message of the metadata feed. */
 public sealed interface FeedMessage {
     /**
      * A part of the image at {@code revision}, as records that build it from nothing.

@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * For how long nobody has told a broker the metadata, and what became of the attempts: a sentence for its operator.
+ * A period without a metadata feed, formatted for the operator.
  *
- * @param seconds since the outage began
- * @param revision of the metadata that the broker goes on with; 0 for none
- * @param reasons why the last attempt at each quorum node failed, in the order in which they were tried
+ * @param seconds its duration so far
+ * @param revision the applied revision, or 0
+ * @param reasons the last failure at each quorum node, in the order of the attempts
  */
 public record FeedOutage(long seconds, long revision, Map<Endpoint, String> reasons) {
     public FeedOutage {

@@ -3,7 +3,7 @@ package io.flotilla.broker.metadata;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 
-/** What a metadata follower learns besides the metadata; called on its loop. */
+/** Callbacks of the metadata follower, called on its loop. */
 public interface FollowerEvents {
     /** The feed named the active controller; called on every message that does, also when nothing changed. */
     void onActiveController(Endpoint controller);
@@ -11,9 +11,9 @@ public interface FollowerEvents {
     /** The revision in the active controller's latest heartbeat response; 0 before the first. */
     long controllerRevision();
 
-    /** Nobody has told the metadata for a while: called after ten seconds, then every minute until somebody does. */
+    /** No node has served the feed for a while. Called after ten seconds, then every minute. */
     void onOutage(FeedOutage outage);
 
-    /** The quorum refuses this broker for good, for example because it belongs to another cluster. */
+    /** The quorum permanently rejects this broker, for example because it belongs to another cluster. */
     void onRefused(FlotillaError reason);
 }

@@ -4,11 +4,11 @@ import io.flotilla.model.id.Endpoint;
 import java.util.List;
 
 /**
- * Where and how patiently a broker follows the metadata.
+ * The endpoints and timeouts of a metadata follower.
  *
- * @param nodes the quorum's nodes, the preferred one (the node in the same process) first
+ * @param nodes the quorum nodes; the one in the same process comes first
  * @param backoff between attempts
- * @param silenceNanosMax a stream that says nothing for this long is given up; several of the feed's idle intervals
+ * @param silenceNanosMax the idle timeout of a stream; several of the feed's progress intervals
  */
 public record FollowerSettings(List<Endpoint> nodes, Backoff backoff, long silenceNanosMax) {
     private static final long SILENCE_NANOS = 2_000_000_000L;
@@ -23,7 +23,7 @@ public record FollowerSettings(List<Endpoint> nodes, Backoff backoff, long silen
         }
     }
 
-    /** 20 to 200 ms between attempts; two seconds of silence. */
+    /** 20 to 200 ms of backoff, and an idle timeout of two seconds. */
     public static FollowerSettings of(List<Endpoint> nodes) {
         return new FollowerSettings(nodes, Backoff.fast(), SILENCE_NANOS);
     }

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The channels to internal listeners, one for each endpoint. A channel whose connection was refused is replaced instead
- * of waited for: gRPC would hold back its next attempt for a second and more. Any thread; the wiring closes it.
+ * Caches one channel per internal listener. A channel that failed to connect is replaced, because gRPC would delay its
+ * next attempt by a second or more. Thread-safe; the wiring closes it.
  */
 public final class GrpcChannels implements AutoCloseable {
     private final Function<Endpoint, ManagedChannel> factory;
@@ -30,7 +30,7 @@ public final class GrpcChannels implements AutoCloseable {
         return closed ? factory.apply(endpoint).shutdownNow() : channels.computeIfAbsent(endpoint, factory);
     }
 
-    /** A call on the channel failed; where the connection did, the next call gets another. Calls that run may end. */
+    /** Discards the channel if the call failed in the transport. Calls in flight may still complete. */
     public void failed(Endpoint endpoint, ManagedChannel channel, Throwable failure) {
         if (isConnectionFailure(failure)) {
             synchronized (this) {
@@ -53,7 +53,7 @@ public final class GrpcChannels implements AutoCloseable {
         channel.shutdown();
     }
 
-    /** A server's own refusals carry details; a transport that never reached one has none. */
+    /** A server's errors carry details; transport failures have none. */
     private static boolean isConnectionFailure(Throwable failure) {
         if (Status.fromThrowable(failure).getCode() != Status.Code.UNAVAILABLE) {
             return false;

@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The metadata feed over gRPC. Any thread; the channels belong to the wiring. */
+/** The metadata feed over gRPC. Thread-safe; does not own the channels. */
 public final class GrpcMetadataFeed implements MetadataFeed {
-    /** Messages that may be under way to the follower's loop. */
+    /** Maximum number of messages received but not yet processed by the follower's loop. */
     private static final int WINDOW = 16;
 
     private final GrpcChannels channels;

@@ -5,14 +5,12 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.Optional;
 
 /**
- * One step of the applied metadata.
+ * A change of the applied metadata.
  *
- * @param before the image applied last
- * @param after the image now
- * @param delta what led from one to the other; empty after a snapshot, which may skip revisions
+ * @param delta the records that led from one image to the other; empty for a snapshot, which may skip revisions
  */
 public record MetadataChange(MetadataImage before, MetadataImage after, Optional<MetadataDelta> delta) {
-    /** Whether a majority of the controllers was lost in between, and with it what they decided last. */
+    /** Whether the quorum was recovered after losing its majority, which may have lost the latest revisions. */
     public boolean beginsHistory() {
         return before.bootstrapped() && !before.historyId().equals(after.historyId());
     }

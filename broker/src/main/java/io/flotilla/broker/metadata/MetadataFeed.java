@@ -3,17 +3,17 @@ package io.flotilla.broker.metadata;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 
-/** The metadata feed of the quorum's nodes, as a port. */
+/** Opens metadata streams to quorum nodes. */
 @FunctionalInterface
 public interface MetadataFeed {
-    /** Opens a stream; never blocks, and reports a node that cannot be reached through the sink. */
+    /** Opens a stream without blocking. Connection failures are reported to the sink. */
     Stream open(Endpoint node, ResumePoint from, Sink sink);
 
     /**
-     * Where a follower stands.
+     * The position from which a follower resumes.
      *
-     * @param historyId of the image applied; empty without any
-     * @param revision of the image applied; 0 without any
+     * @param historyId of the applied image, or empty
+     * @param revision of the applied image, or 0
      */
     record ResumePoint(String historyId, long revision) {}
 
@@ -22,11 +22,11 @@ public interface MetadataFeed {
         /** One message was processed; another may be sent. */
         void processed();
 
-        /** Ends the stream; what was on its way may still reach the sink. */
+        /** Closes the stream. Messages in flight may still reach the sink. */
         void close();
     }
 
-    /** Where the stream's messages go, in order; called on any thread. */
+    /** Receives a stream's messages in order, on any thread. */
     interface Sink {
         void onMessage(FeedMessage message);
 

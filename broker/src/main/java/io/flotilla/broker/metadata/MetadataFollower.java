@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this broker's metadata equal to a prefix of the controller's history: follows one quorum node, and resumes at
- * another where the stream breaks, falls silent, goes stale or contradicts itself. Owned by its loop; the wiring starts
- * and stops it.
+ * Keeps this broker's metadata equal to a prefix of the controller's history. Follows one quorum node, and fails over
+ * to the next if the stream breaks, times out, is stale or violates the protocol. Confined to its loop; the wiring
+ * starts and stops it.
  */
 public final class MetadataFollower {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataFollower.class);
@@ -27,7 +27,7 @@ public final class MetadataFollower {
     private static final long FIRST_REPORT_SECONDS = 10;
     private static final long REPORT_SECONDS = 60;
 
-    /** A healthy voter may send one at the end of an election. */
+    /** A healthy voter may send one stale message at the end of an election. */
     private static final int STALE_MESSAGES_MAX = 2;
 
     private final ControlLoop loop;
@@ -39,16 +39,16 @@ public final class MetadataFollower {
     private FeedAssembly assembly = new FeedAssembly(MetadataImage.EMPTY);
     private MetadataFeed.@Nullable Stream stream;
     private ControlLoop.Timer timer = ControlLoop.Timer.NONE;
-    /** Set while nobody tells the metadata. */
+    /** The timer of the next outage report. */
     private ControlLoop.Timer report = ControlLoop.Timer.NONE;
-    /** Why the last attempt at each node failed, while nobody tells the metadata. */
+    /** The last failure at each node during the current outage. */
     private final Map<Endpoint, String> reasons = new LinkedHashMap<>();
 
     /** Index of the node that is followed, or tried next. */
     private int node;
-    /** Rises with every stream, so that what an earlier one still says is dropped. */
+    /** Increases with every stream, so that late events of earlier streams are ignored. */
     private long generation;
-    /** Whether the stream said anything since silence was last checked. */
+    /** Whether a message has arrived since the last idle check. */
     private boolean heard;
 
     /** Progress messages in a row that named no controller and were behind the controller's revision. */
@@ -75,7 +75,7 @@ public final class MetadataFollower {
         loop.execute(this::connect);
     }
 
-    /** Stops following; what was applied stays. Any thread. */
+    /** Stops following, and keeps the applied image. Any thread. */
     public void stop() {
         loop.execute(() -> {
             stopped = true;

@@ -7,10 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The control loop of the process, on an executor with one thread that the wiring owns and shuts down. Work that comes
- * after the shutdown is dropped: nothing is left that it could change.
- */
+/** A control loop on a single-threaded executor, which the wiring owns. Tasks submitted after shutdown are dropped. */
 public final class ScheduledControlLoop implements ControlLoop {
     private static final Logger LOG = LoggerFactory.getLogger(ScheduledControlLoop.class);
 
@@ -41,7 +38,7 @@ public final class ScheduledControlLoop implements ControlLoop {
         }
     }
 
-    /** A scheduled executor swallows what a task throws; the thread's own last resort must see it. */
+    /** A scheduled executor swallows exceptions, so pass them to the thread's uncaught exception handler. */
     private static Runnable guarded(Runnable task) {
         return () -> {
             try {

@@ -360,7 +360,7 @@ public final class MemoryBudget {
             return granted;
         }
 
-        /** A connection may hold no more than remains free, so large requests always leave room for smaller ones. */
+        /** A connection may reserve no more than stays free, so large requests always leave room for smaller ones. */
         private boolean tryGrant() {
             long freeAfter = poolBytes - reservedBytes - bytes;
             if (connection.reserved + bytes <= Math.max(GUARANTEED_BYTES, freeAfter)) {

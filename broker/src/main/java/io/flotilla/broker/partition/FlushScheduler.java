@@ -28,7 +28,9 @@ final class FlushScheduler {
 
     private final Runnable flushTrigger = this::requestFlush;
 
-    /** @param whenDone receives each finished ticket on the loop and must pass it to {@link #complete} */
+    /**
+     * @param whenDone receives each finished task on the loop and must pass it to {@link #complete}
+     */
     FlushScheduler(PartitionContext context, Consumer<FlushTask> whenDone) {
         this.context = context;
         this.whenDone = whenDone;
@@ -66,7 +68,7 @@ final class FlushScheduler {
     }
 
     /**
-     * Applies a finished ticket. Returns false if a full disk prevented its checkpoint: the fsync is then retried, and
+     * Applies a finished task. Returns false if a full disk prevented its checkpoint: the fsync is then retried, and
      * nothing is reported as durable until it succeeds. Throws {@link DiskException} if the fsync failed.
      */
     boolean complete(FlushTask ticket) {

@@ -4,15 +4,17 @@ import io.flotilla.model.id.Endpoint;
 import java.util.List;
 
 /**
- * Where the active controller is believed to be: at the node that was named last, and after a failure at the next of
- * the configured ones. Any thread.
+ * The presumed endpoint of the active controller: the latest hint or, after a failure, the next configured node.
+ * Thread-safe.
  */
 public final class ActiveController {
     private final List<Endpoint> nodes;
     private Endpoint believed;
     private int next;
 
-    /** @param nodes the quorum's nodes, the first to ask first */
+    /**
+     * @param nodes the quorum nodes, in the order in which to try them
+     */
     public ActiveController(List<Endpoint> nodes) {
         if (nodes.isEmpty()) {
             throw new IllegalArgumentException("at least one quorum node is required to find the active controller");
@@ -26,12 +28,12 @@ public final class ActiveController {
         return believed;
     }
 
-    /** Someone who should know named it. */
+    /** Takes a hint from the metadata feed or from a NOT_CONTROLLER error. */
     public synchronized void isAt(Endpoint named) {
         believed = named;
     }
 
-    /** The node did not answer, or said that it is not active; without effect when another is believed in already. */
+    /** Moves on from a node that timed out or is not active. Ignored if the endpoint has already changed. */
     public synchronized void isNotAt(Endpoint asked) {
         if (!believed.equals(asked)) {
             return;

@@ -26,11 +26,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One run of a broker as the controller sees it: marks its disks, registers, catches up, reports what it lost, serves,
- * and leaves in good order. Owned by its loop; the wiring starts it, and stops it last.
+ * The lifecycle of one broker incarnation: it marks the log directories, registers, catches up with the metadata,
+ * reports lost logs, is unfenced, and ends with a controlled shutdown. Confined to its loop; the wiring stops it last.
  *
- * <p>A run whose registration was replaced does not register again: two processes with one id would throw each other
- * out for ever, and what this one leads has ended (R6). It is over, as the events say.
+ * <p>Losing the registration is fatal (R6). If the broker registered again, two processes with the same id would
+ * replace each other forever.
  */
 public final class BrokerLifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerLifecycle.class);
@@ -47,7 +47,7 @@ public final class BrokerLifecycle {
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final CompletableFuture<Boolean> mayStop = new CompletableFuture<>();
     private Backoff backoff;
-    /** The next attempt to register, where one waits for its time. */
+    /** The timer of the next registration attempt. */
     private ControlLoop.Timer nextAttempt = ControlLoop.Timer.NONE;
 
     private @Nullable Registration waiting;
@@ -62,9 +62,9 @@ public final class BrokerLifecycle {
     private boolean over;
 
     /**
-     * What a lifecycle works with.
+     * The lifecycle's dependencies.
      *
-     * @param loop the lifecycle's thread; may be another than the metadata follower's
+     * @param loop its thread, which need not be the metadata follower's
      */
     public record Ports(
             ControlLoop loop,
@@ -74,7 +74,9 @@ public final class BrokerLifecycle {
             AppliedMetadata metadata,
             Supplier<BrokerHealth> health) {}
 
-    /** @param registration what to register; its directories are filled in from the marks */
+    /**
+     * @param registration the request to send; {@link #start} adds the directories
+     */
     public BrokerLifecycle(Ports ports, Registration registration, LifecycleSettings settings, LifecycleEvents events) {
         this.ports = ports;
         this.registration = registration;
@@ -95,7 +97,7 @@ public final class BrokerLifecycle {
                 });
     }
 
-    /** Marks the disks, then registers; any thread. */
+    /** Records the incarnation in the log directories, then registers. Any thread. */
     public void start() {
         ports.loop().execute(() -> {
             Registration marked =
@@ -119,23 +121,23 @@ public final class BrokerLifecycle {
         return controllerRevision;
     }
 
-    /** Whether the broker may not serve, as the controller last said; any thread. */
+    /** Whether the latest heartbeat response fenced this broker; any thread. */
     public boolean fenced() {
         return fenced;
     }
 
-    /** Epoch of the registration, or -1 before; any thread. */
+    /** The broker epoch, or -1 before registration; any thread. */
     public long brokerEpoch() {
         Registered known = registered.getNow(null);
         return known == null ? -1 : known.brokerEpoch();
     }
 
-    /** When the controller last answered a heartbeat, on the clock's nanos (R13); any thread. */
+    /** When the controller last responded to a heartbeat (R13); any thread. */
     public long controllerHeardAtNanos() {
         return session.heardAtNanos();
     }
 
-    /** A log directory failed: the controller must know at once which replicas were lost with it. Any thread. */
+    /** Sends a heartbeat immediately to report the replicas of a failed log directory. Any thread. */
     public void onLogsLost() {
         ports.loop().execute(() -> {
             if (consent != null && !over) {
@@ -144,7 +146,7 @@ public final class BrokerLifecycle {
         });
     }
 
-    /** The applied metadata changed: tell the controller when it waits for that. Any thread. */
+    /** Sends a heartbeat immediately if the controller is waiting for this broker's applied revision. Any thread. */
     public void onMetadataApplied() {
         ports.loop().execute(() -> {
             if (consent != null && !over && (fenced || someoneStops())) {
@@ -153,13 +155,13 @@ public final class BrokerLifecycle {
         });
     }
 
-    /** A broker may stop only once all others have applied that it leads nothing. */
+    /** A controlled shutdown completes only after all other brokers have applied its leader changes. */
     private boolean someoneStops() {
         return ports.metadata().image().brokers().all().stream()
                 .anyMatch(broker -> broker.shuttingDown() && !broker.fenced());
     }
 
-    /** The metadata feed names the active controller: whoever waited for one registers now. Any thread. */
+    /** Redirects heartbeats to the controller that the feed names, and retries a pending registration. Any thread. */
     public void onActiveController(Endpoint controller) {
         ports.loop().execute(() -> {
             session.onActiveController(controller);
@@ -172,17 +174,17 @@ public final class BrokerLifecycle {
     }
 
     /**
-     * Leaves in good order: drains the leaderships, then asks the controller until it agrees or the time is over. The
-     * heartbeat goes on until {@link #stop}. Any thread.
+     * Starts a controlled shutdown: drains the leaders, then requests shutdown until the controller agrees or the
+     * timeout expires. Heartbeats continue until {@link #stop}. Any thread.
      *
-     * @return true when the controller agreed, false when the time was over or the broker never served
+     * @return true if the controller agreed; false on timeout, or if the broker has no registration
      */
     public CompletableFuture<Boolean> shutDown() {
         ports.loop().execute(this::drain);
         return mayStop.copy();
     }
 
-    /** Ends the heartbeat; any thread. */
+    /** Stops the heartbeats; any thread. */
     public void stop() {
         ports.loop().execute(this::end);
     }
@@ -232,7 +234,7 @@ public final class BrokerLifecycle {
         backoff = backoff.afterFailure();
     }
 
-    /** Says so at once, and again while it lasts. */
+    /** Logs the first failure, and then one every ten seconds. */
     private void reportWait(FlotillaError error) {
         long now = ports.clock().nanos();
         if (backoff.failures() == 0) {
@@ -248,7 +250,7 @@ public final class BrokerLifecycle {
         }
     }
 
-    /** An absent quorum heals, a refusal of what this broker is does not; another run of it gets time to disappear. */
+    /** An unavailable quorum is retried, and an invalid request is fatal. A duplicate is retried for a while. */
     private boolean isFinal(FlotillaError error) {
         if (error.code() == ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
             long now = ports.clock().nanos();
@@ -338,7 +340,7 @@ public final class BrokerLifecycle {
         }
     }
 
-    /** Gives up on consent once no controller has answered for too long. */
+    /** Stops waiting for the controller's approval once it has been silent for too long. */
     private void stopUnheard() {
         long unheard = ports.clock().nanos() - session.heardAtNanos();
         if (unheard >= settings.leaderlessNanosMax()) {

@@ -4,11 +4,11 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.StatusErrors;
 import java.util.concurrent.CompletionException;
 
-/** The error behind a future that failed. */
+/** Extracts the error of a failed future. */
 public final class CallFailure {
     private CallFailure() {}
 
-    /** The error, however many completion stages wrapped it. */
+    /** Unwraps any number of CompletionExceptions. */
     public static FlotillaError error(Throwable failure) {
         Throwable cause = failure;
         while (cause instanceof CompletionException && cause.getCause() != null) {

@@ -15,30 +15,29 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The active controller as a broker sees it, as a port. Each call is one attempt at the node that is believed to be
- * active; a failed one moves that belief on, so that the caller only has to try again. Never blocks and never throws;
- * every future completes, on any thread, and only with a {@link io.flotilla.model.error.FlotillaException} when it
- * fails.
+ * A broker's calls to the active controller. Each call is one attempt at the presumed controller; a failure moves on to
+ * another node, so the caller simply retries. Methods never block or throw. Every future completes, on any thread, and
+ * fails only with a {@link io.flotilla.model.error.FlotillaException}.
  */
 public interface ControllerClient {
     CompletionStage<Registered> register(Registration registration);
 
-    /** One answer for each proposal, in order: empty when it was accepted. */
+    /** Returns one result per proposal, in order: its error, or empty if it was accepted. */
     CompletionStage<List<Optional<FlotillaError>>> propose(long brokerEpoch, List<Proposal> proposals);
 
     CompletionStage<ProducerIdBlock> allocateProducerIds(long brokerEpoch);
 
     HeartbeatStream openHeartbeats(HeartbeatSink sink);
 
-    /** Names the active controller, by one who should know. */
+    /** Directs later calls to this endpoint. */
     void activeControllerIs(Endpoint controller);
 
     /**
-     * One run of a broker.
+     * A request to register a broker incarnation.
      *
-     * @param previousEpoch of this broker's last registration as its disks remember it, or -1
+     * @param previousEpoch the last broker epoch stored in the log directories, or -1
      * @param metadataPosition the newest metadata that its logs depend on
-     * @param cleanStart whether the previous run ended with a clean shutdown
+     * @param cleanStart whether the previous incarnation shut down cleanly
      */
     record Registration(
             String clusterId,
@@ -56,7 +55,6 @@ public interface ControllerClient {
             directories = List.copyOf(directories);
         }
 
-        /** The same with what the directories remember now. */
         public Registration withDirectories(List<DirectoryMark> marks) {
             return new Registration(
                     clusterId,
@@ -73,17 +71,16 @@ public interface ControllerClient {
     }
 
     /**
-     * The controller's consent.
+     * A successful registration.
      *
-     * @param brokerEpoch of the registration
-     * @param revision of the metadata that holds it
+     * @param revision the metadata revision that contains it
      */
     record Registered(long brokerEpoch, long revision) {}
 
     /** Producer ids from {@code first} on, {@code count} of them. */
     record ProducerIdBlock(long first, int count) {}
 
-    /** A broker's state as it tells the controller. */
+    /** A heartbeat request. */
     record Heartbeat(
             String clusterId,
             long brokerEpoch,
@@ -100,25 +97,25 @@ public interface ControllerClient {
         }
     }
 
-    /** The controller's answer to one heartbeat. */
+    /** A heartbeat response. */
     record HeartbeatAnswer(
             boolean fenced, boolean mayShutDown, long revision, int leaderships, Optional<FlotillaError> error) {}
 
     /** An open heartbeat stream; one thread uses it. */
     interface HeartbeatStream {
-        /** The node at its other end. */
+        /** The node that this stream is connected to. */
         Endpoint controller();
 
         void send(Heartbeat heartbeat);
 
-        /** Ends the stream; what was on its way may still reach the sink. */
+        /** Closes the stream. Responses in flight may still reach the sink. */
         void close();
 
-        /** As {@link #close}, because the node does not answer: the next attempt goes elsewhere. */
+        /** Closes the stream after a timeout, so that the next attempt goes to another node. */
         void abandon();
     }
 
-    /** Where the answers go, in order; called on any thread. */
+    /** Receives heartbeat responses in order, on any thread. */
     interface HeartbeatSink {
         void onAnswer(HeartbeatAnswer answer);
 

@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The active controller over gRPC: one attempt at the node that is believed to be active, and what its failure says
- * about that belief. Any thread; the channels belong to the wiring.
+ * Calls the active controller over gRPC, and updates {@link ActiveController} after failures. Thread-safe; does not own
+ * the channels.
  */
 public final class GrpcControllerClient implements ControllerClient {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcControllerClient.class);
@@ -41,7 +41,9 @@ public final class GrpcControllerClient implements ControllerClient {
     private final int brokerId;
     private final long timeoutMs;
 
-    /** @param timeoutMs longest wait for the answer to one attempt of the broker's own calls, milliseconds */
+    /**
+     * @param timeoutMs the timeout of each attempt of the broker's own calls
+     */
     public GrpcControllerClient(GrpcChannels channels, ActiveController active, int brokerId, long timeoutMs) {
         this.channels = channels;
         this.active = active;
@@ -88,12 +90,10 @@ public final class GrpcControllerClient implements ControllerClient {
     }
 
     /**
-     * One attempt of a call at the controller.
+     * Makes one attempt of a call to the controller.
      *
-     * @param timeoutMs longest wait for the answer, milliseconds
-     * @param call makes the call
-     * @param refusal the error that an answer carries for the call as a whole
-     * @param result what a good answer means
+     * @param refusal extracts a response's top-level error
+     * @param result converts a successful response
      */
     public <P, R> CompletionStage<R> attempt(
             long timeoutMs,
@@ -150,8 +150,8 @@ public final class GrpcControllerClient implements ControllerClient {
     }
 
     /**
-     * Runs a step of a call; what it throws fails the call. Whoever waits must hear: gRPC would only log it, and the
-     * caller would never try again. Whether the controller acted is then unknown.
+     * Runs a step of a call, and fails the call with outcome UNKNOWN if it throws. gRPC would only log the exception,
+     * and the caller would never retry.
      */
     private void completing(CompletableFuture<?> call, Endpoint node, Runnable step) {
         try {

@@ -14,7 +14,7 @@ import io.flotilla.proto.internal.v1.RegisterBrokerRequest;
 import java.util.List;
 import java.util.TreeMap;
 
-/** What a broker tells the controller, as messages. */
+/** Converts a broker's controller requests to protobuf messages. */
 final class GrpcControllerMessages {
     private GrpcControllerMessages() {}
 

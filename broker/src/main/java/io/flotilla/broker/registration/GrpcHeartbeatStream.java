@@ -16,7 +16,7 @@ import io.grpc.stub.ClientResponseObserver;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** One Heartbeat call. Its session's loop sends and closes it; answers come on gRPC's threads. */
+/** One Heartbeat call. The session's loop sends on it and closes it; responses arrive on gRPC's threads. */
 final class GrpcHeartbeatStream
         implements HeartbeatStream, ClientResponseObserver<HeartbeatRequest, HeartbeatResponse> {
     private final Endpoint node;
@@ -25,7 +25,7 @@ final class GrpcHeartbeatStream
     private final Trouble trouble;
     private volatile @Nullable ClientCallStreamObserver<HeartbeatRequest> call;
 
-    /** What the stream learns about the node at its other end. */
+    /** Receives the failures that suggest that the node is not the active controller. */
     interface Trouble {
         FlotillaError onFailure(Throwable failure);
 

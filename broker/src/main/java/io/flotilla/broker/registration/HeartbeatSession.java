@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a heartbeat stream open to whoever is the active controller, and says what the broker's state is, at intervals
- * and on request. Owned by its loop and by the lifecycle that starts and stops it.
+ * Keeps a heartbeat stream open to the active controller, and sends heartbeats periodically and on demand. Confined to
+ * its loop; {@link BrokerLifecycle} starts and stops it.
  */
 final class HeartbeatSession {
     private static final Logger LOG = LoggerFactory.getLogger(HeartbeatSession.class);
@@ -29,14 +29,14 @@ final class HeartbeatSession {
     private Backoff backoff;
     private @Nullable HeartbeatStream stream;
     private ControlLoop.Timer timer = ControlLoop.Timer.NONE;
-    /** Rises with every stream, so that what an earlier one still says is dropped. */
+    /** Increases with every stream, so that late events of earlier streams are ignored. */
     private long generation;
 
     private long openedAtNanos;
     private volatile long heardAtNanos;
     private boolean stopped;
 
-    /** Who speaks through the session; called on the loop. */
+    /** Builds the heartbeats and handles their responses, on the loop. */
     interface Speaker {
         Heartbeat state();
 
@@ -58,7 +58,7 @@ final class HeartbeatSession {
         open();
     }
 
-    /** Tells the state now; when there is no stream, the next one starts with it. */
+    /** Sends a heartbeat now. Without a stream this does nothing, since the next stream starts with one. */
     void beat() {
         if (stream != null) {
             stream.send(speaker.state());
@@ -70,12 +70,12 @@ final class HeartbeatSession {
         drop();
     }
 
-    /** When the controller last answered; any thread. */
+    /** When the controller last accepted a heartbeat; any thread. */
     long heardAtNanos() {
         return heardAtNanos;
     }
 
-    /** The feed names the active controller: believed only while the own stream gives no better proof. */
+    /** Switches to the controller that the metadata feed names, unless the current stream is getting responses. */
     void onActiveController(Endpoint named) {
         if (stopped || (stream != null && (stream.controller().equals(named) || answering()))) {
             return;

@@ -2,12 +2,9 @@ package io.flotilla.broker.registration;
 
 import io.flotilla.model.error.FlotillaError;
 
-/** What the process must know of its broker's life; called on the lifecycle's loop. */
+/** Callbacks of {@link BrokerLifecycle}, called on its loop. */
 @FunctionalInterface
 public interface LifecycleEvents {
-    /**
-     * This run of the broker is over: the controller refuses it for good, or has registered another run of it. The
-     * process must stop; nothing that it could still do is of use.
-     */
+    /** The controller rejected this broker permanently, or registered another incarnation. The process must stop. */
     void onFatal(FlotillaError reason);
 }

@@ -3,13 +3,13 @@ package io.flotilla.broker.registration;
 import io.flotilla.broker.metadata.Backoff;
 
 /**
- * How a broker keeps in touch with the controller.
+ * The timeouts of registration, heartbeats and controlled shutdown.
  *
- * @param heartbeatNanos distance of heartbeats while nothing changes (broker.heartbeat.interval.ms)
- * @param silenceNanosMax a heartbeat stream without an answer for this long is given up
- * @param duplicateNanosMax how long to wait for another run of this broker to disappear before giving up
- * @param drainNanosMax how long a controlled shutdown waits for leaders to drain before it asks the controller anyway
- * @param shutdownNanosMax how long a controlled shutdown may take altogether
+ * @param heartbeatNanos the heartbeat interval (broker.heartbeat.interval.ms)
+ * @param silenceNanosMax a heartbeat stream without a response for this long is closed
+ * @param duplicateNanosMax how long to retry while another incarnation with this broker id is registered
+ * @param drainNanosMax how long a controlled shutdown waits for leaders to drain before it calls the controller
+ * @param shutdownNanosMax the total timeout of a controlled shutdown
  * @param backoff between attempts to reach the controller
  */
 public record LifecycleSettings(
@@ -33,14 +33,14 @@ public record LifecycleSettings(
     }
 
     /**
-     * How long a controlled shutdown goes on asking a controller that answers nothing: longer than an election, much
-     * shorter than the shutdown may take. Where a whole cluster stops, the last brokers find nobody left to ask.
+     * How long a controlled shutdown waits for a silent controller: longer than an election, but far below the shutdown
+     * timeout, because the last brokers of a stopping cluster have no quorum left.
      */
     long leaderlessNanosMax() {
         return Math.min(4 * silenceNanosMax, shutdownNanosMax);
     }
 
-    /** Silence of a third of the session or three heartbeats, whichever is longer; 30 s for a shutdown. */
+    /** An idle timeout of a third of the session or three heartbeats, whichever is longer; 30 s for a shutdown. */
     public static LifecycleSettings of(long heartbeatMs, long sessionMs) {
         return new LifecycleSettings(
                 heartbeatMs * MS,

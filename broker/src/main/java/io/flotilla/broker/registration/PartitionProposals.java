@@ -23,20 +23,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries the leaders' ISR proposals to the controller: what waits goes in one request, one request at a time, and each
- * proposer hears what became of its only send (R4). Any thread proposes; the rest is on the loop.
+ * Sends the leaders' ISR proposals to the controller in batches, with one request in flight, and reports each outcome
+ * (R4). Any thread may propose; the state is confined to the loop.
  *
- * <p>Thousands at once have one cause, mostly a broker's death, and the controller is about to decide all of them by
- * itself. So the first requests are small, or that decision would wait behind them, and what it has made obsolete by
- * the time of its turn is not sent.
+ * <p>A burst of thousands usually follows a broker failure, which the controller is about to handle itself. The first
+ * batches are therefore small, so that they do not delay it, and proposals that have become obsolete are not sent.
  */
 public final class PartitionProposals implements IsrProposer {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionProposals.class);
 
-    /** Proposals in one request; keeps it far below the controller's limit of one command, 1 MiB. */
+    /** Proposals per request; keeps it far below the controller's command size limit of 1 MiB. */
     private static final int BATCH_MAX = 2_000;
 
-    /** Proposals in the first request; twice as many in each that follows it at once. */
+    /** Proposals in the first request of a burst. The limit doubles with each consecutive request. */
     private static final int FIRST_BATCH_MAX = 100;
 
     private final ControlLoop loop;
@@ -52,8 +51,8 @@ public final class PartitionProposals implements IsrProposer {
     private record Waiting(IsrProposal proposal, Consumer<ProposalOutcome> proposer) {}
 
     /**
-     * @param brokerEpoch of this broker's registration, -1 before; any thread
-     * @param applied the metadata that the leaders were told of; any thread
+     * @param brokerEpoch this broker's epoch, or -1 before registration; thread-safe
+     * @param applied the applied metadata; thread-safe
      */
     public PartitionProposals(
             ControlLoop loop, ControllerClient controller, LongSupplier brokerEpoch, Supplier<MetadataImage> applied) {
@@ -64,10 +63,9 @@ public final class PartitionProposals implements IsrProposer {
     }
 
     /**
-     * Sends a proposal once.
+     * Sends a proposal once. A later proposal for the same partition replaces an unsent one, which ends as NOT_SENT.
      *
-     * @param proposer hears the outcome exactly once, on any thread; a proposal that was not sent yet gives way to a
-     *     later one of its partition, and is NOT_SENT
+     * @param proposer called exactly once with the outcome, on any thread
      */
     @Override
     public void propose(PartitionId partition, IsrProposal proposal, Consumer<ProposalOutcome> proposer) {
@@ -76,7 +74,7 @@ public final class PartitionProposals implements IsrProposer {
             if (replaced != null) {
                 replaced.proposer().accept(ProposalOutcome.NOT_SENT);
             }
-            // Behind what is queued already, so that proposals of one event travel together.
+            // Runs after the tasks already queued, so that proposals caused by one event share a request.
             loop.execute(this::send);
         });
     }
@@ -112,7 +110,7 @@ public final class PartitionProposals implements IsrProposer {
                 }));
     }
 
-    /** Takes what waits longest; what is obsolete was never sent. */
+    /** Takes the oldest proposals. Obsolete ones end as NOT_SENT. */
     private Map<PartitionId, Waiting> next() {
         MetadataImage image = applied.get();
         Map<PartitionId, Waiting> batch = new LinkedHashMap<>();
@@ -129,9 +127,7 @@ public final class PartitionProposals implements IsrProposer {
         return batch;
     }
 
-    /**
-     * Whether the controller would refuse it for its partition epoch; what took its place is on its way to the leader.
-     */
+    /** Whether the metadata already has a later partition epoch, so that the controller would reject the proposal. */
     private static boolean isObsolete(IsrProposal proposal, PartitionId partition, MetadataImage image) {
         return image.topics()
                 .partition(partition)
@@ -142,7 +138,7 @@ public final class PartitionProposals implements IsrProposer {
     private static void decided(Map<PartitionId, Waiting> batch, List<Optional<FlotillaError>> verdicts) {
         int position = 0;
         for (Map.Entry<PartitionId, Waiting> entry : batch.entrySet()) {
-            // An answer that is too short leaves the rest unknown.
+            // Proposals without a result have an unknown outcome.
             ProposalOutcome outcome =
                     position < verdicts.size() ? outcome(verdicts.get(position)) : ProposalOutcome.UNKNOWN;
             LOG.debug("proposal {} of {}: {}", entry.getValue().proposal(), entry.getKey(), outcome);
@@ -167,7 +163,7 @@ public final class PartitionProposals implements IsrProposer {
         long wait = backoff.waitNanos();
         backoff = backoff.afterFailure();
         if (error.outcome() == Outcome.NOT_APPLIED && error.code() == ErrorCode.NOT_CONTROLLER) {
-            // For certain undecided: goes to the next node, unless its partition has a later proposal.
+            // Definitely not applied: retry at the next node, unless the partition has a later proposal.
             batch.forEach((partition, one) -> {
                 if (waiting.putIfAbsent(partition, one) != null) {
                     one.proposer().accept(ProposalOutcome.NOT_SENT);

@@ -11,11 +11,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * Hands out producer ids from blocks that the controller reserved for this broker; no id is ever given twice, and ids
- * of a block that was reserved without an answer are never used. Any thread asks; the rest is on the loop.
+ * Allocates producer ids from blocks that the controller reserves for this broker. No id is issued twice; a block whose
+ * response was lost stays unused. Any thread may call; the state is confined to the loop.
  */
 public final class ProducerIds {
-    /** Callers that may wait for a block. */
+    /** Maximum number of requests waiting for a block. */
     private static final int WAITING_MAX = 10_000;
 
     private static final long RETRY_AFTER_MS = 100;
@@ -31,7 +31,9 @@ public final class ProducerIds {
     private long end;
     private boolean asking;
 
-    /** @param brokerEpoch of this broker's registration, -1 before; any thread */
+    /**
+     * @param brokerEpoch this broker's epoch, or -1 before registration; thread-safe
+     */
     public ProducerIds(ControlLoop loop, ControllerClient controller, LongSupplier brokerEpoch) {
         this.loop = loop;
         this.controller = controller;

@@ -1,6 +1,6 @@
 /**
- * What a broker says to the active controller: who it is, that it lives, how its in-sync replicas change, that it wants
- * to stop. Knows no logs and decides nothing about partitions; only its Grpc classes know the transport.
+ * A broker's calls to the active controller: registration, heartbeats, ISR proposals, producer ids and controlled
+ * shutdown. Must not know logs or make decisions about partitions. Only the Grpc classes may use gRPC.
  */
 @NullMarked
 package io.flotilla.broker.registration;

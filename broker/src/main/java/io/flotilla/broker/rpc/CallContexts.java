@@ -87,7 +87,7 @@ public final class CallContexts {
         return address == null ? "" : address.toString();
     }
 
-    /** When the current call ends, on the clock that gave {@code nowNanos}; Long.MAX_VALUE without a deadline. */
+    /** The current call's deadline on the clock that gave {@code nowNanos}; Long.MAX_VALUE if it has none. */
     private static long deadlineNanos(long nowNanos) {
         Deadline deadline = Context.current().getDeadline();
         return deadline == null ? Long.MAX_VALUE : nowNanos + deadline.timeRemaining(TimeUnit.NANOSECONDS);

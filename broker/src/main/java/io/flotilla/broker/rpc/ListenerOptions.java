@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 
 /** Options for a broker's gRPC listeners. */
 public final class ListenerOptions {
-    /** Largest message that a broker takes: the largest batch and the fields around it. */
+    /** The inbound message size limit: the largest batch plus its surrounding fields. */
     public static final int MESSAGE_BYTES_MAX = (16 << 20) + (64 << 10);
-    /** How much a peer may send before it is read; also what leaders may send to followers. */
+    /** The HTTP/2 flow control window, also for leaders' responses to followers. */
     public static final int WINDOW_BYTES = 8 << 20;
 
     /** On-ready threshold of streams that carry batches: keeps the connection busy between drains. */
@@ -53,7 +53,7 @@ public final class ListenerOptions {
                 .maxRstFramesPerWindow(RESETS_MAX, RESETS_WINDOW_SECONDS)
                 .permitKeepAliveTime(KEEPALIVE_SECONDS_MIN, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
-                // Batches are compressed already; a compressed message could grow beyond every bound.
+                // Batches are already compressed, and a compressed message could expand without bound.
                 .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false));
     }
 }

@@ -31,7 +31,7 @@ public final class ResponseQueue<A> {
     /** Pending wake-ups; the thread that raises it from 0 schedules the drain task. */
     private final AtomicInteger work = new AtomicInteger();
 
-    /** Set once: how the call ends when the queue is empty. */
+    /** Set once: the status with which to close the call when the queue is empty. */
     private volatile @Nullable Status finish;
     /** Set once: closes the call immediately, dropping queued responses. */
     private volatile @Nullable Ending ending;

@@ -40,7 +40,9 @@ public final class ScrubVerifier implements ReplicaComparator {
     private final Supplier<MetadataImage> image;
     private final Function<PartitionId, Optional<Partition>> local;
 
-    /** @param local the replicas that run here */
+    /**
+     * @param local looks up this broker's replicas
+     */
     public ScrubVerifier(
             int brokerId,
             PeerClient peers,

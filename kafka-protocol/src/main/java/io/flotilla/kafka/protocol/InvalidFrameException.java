@@ -1,6 +1,6 @@
 package io.flotilla.kafka.protocol;
 
-/** A request that cannot be answered. As in Kafka, its connection is closed. */
+/** A request that cannot get a response. As in Kafka, its connection is closed. */
 public final class InvalidFrameException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -25,7 +25,7 @@ import org.apache.kafka.common.security.oauthbearer.internals.OAuthBearerClientI
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a Kafka connection is: its certificate, or the result of its SASL exchange. A session that has a lifetime can be
+ * The identity of a Kafka connection, from its certificate or its SASL exchange. A session that has a lifetime can be
  * renewed by another exchange (KIP-368). One request at a time.
  */
 final class SaslSession {

@@ -33,7 +33,7 @@ final class ConfigConflicts {
                 .findFirst();
     }
 
-    /** Whether {@link #in(AlterConfigsRequest, MetadataImage)} could find anything. */
+    /** Whether the request can cause a conflict, so that {@link #in(AlterConfigsRequest, MetadataImage)} is needed. */
     static boolean isPossible(AlterConfigsRequest request) {
         return request.getAlterationsList().stream().anyMatch(ConfigConflicts::isPossible);
     }

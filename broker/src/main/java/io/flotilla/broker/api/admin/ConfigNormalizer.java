@@ -36,7 +36,7 @@ final class ConfigNormalizer {
         return normalized.build();
     }
 
-    /** A name that both topics and brokers have has one type. */
+    /** A key that both topics and brokers have has the same type in both. */
     private static String normalize(String key, String value) {
         return TopicConfigKey.named(key)
                 .map(TopicConfigKey::validValues)

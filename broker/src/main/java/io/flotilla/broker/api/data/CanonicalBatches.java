@@ -20,10 +20,10 @@ final class CanonicalBatches {
     private CanonicalBatches() {}
 
     /**
-     * The same batches in canonical form: the given buffer when all of them have it already.
+     * Returns the batches in canonical form; the same buffer if they already are.
      *
      * @param region entries of field 1, framed with their shortest length
-     * @throws FlotillaException CORRUPT_MESSAGE or MESSAGE_TOO_LARGE, NOT_APPLIED, when an entry is no batch
+     * @throws FlotillaException CORRUPT_MESSAGE or MESSAGE_TOO_LARGE, NOT_APPLIED, if an entry is not a valid batch
      */
     static ByteBuffer of(ByteBuffer region) {
         int position = region.position();

@@ -83,8 +83,8 @@ public final class FetchApi {
     }
 
     /**
-     * Finds what one partition has now, and starts the watch for its next change. Unless the fetch fails or the
-     * partition is still being created, the callback runs before this returns and the partition's loop is not involved.
+     * Fetches from one partition without waiting, and starts the watch for its next change. Unless the fetch fails or
+     * the partition is still being created, the callback runs before this returns and bypasses the partition loop.
      */
     public void poll(PollParams poll, CallContext caller, long nowNanos, PartitionWatch watch, PollCallback callback) {
         int maxBytes = Math.min(poll.maxBytes(), settings.fetchBytesMax());

@@ -27,9 +27,8 @@ public final class MetadataPartitionResolver implements PartitionResolver {
     private final BrokerEndpoints endpoints;
 
     /**
-     * @param brokerId this broker
      * @param image the applied metadata
-     * @param local the replicas that run here
+     * @param local looks up this broker's replicas
      * @param endpoints for leader hints
      */
     public MetadataPartitionResolver(

@@ -6,13 +6,13 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 
-/** Finds the partitions that this broker holds. Safe for any thread. */
+/** Looks up this broker's partitions. Thread-safe. */
 public interface PartitionResolver {
     /**
-     * The partition that a client names; it may lead or not.
+     * The local replica for a client's request; it may be a follower.
      *
      * @throws FlotillaException NOT_APPLIED: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, or NOT_LEADER_OR_FOLLOWER
-     *     with a leader hint when other brokers hold it
+     *     with a leader hint if this broker has no replica
      */
     Partition find(TopicReference topic, int partition);
 
@@ -33,7 +33,7 @@ public interface PartitionResolver {
     /** The applied metadata. */
     MetadataImage image();
 
-    /** Whether a request for the partition has a reason to wait. */
+    /** Decides whether a request should wait for the partition to be created. */
     Availability availability(TopicReference topic, int partition);
 
     /** How far the creation of a partition has come on this broker. */

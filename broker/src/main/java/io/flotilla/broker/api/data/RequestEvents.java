@@ -13,7 +13,7 @@ public interface RequestEvents {
     default void onAppended(long nanos) {}
 
     /**
-     * A produce request was acknowledged or refused; those of acks=0 never are.
+     * A produce request was acknowledged or rejected. Not called for acks=0.
      *
      * @param nanos since it arrived
      */

@@ -9,7 +9,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** One image in messages of bounded size, made as they are sent. Owned by its watcher. */
+/** Splits an image into messages of bounded size, built lazily as they are sent. Owned by its watcher. */
 final class WatchSnapshot {
     /** Keeps a message far below the 4 MiB that stock clients accept. */
     private static final int PARTITIONS_MAX = 5_000;

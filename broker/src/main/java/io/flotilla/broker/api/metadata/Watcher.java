@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's watch: sends only what the stream has room for, so that a slow client costs no memory and falls back to
- * a snapshot. On the metadata loop.
+ * One client's watch. Sends only while the stream is ready, so that a slow client costs no memory and falls back to a
+ * snapshot. Metadata loop only.
  */
 final class Watcher {
     private final WatchSink stream;
@@ -37,7 +37,7 @@ final class Watcher {
                 () -> names.stream().filter(visible.negate()).sorted().toList();
     }
 
-    /** Sends what is due, as far as there is room. A client ahead of this broker waits for it. */
+    /** Sends pending changes while the stream is ready. A client that is ahead of this broker waits. */
     void pump(WatchHistory history, int controllerId) {
         MetadataImage image = history.image();
         if (!image.bootstrapped()) {

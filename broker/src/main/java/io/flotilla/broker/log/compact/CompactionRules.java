@@ -4,14 +4,13 @@ import io.flotilla.model.image.CleanupPolicy;
 import io.flotilla.model.image.CompactionSettings;
 
 /**
- * Whether a log is compacted, and when; Kafka's names and meanings.
+ * The compaction settings of a log, with Kafka's meanings.
  *
- * @param policy whether old records go by age and size, by key, or both
- * @param dirtyRatioMin {@code min.cleanable.dirty.ratio}: a cleaning waits until so much of what it would read is new
- * @param lagMsMin {@code min.compaction.lag.ms}: a record stays at least for so long, milliseconds
- * @param lagMsMax {@code max.compaction.lag.ms}: after so long a cleaning waits for nothing, milliseconds
- * @param deleteRetentionMs {@code delete.retention.ms}: a tombstone stays for so long after the cleaning that removed
- *     what it deletes, milliseconds
+ * @param policy {@code cleanup.policy}
+ * @param dirtyRatioMin {@code min.cleanable.dirty.ratio}: the share of dirty bytes above which a log is cleaned
+ * @param lagMsMin {@code min.compaction.lag.ms}: the minimum time for which a record stays uncompacted
+ * @param lagMsMax {@code max.compaction.lag.ms}: an older dirty record forces a cleaning, whatever the ratio
+ * @param deleteRetentionMs {@code delete.retention.ms}: how long a tombstone is retained after its first cleaning
  */
 public record CompactionRules(
         CleanupPolicy policy, double dirtyRatioMin, long lagMsMin, long lagMsMax, long deleteRetentionMs) {
@@ -28,7 +27,7 @@ public record CompactionRules(
         }
     }
 
-    /** The same, but for what the topic says itself. */
+    /** These rules with the topic's overrides. */
     public CompactionRules with(CompactionSettings topic) {
         return new CompactionRules(
                 topic.policy().orElse(policy),

@@ -6,11 +6,12 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * The last offset of each key, in memory that is allocated once: open addressing over the first half of the key's
- * SHA-256, which nobody makes collide, with 24 bytes a slot. When it is full no further key is taken. One thread.
+ * The cleaner's offset map: the latest offset of each key, in a fixed amount of memory. Uses open addressing, with 24
+ * bytes per slot and the first half of the key's SHA-256, so that clients cannot cause collisions. A full map rejects
+ * new keys. Not thread-safe.
  */
 public final class KeyOffsets {
-    /** What {@link #latest} answers for a key that is not there. */
+    /** The result of {@link #latest} for an unknown key. */
     public static final long NONE = -1;
 
     private static final int SLOT_LONGS = 3;
@@ -20,14 +21,16 @@ public final class KeyOffsets {
 
     private final MessageDigest sha256;
     private final byte[] digest;
-    /** Two halves of a hash and the offset plus 1, which is 0 in a free slot. */
+    /** Three longs per slot: the 128-bit hash, and the offset plus 1, which is 0 in a free slot. */
     private final long[] slots;
 
     private final int slotCount;
     private final int keysMax;
     private int size;
 
-    /** Room for so many keys. */
+    /**
+     * @param keys the capacity
+     */
     public KeyOffsets(int keys) {
         this.keysMax = Math.max(1, keys);
         this.slotCount = (int) Math.min(SLOTS_MAX, (long) (keysMax / LOAD) + 1);
@@ -36,7 +39,7 @@ public final class KeyOffsets {
         this.digest = new byte[sha256.getDigestLength()];
     }
 
-    /** How many keys fit so many bytes. */
+    /** The capacity of a map of this size. */
     public static int keysIn(long bytes) {
         return (int) Math.min((long) (SLOTS_MAX * LOAD), (long) (bytes / SLOT_BYTES * LOAD));
     }
@@ -49,7 +52,7 @@ public final class KeyOffsets {
         }
     }
 
-    /** Notes that the key stands at the offset, the highest so far; false when there is no room for another key. */
+    /** Records the key's latest offset. Returns false if the key is new and the map is full. */
     public boolean put(ByteBuffer key, long offset) {
         int slot = slotOf(key);
         if (slots[slot + 2] == 0) {
@@ -64,22 +67,21 @@ public final class KeyOffsets {
         return true;
     }
 
-    /** The last offset noted for the key, {@link #NONE} without one. */
+    /** The key's latest offset, or {@link #NONE}. */
     public long latest(ByteBuffer key) {
         return slots[slotOf(key) + 2] - 1;
     }
 
-    /** Keys noted. */
     public int size() {
         return size;
     }
 
-    /** Bytes that it takes, however many keys are in it. */
+    /** The allocated memory, which does not depend on the number of entries. */
     public long memoryBytes() {
         return (long) slots.length * Long.BYTES;
     }
 
-    /** Where the key's slot is, or the free one that would be; leaves the key's hash in {@code digest}. */
+    /** The index of the key's slot, or of the free slot for it. Leaves the key's hash in {@code digest}. */
     private int slotOf(ByteBuffer key) {
         sha256.update(key.duplicate());
         try {

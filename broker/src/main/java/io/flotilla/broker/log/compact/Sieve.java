@@ -10,8 +10,8 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides, batch by batch, what of a log stays: of each key the last record, and of tombstones those that were not yet
- * long enough visible. A record without a key does not belong to a compacted topic and goes. One thread, one cleaning.
+ * Filters the batches of one cleaning. Retains the latest record of each key, and tombstones until their delete
+ * horizon. Removes records without a key. Not thread-safe.
  */
 public final class Sieve {
     private final KeyOffsets latest;
@@ -24,13 +24,13 @@ public final class Sieve {
     private long unreadable;
 
     /**
-     * What a cleaning is about.
+     * The range and times of a cleaning.
      *
-     * @param start records below were given up
-     * @param end where the known keys end; a batch that begins here or later stays as it is
+     * @param start the log start offset; records below it are removed
+     * @param end the first offset that the offset map does not cover; batches from here on are unchanged
      * @param nowMs milliseconds since the Unix epoch
      * @param expiryMs tombstones whose delete horizon is at or before this time are removed
-     * @param deleteRetentionMs what tombstones get from now on, milliseconds
+     * @param deleteRetentionMs added to {@code nowMs} to set a new delete horizon
      */
     public record Scope(long start, long end, long nowMs, long expiryMs, long deleteRetentionMs) {
         long horizonMs() {
@@ -40,22 +40,24 @@ public final class Sieve {
     }
 
     /**
-     * What becomes of a batch.
+     * The result for one batch.
      *
-     * @param entry the batch as it stays; null when nothing of it does but its offsets
+     * @param entry the retained batch; null if only its offsets remain
      */
     public record Sifted(@Nullable ByteBuffer entry) {
         private static final Sifted GONE = new Sifted(null);
     }
 
-    /** @param isRemembered whether what a log knows of its producers needs the batch with this first offset */
+    /**
+     * @param isRemembered whether the producer state needs the batch with this base offset
+     */
     public Sieve(KeyOffsets latest, Scope scope, LongPredicate isRemembered) {
         this.latest = latest;
         this.scope = scope;
         this.isRemembered = isRemembered;
     }
 
-    /** Judges the next batch of the log. */
+    /** Filters the next batch of the log. */
     public Sifted sift(BatchView batch) {
         if (batch.baseOffset() >= scope.end || batch.isControl()) {
             recordsRead += batch.recordCount();
@@ -118,22 +120,21 @@ public final class Sieve {
         return new Sifted(batch.entry());
     }
 
-    /** Records of all batches judged so far. */
+    /** The records in all batches so far. */
     public long recordsRead() {
         return recordsRead;
     }
 
-    /** Of these, the ones that stay. */
     public long recordsKept() {
         return recordsKept;
     }
 
-    /** Of these, the ones that went because they have no key. */
+    /** The records removed because they have no key. */
     public long keyless() {
         return keyless;
     }
 
-    /** Batches whose records do not read, and which stay as they are. */
+    /** The batches retained unchanged because their records cannot be parsed. */
     public long unreadable() {
         return unreadable;
     }

@@ -1,7 +1,4 @@
-/**
- * What compaction decides: which record is a key's last, and what of a batch stays. Pure; knows batches, and neither
- * files nor logs.
- */
+/** The compaction policy: its settings, the offset map and the record filter. Pure; must not know files or logs. */
 @NullMarked
 package io.flotilla.broker.log.compact;
 

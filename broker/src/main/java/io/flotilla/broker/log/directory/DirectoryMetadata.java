@@ -98,7 +98,7 @@ record DirectoryMetadata(
         }
     }
 
-    /** A directory without meta.properties may hold nothing but what an interrupted formatting left. */
+    /** Rejects an unformatted directory that holds anything but the leftovers of an interrupted formatting. */
     private static void refuseForeign(Disk disk) {
         var foreign = new ArrayList<>(disk.list(""));
         foreign.removeAll(HARMLESS);

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the operating system's failures apart. */
+/** Classifies the operating system's I/O errors. */
 final class Failures {
     private Failures() {}
 
@@ -56,7 +56,7 @@ final class Failures {
         return isFull(cause.getMessage()) ? Kind.FULL : Kind.IO;
     }
 
-    /** The JDK passes the system's own words for ENOSPC and EDQUOT on, and nothing else. */
+    /** The JDK reports ENOSPC and EDQUOT only through the system's message. */
     private static boolean isFull(@Nullable String message) {
         if (message == null) {
             return false;

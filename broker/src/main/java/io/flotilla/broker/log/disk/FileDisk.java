@@ -48,7 +48,7 @@ public final class FileDisk implements Disk {
         this.context = new ChannelFile.Context(access, syncs, cache, new FileHandles(root), new AtomicReference<>());
     }
 
-    /** The disk in a directory that exists, for reading only: whoever writes has it open at the same time. */
+    /** Opens an existing directory read-only; a running broker may be writing to it. */
     public static FileDisk readOnly(Path directory) {
         var root = directory.toAbsolutePath().normalize();
         if (!Files.isDirectory(root)) {
@@ -58,7 +58,7 @@ public final class FileDisk implements Disk {
                 root, EnumSet.of(StandardOpenOption.READ), SyncWatch.NONE, new OpenFileCache(PRIVATE_CACHE_FILES));
     }
 
-    /** The disk in this directory, which is created where it does not exist, with its parents. */
+    /** Opens a directory, creating it and its parents if necessary. */
     public static FileDisk at(Path directory) {
         return at(directory, SyncWatch.NONE, new OpenFileCache(PRIVATE_CACHE_FILES));
     }
@@ -264,7 +264,7 @@ public final class FileDisk implements Disk {
         try {
             channel.close();
         } catch (IOException e) {
-            // The descriptor and its lock are gone all the same.
+            // The descriptor and its lock are released anyway.
         }
     }
 

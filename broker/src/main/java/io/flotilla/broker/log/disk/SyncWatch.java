@@ -1,10 +1,10 @@
 package io.flotilla.broker.log.disk;
 
-/** Stands around every sync of a file, so that somebody can time it. Called on the thread that syncs. */
+/** Wraps every fsync of a file, so that metrics can time it. Called on the fsyncing thread. */
 public interface SyncWatch {
-    /** Nobody wants to know. */
+    /** Measures nothing. */
     SyncWatch NONE = Runnable::run;
 
-    /** Runs the sync, once, and lets its exceptions through. */
+    /** Runs the fsync once, and propagates its exceptions. */
     void around(Runnable sync);
 }

@@ -102,7 +102,7 @@ final class SegmentDump {
         return bytes == null ? entry : entry.with(name, text(bytes));
     }
 
-    /** UTF-8 where the bytes are that, else {@code 0x} and hexadecimal digits. */
+    /** The bytes as text if they are valid UTF-8, otherwise as {@code 0x} and hexadecimal digits. */
     private static String text(ByteBuffer bytes) {
         try {
             return StandardCharsets.UTF_8.newDecoder().decode(bytes.duplicate()).toString();

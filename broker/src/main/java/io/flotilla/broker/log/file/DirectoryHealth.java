@@ -73,9 +73,7 @@ public final class DirectoryHealth {
         }
     }
 
-    // For steps that have no effect on a full disk, FULL is not a directory failure.
-
-    /** Runs a step and rethrows disk failures; all but FULL take the directory offline. */
+    /** Runs a step that has no effect on a full disk. Rethrows failures; all but FULL take the directory offline. */
     public void runOrFailUnlessFull(Runnable step) {
         try {
             step.run();

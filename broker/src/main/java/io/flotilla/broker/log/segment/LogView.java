@@ -143,8 +143,8 @@ public final class LogView {
                             + cursor.batch().nextOffset() + ", the log to " + logEnd);
         }
         if (cursor.batch().nextOffset() > upper) {
-            cursor.wholeBatch(); // bounds are normally batch boundaries; a corrupt offset delta must not stall the
-            // reader
+            // Bounds are normally batch boundaries, and a corrupt offset delta must not stall the reader.
+            cursor.wholeBatch();
             return LogSlice.empty(fromOffset);
         }
         long baseOffset = cursor.batch().baseOffset();

@@ -18,7 +18,7 @@ public sealed interface ReplicaRequestType {
             this(logEnd, reportedOffset, lastEpoch, logStart, maxBytes, 1);
         }
 
-        /** What is left of this fetch after a response of so many bytes that ends at the offset. */
+        /** The remainder of this fetch after a response of this size that ends at the offset. */
         public Fetch after(long nextOffset, int bytes) {
             return new Fetch(nextOffset, reportedOffset, lastEpoch, logStart, maxBytes - bytes, maxResponses - 1);
         }

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Counts a stream's in-flight requests, and closes a half-closed call after its last response. Thread-safe. */
 final class InFlightRequests {
-    /** What a request costs while it waits: its callbacks, timers and response. */
+    /** The memory charged per in-flight request, for its callbacks, timers and response. */
     private static final int OPEN_REQUEST_BYTES = 512;
 
     private final ResponseQueue<?> responses;

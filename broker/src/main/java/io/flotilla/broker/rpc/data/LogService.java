@@ -38,7 +38,6 @@ public final class LogService {
         this.offsets = new OffsetsApi(path);
     }
 
-    /** The service for a server builder. */
     public ServerServiceDefinition definition() {
         return new ServiceBuilder(LogServiceGrpc.getServiceDescriptor(), path.listener(), path.clock())
                         .cancellable(

@@ -5,13 +5,12 @@ import io.flotilla.proto.v1.ProduceRequest;
 import java.nio.ByteBuffer;
 
 /**
- * A produce request as it came: the batches raw, the rest parsed. Owned by its stream's listener, then by the
- * partition.
+ * A produce request with its batches unparsed. Owned by its stream's listener, then by the partition.
  *
  * @param fields the request without its batches
  * @param batches entries of field 1, framed canonically but unchecked
  * @param message holds the batches; the owner closes it
- * @param defect why the message could not be read; empty when it could
+ * @param defect the parse error, or empty
  */
 record RawProduceRequest(ProduceRequest fields, ByteBuffer batches, MessagePool.Lease message, String defect) {
     /** A message that could not be parsed. */

@@ -45,8 +45,8 @@ public final class GrpcFailureProbe implements FailureProbe {
     /**
      * @param channels opens a channel to an endpoint without blocking; the probe shuts it down
      * @param image the applied metadata
-     * @param loop keeps the time between the two probes
-     * @param timeoutMs when a probe that is not answered ends without proof, normally {@link #TIMEOUT_MS}
+     * @param loop schedules the probes
+     * @param timeoutMs the timeout of one probe, normally {@link #TIMEOUT_MS}
      */
     public GrpcFailureProbe(
             Function<Endpoint, ManagedChannel> channels,

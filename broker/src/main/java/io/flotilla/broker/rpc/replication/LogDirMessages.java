@@ -14,7 +14,7 @@ import java.util.Collection;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Log directories as messages. */
+/** Converts the state of log directories to protobuf messages. */
 final class LogDirMessages {
     private LogDirMessages() {}
 

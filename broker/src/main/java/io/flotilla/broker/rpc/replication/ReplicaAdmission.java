@@ -14,8 +14,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Decides by the applied metadata which followers may open a replica stream (R5): both ends must know each other's
- * current registration, so that every ISR proposal carries epochs that a member itself has shown. Safe for any thread.
+ * Decides from the applied metadata which followers may open a replica stream (R5). Both brokers must know each other's
+ * current epoch, so that ISR proposals carry only epochs that the members presented. Thread-safe.
  */
 public final class ReplicaAdmission {
     private static final long RETRY_AFTER_MS = 50;
@@ -26,7 +26,7 @@ public final class ReplicaAdmission {
 
     /**
      * @param image the applied metadata
-     * @param ownBrokerEpoch this run's registration, -1 before there is one
+     * @param ownBrokerEpoch this broker's epoch, or -1 before registration
      */
     public ReplicaAdmission(Supplier<MetadataImage> image, LongSupplier ownBrokerEpoch) {
         this.image = image;
@@ -56,10 +56,9 @@ public final class ReplicaAdmission {
     }
 
     /**
-     * The follower behind a stream that opens.
+     * Validates the first message of a stream, and identifies its follower.
      *
-     * @throws FlotillaException INCONSISTENT_CLUSTER_ID, or STALE_BROKER_EPOCH when one end's registration is not what
-     *     the other knows
+     * @throws FlotillaException INCONSISTENT_CLUSTER_ID, or STALE_BROKER_EPOCH if the brokers disagree on either epoch
      */
     FollowerStream admit(OpenReplicaStream open) {
         checkCluster(open.getClusterId());

@@ -211,7 +211,7 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         }
     }
 
-    /** Takes the stream out of service; true for the first time. */
+    /** Unregisters the stream. Returns false if it was already closed. */
     private boolean end() {
         if (!closed.compareAndSet(false, true)) {
             return false;

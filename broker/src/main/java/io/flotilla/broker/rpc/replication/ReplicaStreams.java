@@ -27,7 +27,9 @@ public final class ReplicaStreams implements AutoCloseable {
 
     private volatile boolean closed;
 
-    /** @param loop runs the heartbeats' timer, from the first stream on */
+    /**
+     * @param loop runs the heartbeat timer
+     */
     public ReplicaStreams(
             ReplicaAdmission admission, FailureProbe probe, ControlLoop loop, Clock clock, StreamLimits settings) {
         this.admission = admission;
@@ -38,7 +40,7 @@ public final class ReplicaStreams implements AutoCloseable {
         beatLater();
     }
 
-    /** When the follower's stream last carried anything from it; Long.MIN_VALUE when none is open. */
+    /** When the follower's last message arrived; Long.MIN_VALUE if it has no open stream. */
     public long heardAtNanos(int followerId) {
         ReplicaStream stream = open.get(followerId);
         return stream == null ? Long.MIN_VALUE : stream.heardAtNanos();
@@ -49,7 +51,7 @@ public final class ReplicaStreams implements AutoCloseable {
         return admission.admit(request);
     }
 
-    /** A follower whose connection broke may be back before the old stream's end is noticed: the new stream counts. */
+    /** A follower may reconnect before its old stream is seen to fail, so the new stream replaces it. */
     void opened(ReplicaStream stream, FollowerStream follower) {
         ReplicaStream earlier = open.put(follower.brokerId(), stream);
         if (earlier != null && earlier != stream) {

@@ -97,7 +97,6 @@ public final class ReplicationService {
         this.traffic = traffic;
     }
 
-    /** The service for a server builder. */
     public ServerServiceDefinition definition() {
         return new ServiceBuilder(ReplicationServiceGrpc.getServiceDescriptor(), path.listener(), path.clock())
                 .stream(FETCH_REPLICA, (call, caller) -> fetchReplica(call))
