@@ -48,9 +48,7 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
     /** The reason for a pending cancellation, which the draining thread carries out. */
     private final AtomicReference<@Nullable String> cancelDue = new AtomicReference<>();
 
-    /**
-     * @param failed called with the status if the peer or the transport ends the call
-     */
+    /** @param failed called with the status if the peer or the transport ends the call */
     GrpcReplicaStream(
             ClientCall<FetchReplicaRequest, GrpcReplicaFrame> call,
             ReplicaTransport.Events events,

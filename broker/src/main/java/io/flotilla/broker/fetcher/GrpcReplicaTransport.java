@@ -18,9 +18,7 @@ public final class GrpcReplicaTransport implements ReplicaTransport {
     private final GrpcChannels channels;
     private final MethodDescriptor<FetchReplicaRequest, GrpcReplicaFrame> method;
 
-    /**
-     * @param channels to internal listeners; their message size limit must fit a leader's largest response
-     */
+    /** @param channels to internal listeners; their message size limit must fit a leader's largest response */
     public GrpcReplicaTransport(GrpcChannels channels, MessagePool pool) {
         this.channels = channels;
         var generated = ReplicationServiceGrpc.getFetchReplicaMethod();

@@ -54,7 +54,6 @@ public final class LeaderState {
         applyMetadata(committed, nowNanos);
     }
 
-
     /** The leader appended up to the offset. */
     public void onAppended(long newLogEnd, long nowNanos) {
         Invariant.check(newLogEnd >= logEnd, "leader log end offset decreased from %d to %d", logEnd, newLogEnd);
@@ -173,7 +172,6 @@ public final class LeaderState {
         guard.onContacts(nowNanos, contacts);
     }
 
-
     /** The proposal to send now, if any. Called after each event that may matter, and at every tick. */
     public Optional<IsrProposal> decide(long nowNanos, Eligibility eligibility) {
         samples.take(nowNanos, logEnd);
@@ -226,7 +224,6 @@ public final class LeaderState {
                 || ownReported < logEnd
                 || followers.needsTicks(committed, logEnd, isIdle());
     }
-
 
     public int leaderEpoch() {
         return committed.leaderEpoch();
@@ -281,7 +278,6 @@ public final class LeaderState {
         FollowerProgress progress = followers.find(brokerId);
         return progress == null ? FollowerProgress.NOTHING : progress.streamBrokerEpoch();
     }
-
 
     /** Must be called whenever the committed or the proposed ISR changes. */
     private void updateMaximalIsr() {

@@ -28,9 +28,7 @@ final class FlushScheduler {
 
     private final Runnable flushTrigger = this::requestFlush;
 
-    /**
-     * @param whenDone receives each finished task on the loop and must pass it to {@link #complete}
-     */
+    /** @param whenDone receives each finished task on the loop and must pass it to {@link #complete} */
     FlushScheduler(PartitionContext context, Consumer<FlushTask> whenDone) {
         this.context = context;
         this.whenDone = whenDone;

@@ -12,9 +12,7 @@ public final class ActiveController {
     private Endpoint believed;
     private int next;
 
-    /**
-     * @param nodes the quorum nodes, in the order in which to try them
-     */
+    /** @param nodes the quorum nodes, in the order in which to try them */
     public ActiveController(List<Endpoint> nodes) {
         if (nodes.isEmpty()) {
             throw new IllegalArgumentException("at least one quorum node is required to find the active controller");

@@ -74,9 +74,7 @@ public final class BrokerLifecycle {
             AppliedMetadata metadata,
             Supplier<BrokerHealth> health) {}
 
-    /**
-     * @param registration the request to send; {@link #start} adds the directories
-     */
+    /** @param registration the request to send; {@link #start} adds the directories */
     public BrokerLifecycle(Ports ports, Registration registration, LifecycleSettings settings, LifecycleEvents events) {
         this.ports = ports;
         this.registration = registration;

@@ -41,9 +41,7 @@ public final class GrpcControllerClient implements ControllerClient {
     private final int brokerId;
     private final long timeoutMs;
 
-    /**
-     * @param timeoutMs the timeout of each attempt of the broker's own calls
-     */
+    /** @param timeoutMs the timeout of each attempt of the broker's own calls */
     public GrpcControllerClient(GrpcChannels channels, ActiveController active, int brokerId, long timeoutMs) {
         this.channels = channels;
         this.active = active;

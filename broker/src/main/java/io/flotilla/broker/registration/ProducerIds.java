@@ -31,9 +31,7 @@ public final class ProducerIds {
     private long end;
     private boolean asking;
 
-    /**
-     * @param brokerEpoch this broker's epoch, or -1 before registration; thread-safe
-     */
+    /** @param brokerEpoch this broker's epoch, or -1 before registration; thread-safe */
     public ProducerIds(ControlLoop loop, ControllerClient controller, LongSupplier brokerEpoch) {
         this.loop = loop;
         this.controller = controller;

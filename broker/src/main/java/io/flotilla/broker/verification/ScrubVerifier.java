@@ -40,9 +40,7 @@ public final class ScrubVerifier implements ReplicaComparator {
     private final Supplier<MetadataImage> image;
     private final Function<PartitionId, Optional<Partition>> local;
 
-    /**
-     * @param local looks up this broker's replicas
-     */
+    /** @param local looks up this broker's replicas */
     public ScrubVerifier(
             int brokerId,
             PeerClient peers,

@@ -46,7 +46,7 @@ class PeerClockPollerTest {
     }
 
     @Test
-    void metadataOfAnEarlierRunDoesNotProveThatTheBrokerIsAlone() {
+    void metadataOfAnEarlierIncarnationDoesNotProveThatTheBrokerIsAlone() {
         poller.onChange(Cluster.change(MetadataImage.EMPTY, new BrokerSet(Cluster.broker(SELF, SELF - 1))));
         assertThat(clock.isExpiryPaused()).isTrue();
 

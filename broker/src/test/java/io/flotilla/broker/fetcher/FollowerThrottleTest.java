@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replicas that come with a reassignment fetch within the rate; everybody else fetches as always. */
+/** Replicas that a reassignment adds fetch within the rate; other followers are not throttled. */
 class FollowerThrottleTest {
     private static final int SELF = 3;
     private static final long RATE = 64 << 10;
@@ -50,7 +50,7 @@ class FollowerThrottleTest {
     private record Asked(int partition, ReplicaRequest question) {}
 
     @Test
-    void withoutARateNothingIsHeldBack() {
+    void withoutARateNoFetchIsDelayed() {
         fetch(0, 0);
         fetch(1, 0);
         answered(0, 1 << 20);
@@ -61,7 +61,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void whatComesIsSpreadOverTimeForAllReplicasTogether() {
+    void rateIsSharedByAllThrottledReplicas() {
         limit(RATE);
 
         fetch(0, 0);
@@ -76,7 +76,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void whatAFetchDidNotBringIsGivenBack() {
+    void unusedReservationIsRefunded() {
         limit(RATE);
         fetch(0, 0);
         answered(0, 16 << 10);
@@ -89,7 +89,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void whatAFetchBroughtBesidesIsMadeUpFor() {
+    void bytesBeyondTheReservationAreCharged() {
         limit(RATE);
         fetch(0, 0);
         answered(0, 128 << 10);
@@ -102,7 +102,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void whatIsGivenBackLetsTheNextGoEarlier() {
+    void refundReleasesTheNextFetchEarlier() {
         limit(RATE);
         fetch(0, 0);
         fetch(1, 0);
@@ -115,7 +115,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void whoAsksAgainDoesNotWaitForWhatItAskedBefore() {
+    void repeatedFetchDoesNotWaitForItsOwnReservation() {
         limit(RATE);
         fetch(0, 0);
         fetch(0, 0);
@@ -150,7 +150,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void aReplicaThatHasAllThatIsCommittedIsCountedAndNotHeld() {
+    void caughtUpReplicaIsCountedButNotDelayed() {
         limit(1);
         fetch(0, 0);
         committed(0, 40, 1_000);
@@ -166,7 +166,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void whatAnotherLeaderSaidIsCommittedProvesNothing() {
+    void highWatermarkOfAnotherEpochDoesNotLiftTheThrottle() {
         limit(1);
         fetch(0, 0);
         committed(0, 40, 0);
@@ -183,7 +183,7 @@ class FollowerThrottleTest {
         assertThat(partitionsAsked()).containsExactly(0, 1);
     }
 
-    /** All have endlessly much to fetch: after every second no more has come than the rate allows, nor far less. */
+    /** With an unlimited backlog, the total after each second is at most the rate, and at least half of it. */
     @Test
     void aHundredReplicasTogetherStayWithinTheRate() {
         PartitionState[] many = new PartitionState[MANY_PARTITIONS];
@@ -213,7 +213,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void aLaterFetchTakesThePlaceOfOneThatWaits() {
+    void laterFetchReplacesADelayedOne() {
         limit(RATE);
         fetch(1, 0);
         fetch(0, 7);
@@ -226,7 +226,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void reportsPassAndAStopEndsTheWait() {
+    void reportsAreNotDelayedAndStopDropsADelayedFetch() {
         limit(RATE);
         fetch(1, 0);
         fetch(0, 0);
@@ -239,7 +239,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void otherFollowersAreNeverHeldBack() {
+    void otherFollowersAreNeverDelayed() {
         limit(1);
         fetch(0, 0);
         fetch(2, 0);
@@ -251,7 +251,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void aReplicaInSyncIsHeldBackNoMore() {
+    void joiningTheIsrLiftsTheThrottle() {
         limit(1);
         fetch(0, 0);
         fetch(1, 0);
@@ -263,7 +263,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void aLiftedRateSetsAllFree() {
+    void removingTheRateReleasesAllFetches() {
         limit(1);
         fetch(0, 0);
         fetch(1, 0);
@@ -282,7 +282,7 @@ class FollowerThrottleTest {
                 .after();
     }
 
-    /** Broker 3 comes to brokers 1 and 2. */
+    /** A reassignment is adding broker 3. */
     private static PartitionState coming(List<Integer> isr) {
         PartitionState state = led(1, 0, 0);
         return new PartitionState(
@@ -297,7 +297,7 @@ class FollowerThrottleTest {
         throttle.enqueue(1, new PartitionId(ORDERS, partition), new ReplicaRequest(0, 4, 1, 0, wish));
     }
 
-    /** An answer of a leader far ahead. */
+    /** Delivers a response from a leader that is far ahead. */
     private void answered(int partition, int bytes) {
         committed(partition, 1 << 20, bytes);
     }

@@ -26,22 +26,22 @@ class GrpcReplicaStreamTest {
     private final GrpcReplicaStream stream = new GrpcReplicaStream(call, new NoEvents(), failure -> {});
 
     @Test
-    void whoeverClosesWhileAMessageIsOnItsWayCutsInAfterIt() {
+    void concurrentCloseCancelsTheCallAfterTheMessageBeingSent() {
         start();
-        call.whenNextReady = stream::close; // as another thread does, between the look and the message
+        call.whenNextReady = stream::close; // like another thread, between isReady and sendMessage
         ask();
 
-        assertThat(call.sent).as("the opening, and what was on its way").hasSize(2);
+        assertThat(call.sent).as("the open message and the fetch").hasSize(2);
         assertThat(call.cancelled).isTrue();
     }
 
     @Test
-    void whatIsAskedInATurnGoesInOneMessage() {
+    void queuedRequestsAreSentInOneMessage() {
         start();
         for (int partition = 0; partition < 3; partition++) {
             stream.enqueue(new PartitionId(Cluster.ORDERS, partition), FETCH);
         }
-        assertThat(call.sent).as("the opening").hasSize(1);
+        assertThat(call.sent).as("the open message").hasSize(1);
         stream.send();
         stream.send();
 
@@ -64,7 +64,7 @@ class GrpcReplicaStreamTest {
     }
 
     @Test
-    void aCallThatCannotTakeMoreIsCancelledAllTheSame() {
+    void closeCancelsACallThatIsNotReady() {
         start();
         call.ready = false;
         ask();
@@ -83,7 +83,7 @@ class GrpcReplicaStreamTest {
         stream.send();
     }
 
-    /** Takes messages as gRPC does: one after a cancellation is a breach. */
+    /** Like gRPC, throws if a message is sent after the cancellation. */
     private static final class ScriptedCall extends ClientCall<FetchReplicaRequest, GrpcReplicaFrame> {
         final List<FetchReplicaRequest> sent = new ArrayList<>();
         boolean ready = true;
@@ -120,12 +120,12 @@ class GrpcReplicaStreamTest {
 
         @Override
         public void start(Listener<GrpcReplicaFrame> listener, Metadata headers) {
-            // The stream is the listener; nobody answers here.
+            // The test delivers no responses.
         }
 
         @Override
         public void request(int messages) {
-            // Nothing comes.
+            // The test delivers no responses.
         }
 
         @Override
@@ -137,17 +137,17 @@ class GrpcReplicaStreamTest {
     private static final class NoEvents implements ReplicaTransport.Events {
         @Override
         public void onHeartbeat() {
-            throw new AssertionError("nobody said anything");
+            throw new AssertionError("the leader sent nothing");
         }
 
         @Override
         public void onResponse(PartitionId partition, ReceivedResponse response, Runnable release) {
-            throw new AssertionError("nobody said anything");
+            throw new AssertionError("the leader sent nothing");
         }
 
         @Override
         public void onClosed(FlotillaError why) {
-            throw new AssertionError("this end closed it: " + why);
+            throw new AssertionError("no event may follow a local close: " + why);
         }
     }
 }

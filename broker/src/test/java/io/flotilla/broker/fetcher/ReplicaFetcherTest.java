@@ -38,7 +38,7 @@ class ReplicaFetcherTest {
             loop));
 
     @Test
-    void theFirstQuestionOpensAStreamBetweenTheRegisteredRuns() {
+    void firstRequestOpensAStreamWithBothBrokerEpochs() {
         asks();
         assertThat(transport.last().params.leaderEpoch()).isEqualTo(2);
         assertThat(transport.last().params.followerEpoch()).isEqualTo(1);
@@ -46,7 +46,7 @@ class ReplicaFetcherTest {
     }
 
     @Test
-    void partitionsAskAnewOnceTheLeaderAcceptsTheStream() {
+    void partitionsFetchAgainOnceTheLeaderAcceptsTheStream() {
         asks();
         assertThat(transport.last().asked).isEmpty();
         assertThat(follower.streamsOpened).isZero();
@@ -69,7 +69,7 @@ class ReplicaFetcherTest {
     }
 
     @Test
-    void aBrokenStreamIsOpenedAgainAndOldAnswersAreDropped() {
+    void brokenStreamIsReopenedAndItsLateResponsesAreDropped() {
         asks();
         ScriptedTransport.Opened first = leaderAccepts();
         first.breaks();
@@ -85,7 +85,7 @@ class ReplicaFetcherTest {
     }
 
     @Test
-    void thePauseBetweenAttemptsGrowsUntilOneSucceeds() {
+    void backoffGrowsUntilAnAttemptSucceeds() {
         asks();
         List<Long> pausesMs = new ArrayList<>();
         for (int attempt = 1; attempt <= 7; attempt++) {
@@ -98,7 +98,7 @@ class ReplicaFetcherTest {
     }
 
     @Test
-    void aSilentLeaderIsGivenUp() {
+    void streamToASilentLeaderTimesOut() {
         asks();
         ScriptedTransport.Opened first = leaderAccepts();
         loop.pass(1_900);
@@ -128,7 +128,7 @@ class ReplicaFetcherTest {
     }
 
     @Test
-    void aLeaderThatIsSlowToAcceptIsGivenMoreTime() {
+    void openTimeoutIsLongerThanTheIdleTimeout() {
         asks();
         ScriptedTransport.Opened first = transport.last();
         loop.pass(9_900);
@@ -139,7 +139,7 @@ class ReplicaFetcherTest {
     }
 
     @Test
-    void aLeaderThatBeatsIsKeptAndHearsTheFollower() {
+    void heartbeatsInBothDirectionsKeepTheStreamOpen() {
         asks();
         ScriptedTransport.Opened first = leaderAccepts();
         for (int second = 0; second < 10; second++) {
@@ -151,7 +151,7 @@ class ReplicaFetcherTest {
     }
 
     @Test
-    void anotherRunOfTheLeaderGetsAnotherStream() {
+    void restartedLeaderGetsANewStream() {
         asks();
         ScriptedTransport.Opened first = leaderAccepts();
         image = Cluster.change(image, new BrokerSet(Cluster.broker(LEADER, 9))).after();
@@ -161,7 +161,7 @@ class ReplicaFetcherTest {
     }
 
     @Test
-    void withoutRegistrationsItWaitsForThem() {
+    void streamOpensOnlyOnceBothBrokersAreRegistered() {
         MetadataImage known = image;
         image = MetadataImage.EMPTY;
         asks();
@@ -173,7 +173,7 @@ class ReplicaFetcherTest {
     }
 
     @Test
-    void creditComesBackWhenAnswersAreTaken() {
+    void creditIsGrantedWhenResponsesAreConsumed() {
         asks();
         ScriptedTransport.Opened stream = leaderAccepts();
         follower.holds = true;
@@ -185,7 +185,7 @@ class ReplicaFetcherTest {
     }
 
     @Test
-    void answersForPartitionsThatAreGoneGiveTheirCreditBack() {
+    void responsesForRemovedPartitionsReturnTheirCredit() {
         asks();
         ScriptedTransport.Opened stream = leaderAccepts();
         stream.leaderAnswers(new PartitionId(Cluster.ORDERS, 7), 400);
@@ -193,7 +193,7 @@ class ReplicaFetcherTest {
     }
 
     @Test
-    void aStreamThatNobodyWantsIsClosed() {
+    void streamWithoutPartitionsIsClosed() {
         asks();
         ScriptedTransport.Opened stream = leaderAccepts();
         fetcher.enqueue(LEADER, ORDERS, new ReplicaRequest(5, 4, 1, 0, new ReplicaRequestType.Stop()));

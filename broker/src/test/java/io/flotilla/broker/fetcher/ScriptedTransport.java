@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A transport whose far end the test plays. */
+/** A transport on which the test plays the leader. */
 final class ScriptedTransport implements ReplicaTransport {
     final List<Opened> streams = new ArrayList<>();
 
@@ -25,7 +25,7 @@ final class ScriptedTransport implements ReplicaTransport {
         return streams.get(streams.size() - 1);
     }
 
-    /** One stream that the follower asked for. */
+    /** A stream that the follower opened. */
     static final class Opened implements Stream {
         final ReplicaStreamParams params;
         final List<ReplicaRequest> asked = new ArrayList<>();

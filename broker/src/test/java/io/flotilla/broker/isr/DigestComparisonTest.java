@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Which of several copies is wrong, only a majority of all replicas can say (R19). */
+/** Only a majority of all replicas can identify a corrupt replica (R19). */
 class DigestComparisonTest {
     @Test
-    void copiesThatAgreeAreAlikeHoweverFewCouldBeRead() {
+    void equalDigestsMatchEvenIfSomeReplicasAreUnreachable() {
         assertThat(of(3, "aaa").allMatch()).isTrue();
         assertThat(of(3, "aa").allMatch()).isTrue();
         assertThat(of(3, "-a").allMatch()).isTrue();
@@ -18,7 +18,7 @@ class DigestComparisonTest {
     }
 
     @Test
-    void oneAgainstTwoGivesWay() {
+    void followerThatDiffersFromTheOtherTwoMustRefetch() {
         DigestComparison follower = of(3, "aba");
         assertThat(follower).isEqualTo(new DigestComparison(List.of(2), true));
         assertThat(follower.mustRefetch(2, 1)).isTrue();
@@ -27,14 +27,14 @@ class DigestComparisonTest {
     }
 
     @Test
-    void aLeaderGivesWayToTwoFollowersNeverToOne() {
+    void leaderMustRefetchIfOutvotedByTwoFollowersButNotByOne() {
         assertThat(of(3, "baa").mustRefetch(1, 1)).isTrue();
         assertThat(of(3, "ba").mustRefetch(1, 1)).isFalse();
         assertThat(of(2, "ba").mustRefetch(1, 1)).isFalse();
     }
 
     @Test
-    void withoutAMajorityOfAllReplicasNobodyGivesWay() {
+    void withoutAMajorityNoReplicaRefetches() {
         for (String copies : new String[] {"ab", "ab-", "abc", "aabb", "aab--", "aabbc"}) {
             DigestComparison status = of(copies.length(), copies);
             assertThat(status.hasMajority()).as(copies).isFalse();
@@ -48,7 +48,7 @@ class DigestComparisonTest {
     }
 
     @Test
-    void nobodyFetchesAnewFromALeaderThatIsWrongItself() {
+    void followerDoesNotRefetchFromACorruptLeader() {
         DigestComparison status = of(5, "bbaaa");
         assertThat(status.mismatched()).containsExactly(1, 2);
         assertThat(status.mustRefetch(1, 1)).isTrue();
@@ -56,7 +56,7 @@ class DigestComparisonTest {
         assertThat(status.mustRefetch(2, 3)).isTrue();
     }
 
-    /** Brokers 1, 2, ... hold one letter each; - could not be read. */
+    /** One letter per broker is its digest; "-" means unreachable. */
     private static DigestComparison of(int replicas, String copies) {
         TreeMap<Integer, String> byBroker = new TreeMap<>();
         for (int i = 0; i < copies.length(); i++) {

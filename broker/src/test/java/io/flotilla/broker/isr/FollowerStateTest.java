@@ -11,16 +11,14 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** How a follower makes its log agree with the leader's. */
+/** How a follower truncates its log to match the leader's. */
 class FollowerStateTest {
     private static final int EPOCH = 7;
 
-    /** The follower's own epochs: epoch to the offset at which it begins. */
+    /** The start offset of each epoch in the follower's log. */
     private final TreeMap<Integer, Long> epochs = new TreeMap<>();
 
     private FollowerState follower = follower(0, 0);
-
-    // ---- R1 ------------------------------------------------------------------------------------------------------
 
     @Test
     void r1TruncatesToTheSmallerOfTheTwoEndsAndNeverToTheWatermark() {
@@ -30,7 +28,7 @@ class FollowerStateTest {
     }
 
     @Test
-    void r1AsksAgainUntilTheLogsAgree() {
+    void r1TruncatesRepeatedlyUntilTheLogsMatch() {
         logOf(30, 0).epoch(1, 0).epoch(3, 10).epoch(5, 20);
         assertThat(diverging(4, 25)).isEqualTo(new TruncateTo(20, false)); // epoch 4 is unknown here: own end of 3
         truncatedTo(20, 3);
@@ -48,9 +46,9 @@ class FollowerStateTest {
         assertThat(follower.onResponse(response, this::endOf)).isEqualTo(new RestartAt(4, false));
     }
 
-    /** Its leader has not given up as much: going back to where that log starts would bring deleted records back. */
+    /** The leader's log starts earlier, so restarting there would bring deleted records back. */
     @Test
-    void r1WhatIsLeftAfterADeletionIsCutToWhereItStarts() {
+    void r1LogWithOnlyLaterEpochsIsTruncatedToItsOwnStart() {
         follower = new FollowerState(EPOCH, new FollowerLog(50, 52, 5, 52), new AtomicLong()::incrementAndGet, 50);
         epoch(5, 50);
         var response = new LeaderResponse(EPOCH, 1, 52, -1, 60, 30, 0, Optional.of(new EpochEnd(4, 50)));
@@ -67,15 +65,13 @@ class FollowerStateTest {
     }
 
     @Test
-    void truncationBelowTheWatermarkIsCalledWhatItIs() {
+    void truncationBelowTheHighWatermarkIsFlagged() {
         logOf(30, 25).epoch(5, 0);
         assertThat(diverging(5, 20)).isEqualTo(new TruncateTo(20, true));
     }
 
-    // ---- R9, R11 -------------------------------------------------------------------------------------------------
-
     @Test
-    void r9WatermarkOfADivergingAnswerIsNotAdopted() {
+    void r9HighWatermarkOfADivergingResponseIsNotAdopted() {
         logOf(20, 12).epoch(5, 0);
         diverging(5, 17);
         truncatedTo(17, 5);
@@ -97,16 +93,14 @@ class FollowerStateTest {
     }
 
     @Test
-    void watermarkComesDownWithTheLogEnd() {
+    void truncationLowersTheHighWatermark() {
         logOf(20, 20).epoch(5, 0);
         truncatedTo(15, 5);
         assertThat(follower.highWatermark()).isEqualTo(15);
     }
 
-    // ---- R10 -----------------------------------------------------------------------------------------------------
-
     @Test
-    void r10AnswersOfAnotherEpochSessionOrOffsetAreDiscarded() {
+    void r10ResponsesForAnotherEpochSessionOrOffsetAreDiscarded() {
         logOf(20, 0).epoch(5, 0);
         assertThat(follower.onResponse(answer(EPOCH - 1, 1, 20, 5), this::endOf))
                 .isInstanceOf(Discard.class);
@@ -125,14 +119,14 @@ class FollowerStateTest {
     }
 
     @Test
-    void r10AnswersToAnEarlierStreamAreDiscarded() {
+    void r10ResponsesFromAnEarlierStreamAreDiscarded() {
         logOf(20, 0).epoch(5, 0);
         follower.startSession();
         assertThat(agreeing(20)).isInstanceOf(Discard.class);
     }
 
     @Test
-    void r10AnswersFromBeforeATruncationAreDiscarded() {
+    void r10ResponsesFromBeforeATruncationAreDiscarded() {
         logOf(20, 0).epoch(5, 0);
         truncatedTo(15, 5);
         follower.onLog(new FollowerLog(0, 20, EPOCH, 20)); // grew back to the same end
@@ -145,8 +139,6 @@ class FollowerStateTest {
         follower.onResponse(new LeaderResponse(EPOCH, 1, 0, -1, 0, 0, 8, Optional.empty()), this::endOf);
         assertThat(follower.seenRound()).isEqualTo(9);
     }
-
-    // ---- the story's vocabulary ----------------------------------------------------------------------------------
 
     private FollowerStateTest logOf(long logEnd, long highWatermark) {
         follower = follower(logEnd, highWatermark);

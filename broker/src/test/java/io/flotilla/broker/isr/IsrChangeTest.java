@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** R4: what counts while an ISR change is under way, and how it ends. */
+/** R4: which replicas count towards the high watermark during an ISR change, and how the change ends. */
 class IsrChangeTest {
 
     @Test
@@ -25,7 +25,7 @@ class IsrChangeTest {
     }
 
     @Test
-    void r4RefusalOfTheOnlySendEndsTheChange() {
+    void r4RejectionOfTheOnlyAttemptEndsTheChange() {
         var leader = leaderWith(isr(1, 2))
                 .fetchedBy(2, 0)
                 .fetchedBy(3, 0)
@@ -36,18 +36,18 @@ class IsrChangeTest {
     }
 
     @Test
-    void r4AmbiguousSendIsSettledByProposingTheCommittedIsr() {
+    void r4UnknownOutcomeIsSettledByProposingTheCommittedIsr() {
         var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetchedBy(3, 0).outcome(ProposalOutcome.UNKNOWN);
         leader.appendedUpTo(10).fetchedBy(2, 10).after(250);
         assertThat(leader.proposedIsr()).containsExactly(1, 2);
         assertThat(leader.lastProposal().partitionEpoch()).isZero();
         assertThat(leader.maximalIsr()).containsExactly(1, 2, 3);
-        assertThat(leader.highWatermark()).isZero(); // the first send may still be committed
+        assertThat(leader.highWatermark()).isZero(); // the first attempt may still be committed
         assertThat(leader.controllerAgrees().highWatermark()).isEqualTo(10);
     }
 
     @Test
-    void r4AmbiguousSendThatWasCommittedCountsAsCommitted() {
+    void r4UnknownOutcomeEndsWhenMetadataShowsTheChange() {
         var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetchedBy(3, 0).outcome(ProposalOutcome.UNKNOWN);
         leader.after(250).outcome(ProposalOutcome.REFUSED).metadataShows(isr(1, 2, 3));
         assertThat(leader.maximalIsr()).containsExactly(1, 2, 3);
@@ -57,15 +57,15 @@ class IsrChangeTest {
     }
 
     @Test
-    void r4RefusedSettlementDoesNotEndTheChange() {
+    void r4RejectedSettlementDoesNotEndTheChange() {
         var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetchedBy(3, 0).outcome(ProposalOutcome.UNKNOWN);
         leader.after(250).outcome(ProposalOutcome.REFUSED);
         assertThat(leader.maximalIsr()).containsExactly(1, 2, 3);
-        assertThat(leader.after(250).proposals()).isEqualTo(3); // asked again until metadata moves
+        assertThat(leader.after(250).proposals()).isEqualTo(3); // retried until the metadata changes
     }
 
     @Test
-    void outcomeOfAnEarlierSendIsIgnored() {
+    void outcomeOfAnEarlierAttemptIsIgnored() {
         var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetchedBy(3, 0);
         IsrProposal first = leader.lastProposal();
         leader.outcome(ProposalOutcome.UNKNOWN).after(250);

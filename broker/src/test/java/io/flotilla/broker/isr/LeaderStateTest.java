@@ -13,13 +13,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * How a leader judges its followers and moves the high watermark. The rules' numbers are those of
- * docs/design/replication.md.
- */
+/** How a leader maintains the ISR and the high watermark. The rules are in docs/design/replication.md. */
 class LeaderStateTest {
-
-    // ---- high watermark ------------------------------------------------------------------------------------------
 
     @Test
     void watermarkIsTheSmallestOffsetThatTheIsrReported() {
@@ -28,7 +23,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void watermarkWaitsForTheLeadersOwnDisk() {
+    void watermarkWaitsForTheLeadersFsync() {
         var leader = leaderWith(isr(1, 2, 3))
                 .appendedUnsyncedUpTo(10)
                 .fetchedBy(2, 10)
@@ -38,7 +33,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void watermarkNeverGoesBack() {
+    void watermarkNeverDecreases() {
         var leader = leaderWith(isr(1, 2, 3)).appendedUpTo(10).fetchedBy(2, 10).fetchedBy(3, 10);
         leader.fetched(new ReplicaReport(3, 103, 43, 2, 4, 0));
         assertThat(leader.highWatermark()).isEqualTo(10);
@@ -47,7 +42,7 @@ class LeaderStateTest {
     @Test
     void r2OnlyReportsOfThisEpochMoveTheWatermark() {
         var leader = leaderWith(isr(1, 2, 3), 2, 10);
-        assertThat(leader.highWatermark()).isZero(); // whatever the others hold, they have not said so in this epoch
+        assertThat(leader.highWatermark()).isZero(); // no follower has reported in this epoch
         assertThat(leader.fetchedBy(2, 10).fetchedBy(3, 10).highWatermark()).isEqualTo(10);
     }
 
@@ -79,7 +74,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void r8ReplicaThatWasRemovedAndAddedAgainStartsFromNothing() {
+    void r8ReaddedReplicaLosesItsProgress() {
         var leader = leaderWith(isr(1, 2)).appendedUpTo(10).fetchedBy(2, 10).fetchedBy(3, 10);
         leader.metadataShows(List.of(replica(1), replica(2), new ReplicaView(3, 99, 103)), isr(1, 2), 2);
         assertThat(leader.state().reportedBy(3)).isEqualTo(-1);
@@ -101,10 +96,8 @@ class LeaderStateTest {
         assertThat(leader.highWatermark()).isZero();
     }
 
-    // ---- leaving the ISR -----------------------------------------------------------------------------------------
-
     @Test
-    void lateFollowerLeavesTheIsrAndTheWatermarkMovesOn() {
+    void laggingFollowerLeavesTheIsrAndTheWatermarkAdvances() {
         var leader = leaderWith(isr(1, 2, 3)).appendedUpTo(10);
         leader.fetchedBy(2, offset(10)).after(LAG_MS_MAX);
         assertThat(leader.proposedIsr()).containsExactly(1, 2);
@@ -113,7 +106,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void r17FollowerThatKeepsADistanceInTimeButNotInOffsetStays() {
+    void r17FollowerWithAConstantLagBelowTheMaximumStaysInTheIsr() {
         var leader = leaderWith(isr(1, 2)).appendedUpTo(10).fetchedBy(2, 10);
         for (int i = 1; i <= 40; i++) { // always 2 s behind, never at the end
             leader.after(250).appendedUpTo(10 + i);
@@ -123,7 +116,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void r17FollowerThatHasNotSpokenStaysWhileNothingIsWantedOfIt() {
+    void r17LagOfAFollowerThatNeverFetchedCountsFromTheFirstAppendOrQuery() {
         var written = leaderWith(isr(1, 2, 3)).after(4 * LAG_MS_MAX);
         assertThat(written.proposals()).isZero();
         written.appendedUpTo(1).fetchedBy(2, 1).after(LAG_MS_MAX - 250);
@@ -138,24 +131,24 @@ class LeaderStateTest {
     }
 
     @Test
-    void r17FollowerThatHasNotSpokenForLongIsLateAsSoonAsSomethingIsWantedOfIt() {
+    void r17GracePeriodForTheFirstFetchEndsOnTimeoutOrDrain() {
         var idle = leaderWith(isr(1, 2, 3)).fetchedBy(2, 0).after(5 * LAG_MS_MAX - 250);
         assertThat(idle.proposals()).isZero();
         assertThat(idle.after(250).proposedIsr()).containsExactly(1, 2);
 
         var moving = leaderWith(isr(1, 2)).after(4 * LAG_MS_MAX);
         assertThat(moving.proposals()).isZero();
-        assertThat(moving.drainsAsPlanned().proposedIsr()).containsExactly(1); // it cannot take over, and others write
+        assertThat(moving.drainsAsPlanned().proposedIsr()).containsExactly(1); // the follower cannot take over
     }
 
     @Test
-    void r17FollowerThatHasNotSpokenIsLateWhereTheLeadersOwnLogWaits() {
+    void r17NoGracePeriodIfTheLeaderStartsWithUncommittedRecords() {
         var leader = leaderWith(isr(1, 2, 3), 2, 10).fetchedBy(2, 10).after(LAG_MS_MAX);
         assertThat(leader.proposedIsr()).containsExactly(1, 2);
     }
 
     @Test
-    void r17FrozenFollowerOfAnIdlePartitionStaysUntilSomethingIsAppended() {
+    void r17StalledFollowerOfAnIdlePartitionStaysUntilAnAppend() {
         var leader = leaderWith(isr(1, 2, 3)).appendedUpTo(10).fetchedBy(2, 10).fetchedBy(3, 10);
         leader.after(60_000);
         assertThat(leader.proposals()).isZero();
@@ -165,7 +158,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void r17LeaderWhoseOwnDiskIsLateResigns() {
+    void r17LeaderWithASlowFsyncResigns() {
         var leader = leaderWith(isr(1, 2, 3))
                 .appendedUnsyncedUpTo(10)
                 .fetchedBy(2, 10)
@@ -176,7 +169,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void r17LeaderWithALateDiskStaysIfItsFollowersAreSlowToo() {
+    void r17LeaderWithASlowFsyncStaysIfItsFollowersAreSlowToo() {
         var leader = leaderWith(isr(1, 2, 3))
                 .appendedUnsyncedUpTo(10)
                 .fetchedBy(2, 0)
@@ -190,7 +183,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void r17LeaderWithALateDiskStaysWhileNobodyCanReplaceIt() {
+    void r17LeaderWithASlowFsyncStaysIfItIsTheOnlyIsrMember() {
         var leader = leaderWith(isr(1), 1, 0).appendedUnsyncedUpTo(10).after(2 * LAG_MS_MAX);
         assertThat(leader.proposals()).isZero();
     }
@@ -203,12 +196,10 @@ class LeaderStateTest {
     }
 
     @Test
-    void proofOfTheDeathOfAnEarlierRunDoesNotCount() {
+    void deathOfAnEarlierIncarnationIsIgnored() {
         var leader = leaderWith(isr(1, 2, 3)).fetched(new ReplicaReport(3, 250, 43, 1, 0, 0));
         assertThat(leader.lost(3).proposals()).isZero();
     }
-
-    // ---- joining -------------------------------------------------------------------------------------------------
 
     @Test
     void r3FollowerJoinsAtTheWatermarkAndTheEpochStart() {
@@ -226,14 +217,14 @@ class LeaderStateTest {
     }
 
     @Test
-    void r5ProposalNamesTheRunThatOpenedTheStream() {
+    void r5ProposalCarriesTheBrokerEpochOfTheFetchStream() {
         var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetched(new ReplicaReport(3, 777, 43, 1, 0, 0));
         assertThat(leader.lastProposal().isr())
                 .containsExactly(new IsrMember(1, 100), new IsrMember(2, 102), new IsrMember(3, 777));
     }
 
     @Test
-    void r5MessageOfAnEarlierRunIsRefused() {
+    void r5FetchWithAStaleBrokerEpochIsRejected() {
         var leader = leaderWith(isr(1, 2)).fetched(new ReplicaReport(3, 777, 43, 1, 0, 0));
         assertThat(leader.state().onFetch(report(3, 0), leader.nowNanos())).isEqualTo(ReportStatus.STALE_BROKER_EPOCH);
     }
@@ -247,14 +238,14 @@ class LeaderStateTest {
     }
 
     @Test
-    void replicaThatTheControllerFindsIneligibleIsNotProposedAgainAtOnce() {
+    void replicaRejectedAsIneligibleIsProposedAgainAfterABackoff() {
         var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetchedBy(3, 0).outcome(ProposalOutcome.INELIGIBLE);
         assertThat(leader.after(750).proposals()).isEqualTo(1);
         assertThat(leader.after(500).proposals()).isEqualTo(2);
     }
 
     @Test
-    void frozenReplicaAtAFrozenWatermarkDoesNotLeaveAndJoinForEver() {
+    void stalledReplicaAtAFrozenWatermarkDoesNotLeaveAndRejoinForever() {
         var leader = leaderWith(isr(1, 2))
                 .fetchedBy(2, 0)
                 .appendedUpTo(10)
@@ -265,9 +256,9 @@ class LeaderStateTest {
         assertThat(leader.fetchedBy(2, 10).proposedIsr()).containsExactly(1, 2);
     }
 
-    /** Its log was lost; what it reported of that is no reason to let the next one in. */
+    /** Reports about its lost log must not admit the replacement to the ISR. */
     @Test
-    void r19ReplicaWithAnotherLogStartsFromNothing() {
+    void r19NewLogRevisionResetsAReplicasProgress() {
         var leader = leaderWith(isr(1, 2)).ineligible(3).fetchedBy(2, 0).fetchedBy(3, 0);
         var anew = new ReplicaView(3, 99, replica(3).brokerEpoch());
         leader.eligible(3).metadataShows(List.of(replica(1), replica(2), anew), isr(1, 2), 2);
@@ -279,7 +270,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void memberThatItsLeaderTookOutJoinsWithItsNextFetch() {
+    void removedMemberRejoinsWithItsNextFetch() {
         var leader =
                 leaderWith(isr(1, 2, 3)).fetchedBy(2, 0).fetchedBy(3, 0).lost(3).controllerAgrees();
         assertThat(leader.fetchedBy(3, 0).proposedIsr()).containsExactly(1, 2, 3);

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** A leader, broker 1, in a test that reads as a story: time passes and proposals go out as they would in a broker. */
+/** A fluent fixture for the leader on broker 1. Like a broker, it ticks and calls decide() after each event. */
 final class LeaderStory implements LastContactTimes {
     static final long MS = 1_000_000L;
     static final long LAG_MS_MAX = 3_000;

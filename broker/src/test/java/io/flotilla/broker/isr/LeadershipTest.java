@@ -6,33 +6,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** When a leader may write, answer about its log's end, and move away. */
+/** When a leader accepts writes, confirms its end offset, and resigns. */
 class LeadershipTest {
     private static final long SESSION_MS = 3_000;
 
-    // ---- R13 -----------------------------------------------------------------------------------------------------
-
     @Test
-    void r13LeaderThatHearsNobodyForASessionRefusesWrites() {
+    void r13LeaderIsIsolatedAfterASessionTimeoutWithoutContact() {
         var leader = leaderWith(isr(1, 2, 3)).fetchedBy(2, 0).fetchedBy(3, 0);
         assertThat(leader.after(SESSION_MS - 250).mayWrite()).isEqualTo(WriteStatus.WRITABLE);
         assertThat(leader.after(250).mayWrite()).isEqualTo(WriteStatus.ISOLATED);
     }
 
     @Test
-    void r13EnoughReplicasStandInForTheController() {
+    void r13ContactWithMinIsrReplicasPreventsIsolation() {
         var leader = leaderWith(isr(1, 2, 3)).after(SESSION_MS).fetchedBy(2, 0);
         assertThat(leader.mayWrite()).isEqualTo(WriteStatus.WRITABLE);
     }
 
     @Test
-    void r13TheControllerStandsInForTheReplicas() {
+    void r13ContactWithTheControllerPreventsIsolation() {
         var leader = leaderWith(isr(1, 2, 3)).after(SESSION_MS).controllerHeard();
         assertThat(leader.mayWrite()).isEqualTo(WriteStatus.WRITABLE);
     }
 
     @Test
-    void r13ReplicaOutsideTheIsrProvesNothing() {
+    void r13ContactWithAReplicaOutsideTheIsrDoesNotPreventIsolation() {
         var leader = leaderWith(isr(1, 2)).ineligible(3).after(SESSION_MS).fetchedBy(3, 0);
         assertThat(leader.mayWrite()).isEqualTo(WriteStatus.ISOLATED);
     }
@@ -59,10 +57,8 @@ class LeadershipTest {
         assertThat(leaderWith(isr(1), 1, 0).after(SESSION_MS).mayWrite()).isEqualTo(WriteStatus.WRITABLE);
     }
 
-    // ---- R14 -----------------------------------------------------------------------------------------------------
-
     @Test
-    void r14DrainingLeaderRefusesWritesAndResignsOnceAllIsAcknowledged() {
+    void r14DrainingLeaderRejectsWritesAndResignsOnceAllAreAcknowledged() {
         var leader = leaderWith(isr(1, 2, 3)).appendedUpTo(10).fetchedBy(2, 10).drains();
         assertThat(leader.mayWrite()).isEqualTo(WriteStatus.DRAINING);
         assertThat(leader.proposals()).isZero();
@@ -77,15 +73,15 @@ class LeadershipTest {
     }
 
     @Test
-    void r14EndOfADrainTakesWritesAgain() {
+    void r14CancelledDrainAcceptsWritesAgain() {
         var leader = leaderWith(isr(1), 1, 0).drains();
-        assertThat(leader.proposals()).isZero(); // nobody to move to
+        assertThat(leader.proposals()).isZero(); // no successor
         leader.state().endDrain();
         assertThat(leader.mayWrite()).isEqualTo(WriteStatus.WRITABLE);
     }
 
     @Test
-    void r13PlannedDrainHoldsNoWritesWhileTheControllerThatMustEndItIsAway() {
+    void r13PlannedDrainIsSuspendedWhileTheControllerIsUnreachable() {
         var leader = leaderWith(isr(1, 2, 3)).fetchedBy(2, 0).fetchedBy(3, 0).drainsAsPlanned();
         assertThat(leader.lastProposal().resign()).isTrue();
         assertThat(leader.after(SESSION_MS - 250).mayWrite()).isEqualTo(WriteStatus.DRAINING);
@@ -93,7 +89,7 @@ class LeadershipTest {
     }
 
     @Test
-    void r14PlannedDrainBeginsAnewWhenTheControllerIsBack() {
+    void r14PlannedDrainRestartsWhenTheControllerReturns() {
         var leader = leaderWith(isr(1, 2, 3))
                 .fetchedBy(2, 0)
                 .fetchedBy(3, 0)
@@ -113,18 +109,16 @@ class LeadershipTest {
     }
 
     @Test
-    void r14DrainBeforeTheEndOfTheProcessIsHeldBackByNobody() {
+    void r14ShutdownDrainIsNeverSuspended() {
         var leader = leaderWith(isr(1, 2, 3)).fetchedBy(2, 0).drainsAsPlanned().drains();
         assertThat(leader.after(2 * SESSION_MS).fetchedBy(2, 0).mayWrite()).isEqualTo(WriteStatus.DRAINING);
     }
 
-    // ---- R15 -----------------------------------------------------------------------------------------------------
-
     @Test
-    void r15EndOfTheLogIsTheLeadersToTellOnlyAfterEveryMemberSpokeAgain() {
+    void r15EndOffsetIsConfirmedOnceEveryIsrMemberEchoesTheRound() {
         var leader = leaderWith(isr(1, 2, 3)).fetchedBy(2, 0).fetchedBy(3, 0);
         long question = leader.asksEnd();
-        leader.fetchedBy(2, 0).fetchedBy(3, 0); // under way when the question came: they prove nothing
+        leader.fetchedBy(2, 0).fetchedBy(3, 0); // in flight before the query, so they do not count
         assertThat(leader.state().isReadRoundConfirmed(question)).isFalse();
         leader.sawRound(2, 0, question);
         assertThat(leader.state().isReadRoundConfirmed(question)).isFalse();
@@ -143,7 +137,7 @@ class LeadershipTest {
     }
 
     @Test
-    void r15ProposedMembersMustSpeakToo() {
+    void r15ProposedMembersMustAlsoEchoTheRound() {
         var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetchedBy(3, 0);
         long question = leader.asksEnd();
         assertThat(leader.sawRound(2, 0, question).state().isReadRoundConfirmed(question))
@@ -151,14 +145,14 @@ class LeadershipTest {
     }
 
     @Test
-    void r15BelowMinIsrTheEndIsNobodysToTell() {
+    void r15EndOffsetIsNotConfirmedBelowMinIsr() {
         var leader = leaderWith(isr(1), 2, 0);
         long question = leader.asksEnd();
         assertThat(leader.state().isReadRoundConfirmed(question)).isFalse(); // an eligible replica may lead by now
     }
 
     @Test
-    void r15DeposedLeaderNeverAnswers() {
+    void r15FencedLeaderNeverConfirmsItsEndOffset() {
         var leader = leaderWith(isr(1), 1, 0);
         long question = leader.asksEnd();
         assertThat(leader.state().isReadRoundConfirmed(question)).isTrue();
@@ -166,10 +160,8 @@ class LeadershipTest {
         assertThat(leader.state().isReadRoundConfirmed(question)).isFalse();
     }
 
-    // ---- idle ----------------------------------------------------------------------------------------------------
-
     @Test
-    void settledLeaderNeedsNoTicks() {
+    void idleLeaderNeedsNoTicks() {
         var leader = leaderWith(isr(1, 2, 3)).fetchedBy(2, 0).fetchedBy(3, 0);
         assertThat(leader.state().needsTicks()).isFalse();
         assertThat(leader.appendedUpTo(1).state().needsTicks()).isTrue();
@@ -178,9 +170,9 @@ class LeadershipTest {
 
     @Test
     void leaderThatWaitsForItsIsrNeedsTicks() {
-        assertThat(leaderWith(isr(1, 2)).state().needsTicks()).isFalse(); // nobody wants anything of its followers
+        assertThat(leaderWith(isr(1, 2)).state().needsTicks()).isFalse(); // the partition is idle
         assertThat(leaderWith(isr(1, 2)).appendedUpTo(1).state().needsTicks()).isTrue();
-        assertThat(leaderWith(isr(1, 2), 1, 10).state().needsTicks()).isTrue(); // its own log waits
+        assertThat(leaderWith(isr(1, 2), 1, 10).state().needsTicks()).isTrue(); // it has uncommitted records
         var asked = leaderWith(isr(1, 2));
         asked.asksEnd();
         assertThat(asked.state().needsTicks()).isTrue();

@@ -18,7 +18,7 @@ public final class Batches {
         return builder.build();
     }
 
-    /** One record of so many bytes. */
+    /** One record with a value of this size. */
     public static ByteBuffer ofBytes(int valueBytes) {
         return new RecordBatchBuilder(Codec.NONE, valueBytes + 64)
                 .add(1000, null, new byte[valueBytes])

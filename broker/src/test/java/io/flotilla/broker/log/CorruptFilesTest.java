@@ -17,8 +17,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What disks do to the files of a log, in any place of it: a reader gets the batches as they were written, and where
- * they are not there any more, an error; never others, and none left out.
+ * Corrupts a log's files at every position. A reader must get the original batches or an error, never wrong or missing
+ * batches.
  */
 class CorruptFilesTest {
     private static final int BATCHES = 60;
@@ -27,7 +27,7 @@ class CorruptFilesTest {
     private final LogOnDisk world = new LogOnDisk(LogOnDisk.SMALL);
     private List<ByteBuffer> written;
 
-    /** Logs that were stopped well are not read when they are opened, and it is up to readers to notice. */
+    /** After a clean shutdown, recovery reads no batches, so readers must detect the corruption. */
     @BeforeEach
     void fillAndStop() {
         for (int i = 0; i < BATCHES; i++) {
@@ -56,10 +56,7 @@ class CorruptFilesTest {
         disk.syncDirectory("p");
     }
 
-    /**
-     * Opens the log of a copy of the disk after somebody has spoiled that, reads all of it as consumers do, and answers
-     * whether anything was noticed.
-     */
+    /** Corrupts a copy of the disk, reads its whole log as a consumer would, and returns whether that was detected. */
     private boolean isNoticed(Consumer<SimulatedDisk> spoiler) {
         var disk = world.disk.copy();
         spoiler.accept(disk);
@@ -84,7 +81,7 @@ class CorruptFilesTest {
         while (offset < log.logEnd()) {
             try (var slice = log.view().read(offset, 300, Long.MAX_VALUE)) {
                 var region = slice.copy();
-                if (BatchCheck.storedRegion(region) != null) { // the consumer complains, and the broker looks itself
+                if (BatchCheck.storedRegion(region) != null) { // a CRC failure triggers the broker's own check
                     var check = StoredBatchCheck.of(log.view(), offset, log.logEnd(), 300);
                     assertThat(check.corruption()).isNotNull();
                     throw new CorruptLogException(offset, check.corruption().description());
@@ -96,12 +93,12 @@ class CorruptFilesTest {
     }
 
     @Test
-    void aSoundLogIsReadWhole() {
+    void intactLogIsReadCompletely() {
         assertThat(isNoticed(disk -> {})).isFalse();
     }
 
     @Test
-    void aBlockOfZeroes() {
+    void zeroedBlockIsDetected() {
         for (var path : segments()) {
             int size = world.disk.contentOf(path).length;
             for (int from = 0; from < size; from += 13) {
@@ -118,7 +115,7 @@ class CorruptFilesTest {
     }
 
     @Test
-    void aFlippedBit() {
+    void flippedBitIsDetected() {
         for (var path : segments()) {
             for (int at = 0; at < world.disk.contentOf(path).length; at += 3) {
                 int flipped = at;
@@ -130,7 +127,7 @@ class CorruptFilesTest {
     }
 
     @Test
-    void aLastBatchThatIsCutAtAnyByte() {
+    void truncatedLastBatchIsDetected() {
         String last = segments().get(segments().size() - 1);
         int batch = written.get(written.size() - 1).remaining();
         for (int bytes = 1; bytes <= batch; bytes++) {
@@ -144,9 +141,9 @@ class CorruptFilesTest {
         }
     }
 
-    /** A copy that was put back in the wrong place; of the same size, so that the index seems to fit. */
+    /** A backup restored under the wrong name. It has the same size, so the index seems to match. */
     @Test
-    void aSegmentWithTheContentOfAnotherOne() {
+    void segmentWithAnotherSegmentsContentIsDetected() {
         var segments = segments();
         for (int to = 0; to < segments.size(); to++) {
             for (int from = 0; from < segments.size(); from++) {
@@ -162,7 +159,7 @@ class CorruptFilesTest {
     }
 
     @Test
-    void aSegmentAsItWasEarlier() {
+    void earlierVersionOfASegmentIsDetected() {
         for (var path : segments()) {
             int batch = written.get(0).remaining();
             int size = world.disk.contentOf(path).length;
@@ -176,7 +173,7 @@ class CorruptFilesTest {
     }
 
     @Test
-    void whateverStandsBesideTheSegments() {
+    void corruptOrMissingIndexFilesDoNotAffectReads() {
         var indexFiles = world.disk.list("p").stream()
                 .filter(name -> !name.endsWith(LogFileNames.SEGMENT))
                 .map(name -> "p/" + name)

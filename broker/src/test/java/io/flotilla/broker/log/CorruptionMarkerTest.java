@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** A log that is found damaged while it is used (R19). */
+/** A log that is marked corrupt while it is open (R19). */
 class CorruptionMarkerTest {
     private static final LogCorruption DAMAGE = new LogCorruption(6, "a bit is wrong");
 
@@ -39,7 +39,7 @@ class CorruptionMarkerTest {
     }
 
     @Test
-    void itIsReadableBelowTheDamageAndTakesNoWrites() {
+    void corruptLogIsReadableBelowTheCorruptionAndRejectsWrites() {
         tenBatches();
         world.log.markCorrupt(DAMAGE);
         assertThat(world.log.corruption()).isEqualTo(DAMAGE);
@@ -53,7 +53,7 @@ class CorruptionMarkerTest {
     }
 
     @Test
-    void theViewEndsBeforeTheBatchThatIsDamagedWhereverThatIs() {
+    void viewEndsBeforeTheCorruptBatchAtEveryOffset() {
         tenBatches();
         var whole = world.log.view();
         for (long offset = 0; offset <= whole.logEnd(); offset++) {
@@ -76,7 +76,7 @@ class CorruptionMarkerTest {
     }
 
     @Test
-    void onlyTheFirstDamageCounts() {
+    void onlyTheFirstCorruptionIsRecorded() {
         tenBatches();
         world.log.markCorrupt(DAMAGE);
         world.log.markCorrupt(new LogCorruption(1, "another"));
@@ -84,7 +84,7 @@ class CorruptionMarkerTest {
     }
 
     @Test
-    void everyLaterStartKnowsOfItThoughItReadsNothingBad() {
+    void markerSurvivesRestartsEvenIfAllBatchesAreValid() {
         tenBatches();
         var before = files();
         world.log.markCorrupt(DAMAGE);
@@ -94,13 +94,13 @@ class CorruptionMarkerTest {
             assertThat(world.log.corruption()).isEqualTo(DAMAGE);
             assertThat(world.log.isLost()).isTrue();
         }
-        assertThat(world.content()).as("all of it was read and is sound").hasSize(20);
+        assertThat(world.content()).as("every batch is valid").hasSize(20);
         assertThat(files()).isEqualTo(before);
         assertThat(world.failures).isEmpty();
     }
 
     @Test
-    void aStartReadsWhatNoIndexMayStandForAndEndsWhereTheBadBytesAre() {
+    void markedLogIsFullyScannedOnRecoveryAndEndsAtTheCorruption() {
         tenBatches();
         world.log.flushForShutdown();
         world.checkpoint();
@@ -108,7 +108,7 @@ class CorruptionMarkerTest {
         world.disk.flipBit(segment, world.disk.contentOf(segment).length - 1, 0);
         world.kill();
         assertThat(world.log.corruption())
-                .as("of a segment that its index stands for")
+                .as("recovery skips an indexed segment")
                 .isNull();
         long end = world.log.logEnd();
 
@@ -121,7 +121,7 @@ class CorruptionMarkerTest {
     }
 
     @Test
-    void aSectorThatCannotBeReadIsDamageAndNoReasonToGiveUpTheDirectory() {
+    void unreadableSectorCorruptsTheLogButKeepsTheDirectoryOnline() {
         tenBatches();
         world.log.flushForShutdown();
         world.checkpoint();
@@ -129,9 +129,7 @@ class CorruptionMarkerTest {
         var bad = new UnreadableDisk(world.disk, segment, 700);
         world.disk.kill();
         var log = world.open(bad);
-        assertThat(log.corruption())
-                .as("of a segment that its index stands for")
-                .isNull();
+        assertThat(log.corruption()).as("recovery skips an indexed segment").isNull();
         List<CorruptLogException> heard = new ArrayList<>();
         log.onCorruption(heard::add);
         var view = log.view();
@@ -148,13 +146,13 @@ class CorruptionMarkerTest {
         log = world.open(bad);
         assertThat(log.corruption()).isNotNull();
         assertThat(LogOnDisk.content(log.view(), 0, 1 << 20))
-                .as("what a restart offers")
+                .as("readable after a restart")
                 .isEmpty();
         assertThat(world.failures).isEmpty();
     }
 
     @Test
-    void aTornEndOfADamagedLogIsLeftAsItIs() {
+    void tornTailOfACorruptLogIsNotTruncated() {
         tenBatches();
         world.log.markCorrupt(DAMAGE);
         world.log.writeCorruptionMarker();
@@ -176,7 +174,7 @@ class CorruptionMarkerTest {
     }
 
     @Test
-    void aNoteThatIsItselfDamagedSaysThatThereIsDamage() {
+    void corruptMarkerStillMarksTheLogCorrupt() {
         tenBatches();
         world.log.markCorrupt(DAMAGE);
         world.log.writeCorruptionMarker();
@@ -189,7 +187,7 @@ class CorruptionMarkerTest {
     }
 
     @Test
-    void withoutSpaceForTheNoteItIsLostInThisRunAllTheSame() {
+    void logIsLostEvenWithoutSpaceForTheMarker() {
         tenBatches();
         world.disk.limitFreeBytes(0);
         world.log.markCorrupt(DAMAGE);
@@ -200,7 +198,7 @@ class CorruptionMarkerTest {
     }
 
     @Test
-    void aDiskThatDoesNotTakeTheNoteIsOffline() {
+    void failedFsyncOfTheMarkerTakesTheDirectoryOffline() {
         tenBatches();
         world.disk.failSyncs(true);
         world.log.markCorrupt(DAMAGE);
@@ -209,7 +207,7 @@ class CorruptionMarkerTest {
     }
 
     @Test
-    void aStopNeitherSyncsNorWritesAnything() {
+    void shutdownOfACorruptLogWritesNoFile() {
         tenBatches();
         world.append(1, Batches.at(1));
         world.log.markCorrupt(DAMAGE);
@@ -218,9 +216,9 @@ class CorruptionMarkerTest {
         assertThat(files()).isEqualTo(before);
     }
 
-    /** The index leads to a batch whose header says that it lies further before. */
+    /** The index points to a batch whose header claims a lower offset. */
     @Test
-    void aReadGoesOnOrFindsTheDamageWhicheverHeaderWentBad() {
+    void readAdvancesOrReportsCorruptionForAnyWrongBaseOffset() {
         int found = 0;
         for (int spoiled = 1; spoiled < 10; spoiled++) {
             var log = new LogOnDisk(LogOnDisk.SMALL);
@@ -240,9 +238,9 @@ class CorruptionMarkerTest {
         assertThat(found).isPositive();
     }
 
-    /** A bit of a batch's numbers must not have it reach over the offset, and go with what is good behind it. */
+    /** A flipped bit in a header must not make the truncation remove valid batches below its target. */
     @Test
-    void aCutIsWhereItBelongsOrFindsTheDamageWhicheverBitWentBad() {
+    void truncationIsExactOrReportsCorruptionForAnyFlippedBit() {
         int batchBytes = Batches.at(1, 2).remaining();
         int found = 0;
         for (long bit = 0; bit < 8L * batchBytes; bit++) {
@@ -263,7 +261,7 @@ class CorruptionMarkerTest {
         assertThat(found).isPositive();
     }
 
-    /** Has the header of a batch say that it begins at offset 0. */
+    /** Flips bits in a batch's header so that its base offset becomes 0. */
     private static void makeFirst(LogOnDisk log, int batch) {
         long lowestByte = (long) batch * Batches.at(1).remaining() + 3;
         for (int bit = 0; bit < 8; bit++) {

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A file system that cannot take one more file refuses to have a log cut; what is there is read as before. */
+/** A truncation fails if the file system cannot create a file, and leaves the log readable. */
 class FailedTruncationTest {
     private static final PartitionId ID = new PartitionId(new TopicId(new UUID(5, 6)), 0);
     private static final int WRITTEN = 40;
@@ -24,7 +24,7 @@ class FailedTruncationTest {
 
     private boolean full;
 
-    /** Without room for another name in a folder, be it that files may still grow. */
+    /** Cannot create files, although existing files may still grow. */
     private final class CrowdedDisk extends ForwardingDisk {
         CrowdedDisk() {
             super(new SimulatedDisk("/data"));
@@ -40,7 +40,7 @@ class FailedTruncationTest {
     }
 
     @Test
-    void theLogIsAsItWasAndIsCutOnceThereIsSpace() {
+    void failedTruncationLeavesTheLogUnchangedAndCanBeRetried() {
         var directory = LogDirectory.open(
                 new CrowdedDisk(),
                 new DirectorySettings(

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** One partition's log in a directory of the file system, for tests of what stands on logs: it can be opened again. */
+/** A log fixture on the real file system that can be reopened. */
 public final class FileLog implements LogStorage.Checkpoint {
     private static final LogConfig SMALL_SEGMENTS = new LogConfig(100_000, 2_000, new ProducerLimits(50, 0));
 
@@ -50,7 +50,7 @@ public final class FileLog implements LogStorage.Checkpoint {
         return disk;
     }
 
-    /** Opens the log anew from its files, as a restarted process would; nobody may use the one before any more. */
+    /** Recovers the log from its files, as a restart would. The previous instance must no longer be used. */
     public PartitionLog reopen() {
         log.close();
         log = open();

@@ -17,7 +17,7 @@ class FlusherTest {
     private final Flusher flusher = new Flusher(tasks::add, health, this::ledgers);
     private final List<FlushTask> done = new ArrayList<>();
 
-    /** How many tickets had been told when the ledgers were synced, for each such sync. */
+    /** For each fsync of the recovery points, the number of tasks that had completed before it. */
     private final List<Integer> ledgerSyncs = new ArrayList<>();
 
     private void ledgers() {
@@ -38,7 +38,7 @@ class FlusherTest {
     }
 
     @Test
-    void oneSyncServesAllTicketsThatWaitForALog() {
+    void oneFsyncCompletesAllQueuedTasksOfALog() {
         world.append(0, Batches.at(1));
         world.sync();
         var first = appendAndSubmit();
@@ -57,7 +57,7 @@ class FlusherTest {
     }
 
     @Test
-    void nobodyHearsOfASyncBeforeItIsNotedDurably() {
+    void tasksCompleteOnlyAfterTheirRecoveryPointsAreDurable() {
         appendAndSubmit();
         appendAndSubmit();
         runTasks();
@@ -80,8 +80,8 @@ class FlusherTest {
     }
 
     @Test
-    void aSyncThatCannotBeNotedHasFailed() {
-        var cause = new DiskException(DiskException.Kind.SYNC_FAILED, "the ledgers are not durable");
+    void failedFsyncOfTheRecoveryPointsFailsTheTask() {
+        var cause = new DiskException(DiskException.Kind.SYNC_FAILED, "the recovery points are not durable");
         var failing = new Flusher(tasks::add, health, () -> {
             throw cause;
         });
@@ -97,7 +97,7 @@ class FlusherTest {
     }
 
     @Test
-    void whatIsSubmittedWhileItRunsIsRunByTheSameTask() {
+    void taskSubmittedDuringAFlushNeedsNoNewExecutorTask() {
         world.append(0, Batches.at(1));
         var first = world.log.beginSync();
         flusher.submit(first, ticket -> {
@@ -112,7 +112,7 @@ class FlusherTest {
     }
 
     @Test
-    void aListenerThatThrowsHoldsNobodyElseUp() {
+    void throwingCallbackDoesNotBlockOtherTasks() {
         world.append(0, Batches.at(1));
         flusher.submit(world.log.beginSync(), ticket -> {
             throw new IllegalStateException("the loop is closed");
@@ -126,7 +126,7 @@ class FlusherTest {
     }
 
     @Test
-    void afterAFailureEveryTicketFailsWithoutTouchingTheDisk() {
+    void tasksFailWithoutAnFsyncOnceTheDirectoryIsOffline() {
         health.fail(new DiskException(DiskException.Kind.SYNC_FAILED, "an earlier sync failed"));
         long before = world.disk.syncCount();
         var ticket = appendAndSubmit();
@@ -139,7 +139,7 @@ class FlusherTest {
     }
 
     @Test
-    void logsThatNobodyWaitsForAreSyncedTogetherOnceTheyHoldMuch() {
+    void allLogsAreFlushedAtTheUnsyncedBytesLimit() {
         var asked = new ArrayList<String>();
         Runnable first = () -> asked.add("first");
         Runnable second = () -> asked.add("second");
@@ -149,11 +149,11 @@ class FlusherTest {
         flusher.updateUnsyncedBytes(third, 1);
         assertThat(asked).containsExactly("first", "second", "third");
         flusher.updateUnsyncedBytes(first, 9);
-        assertThat(asked).as("what was asked counts no longer").hasSize(3);
+        assertThat(asked).as("a requested flush resets the count").hasSize(3);
     }
 
     @Test
-    void whatALogHasSyncedCountsNoLonger() {
+    void fsyncedBytesDoNotCountTowardsTheLimit() {
         var asked = new ArrayList<String>();
         Runnable first = () -> asked.add("first");
         Runnable second = () -> asked.add("second");

@@ -6,7 +6,7 @@ import io.flotilla.model.disk.DiskLock;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** Another disk, for tests that have it do one thing otherwise. */
+/** Delegates to another disk, so that a test can override single operations. */
 public class ForwardingDisk implements Disk {
     private final Disk disk;
 
@@ -74,7 +74,7 @@ public class ForwardingDisk implements Disk {
         return disk.lock(path);
     }
 
-    /** Another file, of which one thing is done otherwise. */
+    /** Delegates to another file. */
     public static class ForwardingFile implements DiskFile {
         private final DiskFile file;
 

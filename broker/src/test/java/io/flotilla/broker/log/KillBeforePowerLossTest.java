@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A process is killed in the middle of a change, the next one finds a log and goes on, and then the power fails: what
- * was found, others may know of, so that nothing of it may be undone because it only looked durable.
+ * Kills the process during a truncation, recovers the log, and then cuts the power. Other brokers may have seen the
+ * recovered log, so the power loss must not change it.
  */
 class KillBeforePowerLossTest {
     private static final PartitionId ID = new PartitionId(new TopicId(new UUID(5, 6)), 0);
@@ -49,7 +49,7 @@ class KillBeforePowerLossTest {
 
     @ParameterizedTest
     @EnumSource
-    void whatAStartHasFoundStays(Change change) {
+    void recoveredLogSurvivesAPowerLoss(Change change) {
         int kills = 0;
         for (int operations = 0; operations < DISK_OPERATIONS_MAX; operations++) {
             for (int seed = 0; seed < POWER_LOSSES; seed++) {
@@ -98,7 +98,7 @@ class KillBeforePowerLossTest {
         }
     }
 
-    /** What a start finds. */
+    /** Recovers the log, and returns its batches. */
     private List<ByteBuffer> content() {
         var log = open().openLog(ID);
         assertThat(log.corruption()).isNull();

@@ -10,15 +10,15 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two threads of which one runs at a time: the test's, and another, which may change places before any change of a
- * file. Who goes on is drawn from a seed, so that what happened happens again. Neither yields while it has a lock.
+ * Interleaves the test's thread with one other thread deterministically. Only one runs at a time, and a seed decides
+ * whether they switch before each file operation. A thread that holds a registered lock never yields.
  */
 public final class Lockstep {
     private final Random random;
     private final Semaphore mainTurn = new Semaphore(0);
     private final Semaphore otherTurn = new Semaphore(0);
 
-    /** What no thread may have when the other goes on. */
+    /** A thread does not yield while it holds one of these. */
     private final List<Object> locks = new ArrayList<>();
 
     private @Nullable Thread other;
@@ -31,7 +31,7 @@ public final class Lockstep {
         this.random = random;
     }
 
-    /** How often the test's thread, and the other, yields where it could. */
+    /** Sets the probability with which each thread yields at a switch point. */
     public void changePlaces(int mainPercent, int otherPercent) {
         this.mainPercent = mainPercent;
         this.otherPercent = otherPercent;
@@ -46,7 +46,7 @@ public final class Lockstep {
         return running;
     }
 
-    /** Gives the other thread work, which it begins at its first turn. */
+    /** Starts the other thread, which waits until it is first yielded to. */
     public void begin(Runnable work) {
         running = true;
         var thread = new Thread(() -> run(work), "lockstep");
@@ -67,7 +67,7 @@ public final class Lockstep {
         }
     }
 
-    /** Lets the other thread go on until it yields; throws what it has thrown. */
+    /** Runs the other thread until it yields, and rethrows its exception. */
     public void yieldToOther() throws Throwable {
         switchThreads();
         var thrown = failure;
@@ -77,7 +77,7 @@ public final class Lockstep {
         }
     }
 
-    /** Lets the other thread end; what it throws is its own affair. */
+    /** Runs the other thread to its end, and ignores its exception. */
     public void finish() {
         otherPercent = 0;
         while (running) {
@@ -87,7 +87,7 @@ public final class Lockstep {
         locks.clear();
     }
 
-    /** Perhaps. */
+    /** A switch point. */
     public void mayYield() {
         int percent = Thread.currentThread() == other ? otherPercent : mainPercent;
         if (running && locks.stream().noneMatch(Thread::holdsLock) && random.nextInt(100) < percent) {
@@ -108,7 +108,7 @@ public final class Lockstep {
         }
     }
 
-    /** A disk before whose changes the threads may change places. */
+    /** Wraps a disk with a switch point before each modification. */
     public Disk on(Disk disk) {
         return new ForwardingDisk(disk) {
             @Override

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a log costs as it grows, on a real disk: it prints a line for each fourfold size, and one for
- * {@code -Dflotilla.growth.mib}. What must stay the same is asserted where a count tells it.
+ * Measures a growing log on a real disk, and prints a line for each fourfold size up to {@code -Dflotilla.growth.mib}.
+ * Asserts only counts, not times.
  */
 class LogGrowthTest {
     private static final int MIB_MAX = Integer.getInteger("flotilla.growth.mib", 16);
@@ -39,7 +39,7 @@ class LogGrowthTest {
         var file = new FileLog(folder, new LogConfig(Math.min(128, MIB_MAX / 4) << 20, 4096, ProducerLimits.DEFAULT));
         log = file.log();
         random.nextBytes(value);
-        System.out.println("      MiB  segments  indexes held  append+sync of 1 MiB  read of 1 MiB  question by time"
+        System.out.println("      MiB  segments  indexes held  append+sync of 1 MiB  read of 1 MiB  timestamp lookup"
                 + "  opened after a stop, after a kill");
         for (int mib = FIRST_MIB; mib <= MIB_MAX; mib = mib == MIB_MAX ? mib + 1 : Math.min(4 * mib, MIB_MAX)) {
             double appendUs = grow((long) mib << 20);
@@ -71,7 +71,7 @@ class LogGrowthTest {
         return us;
     }
 
-    /** Appends up to a size, and answers what the last appends took. */
+    /** Appends up to a size, and returns the median time of the last appends. */
     private double grow(long bytes) {
         var us = new double[SAMPLES];
         int count = 0;

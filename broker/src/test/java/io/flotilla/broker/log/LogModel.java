@@ -5,38 +5,37 @@ import io.flotilla.model.image.LogSettings;
 import java.util.Random;
 
 /**
- * One log of a directory, what a test does to it, and what it must hold then. A crash may come in the middle of
- * whatever changes the log: {@link #checkAfterRestart} knows what was under way. A method whose name begins with begin
- * only says what is about to happen.
+ * Applies operations to a log, and tracks what it must contain. A crash may interrupt any operation;
+ * {@link #checkAfterRestart} allows for that. The begin methods only announce an operation.
  */
 public interface LogModel {
     PartitionId id();
 
-    /** What its topic says. */
+    /** The topic's settings. */
     LogSettings settings();
 
-    /** The log was opened, and is what is acted on from now on. */
+    /** Switches to a newly opened log. */
     void opened(PartitionLog log);
 
     /** Appends a few random batches. */
     void append(int epoch, long nowMs, Random random);
 
-    /** Cuts the log at the offset, or before the batch that contains it. */
+    /** Truncates the log to the offset, or to the start of the batch that contains it. */
     void truncateTo(long offset);
 
     /** Empties the log, which then begins at the offset. */
     void restartAt(long offset);
 
-    /** Gives up some random records at the log's start, or those that its topic does not want any more. */
+    /** Advances the log start offset, randomly or by the topic's retention. */
     void giveUpSome(long nowMs, Random random);
 
-    /** A restart does not find the log to start below this any more. */
+    /** This log start offset is now checkpointed. */
     void noted(long offset);
 
-    /** Somebody was told that everything below survives a power loss. */
+    /** Offsets below this were reported as durable, and must survive a power loss. */
     void promise(long durableEnd);
 
-    /** The next cleaning may take what is durable now. */
+    /** Allows the cleaner to compact all durable records. */
     void beginCleaning();
 
     void beginDeletion();
@@ -44,16 +43,16 @@ public interface LogModel {
     /** The log is deleted; {@link #opened} follows. */
     void deleted();
 
-    /** The log without a restart in between. */
+    /** Checks the open log. */
     void check(long nowMs);
 
     /**
-     * The log after a restart, from which the model goes on; it was {@link #opened} before.
+     * Checks a recovered log, and continues from its content. Call {@link #opened} first.
      *
-     * @param everything nothing that was written may be missing: the process ended, the power did not
+     * @param everything whether all writes must have survived, as after a kill without a power loss
      */
     void checkAfterRestart(boolean everything, long nowMs);
 
-    /** Of the last batch, 0 without one. */
+    /** The epoch of the last batch, or 0. */
     int lastEpoch();
 }

@@ -32,7 +32,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void aTornTailIsCutAtEveryByte() {
+    void tornTailIsTruncatedAtEveryByte() {
         int whole = 0;
         for (int cut = 0; cut < 216; cut++) {
             var fresh = new LogOnDisk(LogOnDisk.SMALL);
@@ -70,7 +70,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void aFlippedBitBelowTheRecoveryPointIsDamageAndNothingIsTouched() {
+    void flippedBitBelowTheRecoveryPointIsCorruptionAndNoFileChanges() {
         for (int bit = 0; bit < 108 * 8; bit += 5) {
             var fresh = new LogOnDisk(LogOnDisk.SMALL);
             fresh.append(0, Batches.at(1, 2), Batches.at(3, 4), Batches.at(5, 6));
@@ -89,7 +89,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void aFileShorterThanWhatWasSyncedIsDamage() {
+    void segmentShorterThanTheRecoveryPointIsCorruption() {
         world.append(0, Batches.at(1, 2), Batches.at(3, 4));
         world.sync();
         world.checkpoint();
@@ -100,7 +100,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void aMissingSegmentIsDamageNotAShorterLog() {
+    void missingSegmentIsCorruptionNotAShorterLog() {
         for (int i = 0; i < 60; i++) {
             world.append(0, Batches.at(i, i));
         }
@@ -124,7 +124,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void anEmptiedFolderOfALogThatWasSyncedIsDamage() {
+    void emptyFolderOfAnFsyncedLogIsCorruption() {
         world.append(0, Batches.at(1));
         world.sync();
         world.checkpoint();
@@ -134,7 +134,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void whatAKillLeftIsSyncedBeforeItCounts() {
+    void recoveryFsyncsTheTailLeftByAKill() {
         world.append(0, Batches.at(1, 2));
         world.kill();
         assertThat(world.log.durableEnd()).isEqualTo(2);
@@ -144,7 +144,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void theFileOfASegmentThatAKillLeftEmptyIsDurableWithWhatIsWrittenToIt() {
+    void appendsToAnEmptySegmentLeftByAKillAreDurable() {
         for (long seed = 0; seed < 20; seed++) {
             var fresh = new LogOnDisk(LogOnDisk.SMALL);
             fresh.disk.create(FIRST_SEGMENT).close();
@@ -161,7 +161,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void afterATruncationNoEpochHistoryReachesFartherThanTheLog() {
+    void truncationDeletesAnEpochFileThatExtendsBeyondTheLog() {
         for (int i = 0; i < 40; i++) {
             world.append(i / 10, Batches.ofBytes(150));
         }
@@ -170,7 +170,7 @@ class LogRecoveryTest {
         assertThat(covered).isGreaterThan(20);
 
         world.log.truncateTo(covered);
-        assertThat(coveredTo()).as("what it speaks for is still there").isEqualTo(covered);
+        assertThat(coveredTo()).as("the file's range is still in the log").isEqualTo(covered);
         world.log.truncateTo(covered - 1);
 
         assertThat(world.disk.exists("p/" + LogFileNames.EPOCHS)).isFalse();
@@ -182,7 +182,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void companionFilesAreNeverNeededAndNeverBelievedWhenDamaged() {
+    void missingOrCorruptIndexFilesAreRebuilt() {
         for (int i = 0; i < 80; i++) {
             world.append(i / 30, Batches.from(i % 3, 0, i / 3 * 2, 2));
         }
@@ -254,7 +254,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void leftoversOfInterruptedReplacementsAreDropped() {
+    void temporaryFilesAreDeletedOnRecovery() {
         world.append(0, Batches.at(1));
         world.disk.kill();
         world.disk.create("p/" + LogFileNames.EPOCHS + LogFileNames.TEMPORARY).close();

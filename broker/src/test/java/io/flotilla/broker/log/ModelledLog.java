@@ -14,34 +14,34 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** What one log must hold, as a list of batches, and what of it was promised to survive. */
+/** Models an uncompacted log as a list of batches, and tracks which of them must be durable. */
 public final class ModelledLog implements LogModel {
     private final PartitionId id;
 
     private PartitionLog log;
 
-    /** What the log holds now, and before that what it gave up and a restart may still find. */
+    /** The log's batches, preceded by deleted ones that a restart may bring back. */
     private final ArrayList<ByteBuffer> batches = new ArrayList<>();
 
-    /** What an operation under way would add; after a crash any prefix of it may be there. */
+    /** The batches of the append in progress; any prefix of them may survive a crash. */
     private final ArrayList<ByteBuffer> arriving = new ArrayList<>();
 
-    /** Everything below is there after a power loss: somebody was told so. */
+    /** Offsets below this were reported as durable. */
     private long promised;
 
-    /** A restart finds the log to start here or later. */
+    /** The lowest log start offset that a restart may find. */
     private long checkpointedStart;
 
     private long start;
-    /** Where the log begins if the operation under way got far enough. */
+    /** The log start offset that the operation in progress sets. */
     private long startSoon;
-    /** Who wrote only below may be forgotten, even if a restart finds what he wrote once more. */
+    /** Producers whose batches all lie below this may be evicted, even if a restart brings those batches back. */
     private long forgettableBelow;
 
-    /** The operation under way empties the log, to begin at {@code startSoon}. */
+    /** The operation in progress empties the log, and restarts it at {@code pendingStart}. */
     private boolean restarting;
 
-    /** The operation under way cuts off what ends above. */
+    /** The truncation in progress removes the batches that end above this. */
     private long cut = Long.MAX_VALUE;
 
     public ModelledLog(PartitionId id) {
@@ -62,8 +62,6 @@ public final class ModelledLog implements LogModel {
     public void opened(PartitionLog opened) {
         log = opened;
     }
-
-    // ---- operations, each of which a crash may interrupt -----------------------------------------------------------
 
     @Override
     public void append(int epoch, long nowMs, Random random) {
@@ -156,7 +154,7 @@ public final class ModelledLog implements LogModel {
 
     @Override
     public void beginCleaning() {
-        // it is not compacted
+        // This log is not compacted.
     }
 
     @Override
@@ -168,8 +166,6 @@ public final class ModelledLog implements LogModel {
     public void deleted() {
         restarted(0);
     }
-
-    // ---- checks --------------------------------------------------------------------------------------------------
 
     @Override
     public void check(long nowMs) {
@@ -216,7 +212,7 @@ public final class ModelledLog implements LogModel {
         return next <= promised || (everything && next <= cut && batches.contains(batch));
     }
 
-    /** A log that gave everything up may still know the last epoch that it had, which has no batch any more. */
+    /** The epochs that have batches. An emptied log may still keep its last epoch. */
     public static List<LeaderEpochCache.EpochEntry> withBatches(PartitionLog log) {
         var starts = log.epochs().starts();
         var kept = new ArrayList<LeaderEpochCache.EpochEntry>();

@@ -29,7 +29,7 @@ class PartitionLogRandomTest {
     /** The batches that the log must hold. */
     private final ArrayList<ByteBuffer> model = new ArrayList<>();
 
-    /** Every batch that was ever written: only such may turn up after a crash. */
+    /** Every batch that was ever written; no other may appear after a crash. */
     private final Set<ByteBuffer> everWritten = new HashSet<>();
 
     private final ArrayDeque<FlushTask> tickets = new ArrayDeque<>();
@@ -42,7 +42,7 @@ class PartitionLogRandomTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void holdsWhatAListHoldsThroughCrashes(long seed) {
+    void logMatchesItsModelAcrossCrashes(long seed) {
         random = new Random(seed);
         for (int i = 0; i < OPERATIONS; i++) {
             try {
@@ -206,7 +206,7 @@ class PartitionLogRandomTest {
         }
     }
 
-    /** Without the epoch of the last batch that was given up. */
+    /** Drops the epoch of the last deleted batch. */
     private List<LeaderEpochCache.EpochEntry> ofBatches(List<LeaderEpochCache.EpochEntry> starts) {
         boolean given = !starts.isEmpty()
                 && starts.get(0).startOffset() == world.log.logStart()

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Readers and the flusher on their own threads, real files, while the log's thread appends, cuts and deletes. */
+/** Readers and the flusher run on their own threads with real files, while the log is appended to and truncated. */
 class PartitionLogReadersTest {
     private static final int STEPS = 3000;
     private static final long SEED = 42;

@@ -47,7 +47,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void theFollowerRefusesGapsOldEpochsAndEpochsThatItDoesNotFollow() {
+    void followerRejectsGapsAndEpochsOutsideItsRange() {
         world.append(3, Batches.at(1, 2));
         for (long offset : new long[] {0, 1, 3}) {
             assertThat(log.appendAsFollower(assigned(offset, 3), 3))
@@ -70,7 +70,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void readsAreWholeBatchesAtLeastOneAtMostTheBytesAskedFor() {
+    void readReturnsWholeBatchesUpToMaxBytesButAtLeastOne() {
         for (int i = 0; i < 100; i++) {
             world.append(0, Batches.at(i, i));
         }
@@ -134,7 +134,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void aSliceGivesItsBytesInAnyWay() throws Exception {
+    void sliceCanBeCopiedStreamedAndReadAtAPosition() throws Exception {
         world.append(0, Batches.at(1), Batches.at(2));
         try (var slice = log.view().read(0, 10_000, Long.MAX_VALUE)) {
             var all = slice.copy();
@@ -150,11 +150,11 @@ class PartitionLogTest {
     }
 
     @Test
-    void aSliceOfADeletedSegmentReadsOn() {
+    void sliceOfADeletedSegmentStaysReadable() {
         for (int i = 0; i < 60; i++) {
             world.append(0, Batches.at(i, i));
         }
-        world.sync(); // what is not durable is not let go of
+        world.sync(); // only durable segments are deleted
         var view = log.view();
         try (var slice = view.read(0, 500, Long.MAX_VALUE)) {
             log.advanceLogStart(100);
@@ -168,7 +168,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void aSliceOfATruncatedLogSaysSo() {
+    void sliceOfATruncatedLogThrows() {
         world.append(0, Batches.at(1), Batches.at(2));
         var view = log.view();
         try (var slice = view.read(0, 10_000, Long.MAX_VALUE)) {
@@ -196,7 +196,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void aTruncationDuringASyncHoldsTheDurableEndBack() {
+    void truncationDuringAnFsyncCapsTheDurableEnd() {
         world.append(0, Batches.at(1, 2), Batches.at(3, 4));
         var ticket = log.beginSync();
         ticket.run();
@@ -209,7 +209,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void truncationLowersWhatWasDurable() {
+    void truncationLowersTheDurableEndAndTheRecoveryPoint() {
         world.append(0, Batches.at(1, 2), Batches.at(3, 4));
         world.sync();
         world.checkpoint();
@@ -264,9 +264,9 @@ class PartitionLogTest {
         assertThat(BatchView.at(world.content().get(0), 0).baseOffset()).isEqualTo(1000);
     }
 
-    /** Else what was cut comes back, and the next segment fits on to it: a log of two histories that looks whole. */
+    /** Otherwise the truncated batch would return, line up with the next segment, and hide the divergence. */
     @Test
-    void whatWasCutStaysCutWhereASegmentWasBegunBehindIt() {
+    void truncationSurvivesACrashAfterTheNextSegmentRoll() {
         for (int seed = 0; seed < 100; seed++) {
             LogOnDisk fresh = new LogOnDisk(LogOnDisk.SMALL);
             for (int i = 0; i < 3; i++) {
@@ -283,7 +283,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void aFullDiskRefusesTheAppendAndLeavesNoTrace() {
+    void appendOnAFullDiskFailsAndLeavesTheLogUnchanged() {
         world.append(0, Batches.at(1));
         world.disk.limitFreeBytes(50);
         assertThatThrownBy(() -> world.append(0, Batches.at(2)))
@@ -328,7 +328,7 @@ class PartitionLogTest {
         var records = Batches.at(1, 2, 3);
         BatchPatch.assign(Batches.view(records), 9, 3, 0);
         assertThat(disk.log.appendAsFollower(records, 3))
-                .as("records are never cut")
+                .as("a batch with records is never split")
                 .isInstanceOf(FollowerAppendResult.Rejected.class);
     }
 }

@@ -12,9 +12,9 @@ import java.util.Random;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** One partition's log on a disk in memory, for tests of what stands on logs: it can lose its power and start again. */
+/** A log fixture on a simulated disk that can lose power and restart. */
 public final class RestartableLog implements LogStorage.Checkpoint {
-    /** Producers that it remembers, and for how long at least. */
+    /** The limits on tracked producers. */
     public static final int PRODUCERS_MAX = 50;
 
     public static final long PRODUCER_EXPIRATION_MS = 60_000;
@@ -48,12 +48,12 @@ public final class RestartableLog implements LogStorage.Checkpoint {
         return health;
     }
 
-    /** Notes durably what the log would have its directory remember. */
+    /** Checkpoints the log's offsets. */
     public void checkpoint() {
         checkpointed = log.offsets();
     }
 
-    /** Cuts the power and starts again with what the disk kept. */
+    /** Cuts the power, and recovers the log from what the disk kept. */
     public PartitionLog crash(Random random) {
         disk.crash(random);
         return open();
@@ -77,7 +77,7 @@ public final class RestartableLog implements LogStorage.Checkpoint {
         return true;
     }
 
-    /** No space for notes any more; or again. */
+    /** Sets whether checkpoint writes fail for lack of space. */
     public void limitNotes(boolean full) {
         notesFull = full;
     }
@@ -85,7 +85,7 @@ public final class RestartableLog implements LogStorage.Checkpoint {
     @Override
     public void lower(LogOffsets offsets) {
         if (notesFull) {
-            throw new DiskException(DiskException.Kind.FULL, "no space for a note");
+            throw new DiskException(DiskException.Kind.FULL, "no space for the checkpoint");
         }
         checkpointed = new LogOffsets(
                 checkpointed.logStart(),

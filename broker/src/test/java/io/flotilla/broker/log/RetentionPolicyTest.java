@@ -8,7 +8,7 @@ import io.flotilla.broker.log.segment.SegmentExtent;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Where a log should start: three segments of ten offsets and 100 bytes each, the last of them appended to. */
+/** The log start offset that retention chooses for three segments of ten offsets and 100 bytes each. */
 class RetentionPolicyTest {
     private static final long NONE = RetentionPolicy.UNLIMITED;
     private static final List<SegmentExtent> SEGMENTS = segments(1_000, 2_000, 3_000);
@@ -30,27 +30,27 @@ class RetentionPolicyTest {
     }
 
     @Test
-    void aSegmentGoesOnceItsNewestRecordIsTooOld() {
+    void segmentExpiresWithItsNewestRecord() {
         assertThat(start(500, NONE, 30, 1_500)).isZero();
         assertThat(start(500, NONE, 30, 1_501)).isEqualTo(10);
         assertThat(start(500, NONE, 30, 2_501)).isEqualTo(20);
     }
 
     @Test
-    void theLastSegmentGoesToo() {
+    void activeSegmentExpiresToo() {
         assertThat(start(500, NONE, 30, 3_501)).isEqualTo(30);
         assertThat(start(0, NONE, 30, 3_001)).isEqualTo(30);
     }
 
     @Test
-    void nothingUncommittedGoes() {
+    void uncommittedRecordsAreKept() {
         assertThat(start(500, NONE, 29, 9_000)).isEqualTo(20);
         assertThat(start(500, NONE, 19, 9_000)).isEqualTo(10);
         assertThat(start(NONE, 0, 9, 9_000)).isZero();
     }
 
     @Test
-    void theOldestGoWhileTheOthersStillHoldEnough() {
+    void oldestSegmentIsDeletedIfTheRestHoldsRetentionBytes() {
         assertThat(start(NONE, 300, 30, 0)).isZero();
         assertThat(start(NONE, 201, 30, 0)).isZero();
         assertThat(start(NONE, 200, 30, 0)).isEqualTo(10);
@@ -60,19 +60,19 @@ class RetentionPolicyTest {
     }
 
     @Test
-    void whicheverLimitAsksForMoreCounts() {
+    void stricterLimitApplies() {
         assertThat(start(500, 200, 30, 2_501)).isEqualTo(20);
         assertThat(start(500, 100, 30, 1_501)).isEqualTo(20);
     }
 
     @Test
-    void aNewerSegmentThatIsOldWaitsForTheOlderOnes() {
+    void expiredSegmentIsKeptBehindAnUnexpiredOne() {
         var retention = new RetentionPolicy(500, NONE, 0);
         assertThat(retention.startOf(segments(9_000, 1_000, 1_000), 30, 5_000)).isZero();
     }
 
     @Test
-    void timesOfTheFutureAndNoTimesAtAllAreKept() {
+    void segmentsWithFutureOrMissingTimestampsAreKept() {
         var retention = new RetentionPolicy(500, NONE, 0);
         assertThat(retention.startOf(segments(Long.MAX_VALUE, 1, 1), 30, 5_000)).isZero();
         assertThat(retention.startOf(segments(-1, 1, 1), 30, 5_000)).isZero();
@@ -87,7 +87,7 @@ class RetentionPolicyTest {
     }
 
     @Test
-    void limitsBelowMinusOneAreRefused() {
+    void limitsBelowMinusOneAreRejected() {
         assertThatThrownBy(() -> new RetentionPolicy(-2, NONE, 0)).hasMessageContaining("retention.ms=-2");
     }
 }

@@ -3,8 +3,8 @@ package io.flotilla.broker.log;
 import java.util.stream.LongStream;
 
 /**
- * Seeds of the random tests: the first few in every build, others with {@code -Dflotilla.log.seeds=FROM-TO}. A change
- * of what a log does to its disk moves every crash, so that new bugs may need new seeds.
+ * The seeds of the random tests: the first few by default, others with {@code -Dflotilla.log.seeds=FROM-TO}. A change
+ * to a log's disk operations shifts every crash point, so a bug may need a new seed.
  */
 public final class Seeds {
     private static final String ASKED = System.getProperty("flotilla.log.seeds", "");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** When a log closes a file and begins the next one. */
+/** When a log rolls a new segment. */
 class SegmentRollTest {
     private final LogOnDisk world = new LogOnDisk(LogOnDisk.SMALL);
 
@@ -31,7 +31,7 @@ class SegmentRollTest {
     }
 
     @Test
-    void aSegmentEndsBeforeItsRecordsSpanMoreThanItsTime() {
+    void segmentRollsBeforeItsRecordsSpanMoreThanSegmentMs() {
         configure("segment.ms", "1000");
         append(5_000);
         append(6_000);
@@ -39,13 +39,13 @@ class SegmentRollTest {
         append(6_001);
         assertThat(bases()).containsExactly(0L, 2L);
         append(5_500);
-        assertThat(bases()).as("records of before belong nowhere else").containsExactly(0L, 2L);
+        assertThat(bases()).as("an older timestamp causes no roll").containsExactly(0L, 2L);
         append(7_002);
         assertThat(bases()).containsExactly(0L, 2L, 4L);
     }
 
     @Test
-    void theTimeOfASegmentIsKnownAfterARestart() {
+    void segmentAgeSurvivesARestart() {
         configure("segment.ms", "1000");
         append(5_000);
         world.log.flushForShutdown();
@@ -59,7 +59,7 @@ class SegmentRollTest {
     }
 
     @Test
-    void whereRecordsHaveNoTimeThatOfTheirAppendCounts() {
+    void recordsWithoutATimestampRollByAppendTime() {
         configure("segment.ms", "1000");
         world.log.appendAsLeader(Batches.at(-1), 0, 5_000);
         world.log.appendAsLeader(Batches.at(-1), 0, 6_000);
@@ -98,7 +98,7 @@ class SegmentRollTest {
     }
 
     @Test
-    void aFollowerCutsItsSegmentsWhereItsLeaderDoes() {
+    void followerRollsAtTheSameOffsetsAsItsLeader() {
         configure("segment.ms", "1000");
         long[] times = {5_000, 6_001, 6_500, 7_002};
         for (int i = 0; i < times.length; i++) {
@@ -110,7 +110,7 @@ class SegmentRollTest {
     }
 
     @Test
-    void aNewSizeHoldsFromTheNextAppendOn() {
+    void segmentBytesChangeAppliesFromTheNextAppend() {
         world.append(0, Batches.ofBytes(1_500));
         world.append(0, Batches.ofBytes(1_500));
         assertThat(bases()).containsExactly(0L, 1L);
@@ -121,12 +121,12 @@ class SegmentRollTest {
         assertThat(bases()).containsExactly(0L, 1L);
         world.log.configure(LogSettings.NONE);
         world.append(0, Batches.ofBytes(1_500));
-        assertThat(bases()).as("the directory's size again").containsExactly(0L, 1L, 12L);
+        assertThat(bases()).as("the default size applies again").containsExactly(0L, 1L, 12L);
     }
 
-    /** A power loss in the middle of a deletion may leave it, and the next file of this name may have its size. */
+    /** A power loss during a deletion may leave the index, and a new segment with its name may have the same size. */
     @Test
-    void aFileDoesNotTakeOverTheIndexOfAnEarlierOneOfItsName() {
+    void newSegmentDeletesAStaleIndexWithItsName() {
         world.log.configure(LogSettings.of(Map.of("segment.ms", "1000")));
         append(5_000);
         append(7_000);

@@ -25,7 +25,7 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** How the files of what a log gave up go, and what a stop at any moment leaves of them. */
+/** How segments below the log start offset are deleted, and what a crash at any step leaves. */
 class SegmentsPendingDeletionTest {
     private static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(5, 6)), 0);
     private static final DirectorySettings SETTINGS =
@@ -76,7 +76,7 @@ class SegmentsPendingDeletionTest {
     }
 
     @Test
-    void filesGetAnotherNameAndGoAfterAWhile() {
+    void segmentsAreRenamedAndThenDeletedAfterTheDelay() {
         int segments = bases().size();
         long start = bases().get(2) + 1;
         log.advanceLogStart(start);
@@ -98,7 +98,7 @@ class SegmentsPendingDeletionTest {
     }
 
     @Test
-    void readersThatHoldASliceReadOnWhateverBecomesOfTheFile() {
+    void openSlicesStayReadableThroughADeletion() {
         disk.kill();
         restart(); // no file is open now
         var view = log.view();
@@ -114,7 +114,7 @@ class SegmentsPendingDeletionTest {
             assertThat(copies(other)).isNotEmpty();
         }
         assertThat(view.read(0, 500, Long.MAX_VALUE))
-                .as("nobody begins to any more")
+                .as("new reads find nothing")
                 .isNull();
         assertThat(failures).isEmpty();
     }
@@ -126,14 +126,14 @@ class SegmentsPendingDeletionTest {
     }
 
     @Test
-    void whenAllIsGivenUpTheLastFileGoesTooAndTheLogGoesOn() {
+    void deletingAllRecordsRollsTheLogAndKeepsEpochAndProducerState() {
         long end = log.logEnd();
         log.advanceLogStart(end);
         log.pendingDeletion().markDeleted(0);
         assertThat(bases()).containsExactly(end);
         assertThat(files(LogFileNames.SEGMENT)).containsExactly(LogFileNames.name(end, LogFileNames.SEGMENT));
         assertThat(log.lastEpoch())
-                .as("replicas that end here still see that they agree")
+                .as("the last epoch is kept for divergence checks")
                 .isEqualTo(2);
         assertThat(log.endOffsetForEpoch(2)).isEqualTo(new EpochEnd(2, end));
         sync(log);
@@ -152,7 +152,7 @@ class SegmentsPendingDeletionTest {
         assertThat(content()).hasSize(1);
     }
 
-    /** The loop's part, the note, the names, the deletions, in the middle of which the power fails. */
+    /** All steps of a deletion: advances the start, checkpoints it, renames the files and deletes them. */
     private void giveUp(long start) {
         log.advanceLogStart(start);
         log.pendingDeletion().markDeleted(0);
@@ -160,7 +160,7 @@ class SegmentsPendingDeletionTest {
     }
 
     @Test
-    void aStopAtAnyOperationOfADeletionLeavesALogThatStartsBeforeOrAfterIt() {
+    void crashAtAnyStepLeavesTheOldOrTheNewLogStart() {
         var whole = content();
         var starts = List.of(50L, bases().get(3), log.logEnd());
         int stops = 0;
@@ -175,7 +175,7 @@ class SegmentsPendingDeletionTest {
                 }
             }
         }
-        assertThat(stops).as("moments tried").isGreaterThan(6 * 3 * 10);
+        assertThat(stops).as("crash points tried").isGreaterThan(6 * 3 * 10);
     }
 
     private boolean stopsAt(long start, int operations, Random random) {
@@ -215,7 +215,7 @@ class SegmentsPendingDeletionTest {
     }
 
     @Test
-    void whatWasGivenUpDoesNotComeBackWhenTheLogBeginsAnewBelowIt() {
+    void deletedRecordsDoNotReturnWhenTheLogRestartsBelowThem() {
         for (int operations = 0; operations < 60; operations++) {
             for (long seed = 0; seed < 4; seed++) {
                 var trial = new SegmentsPendingDeletionTest();
@@ -230,7 +230,7 @@ class SegmentsPendingDeletionTest {
         disk.failPowerAfter(operations, () -> disk.crash(random));
         boolean begun = false;
         try {
-            log.advanceLogStart(given); // and before anybody puts the files aside
+            log.advanceLogStart(given); // the files are not renamed yet
             log.truncateFullyAndStartAt(restartCopy);
             begun = true;
             log.pendingDeletion().markDeleted(0);
@@ -238,7 +238,7 @@ class SegmentsPendingDeletionTest {
             directory.releaseUnusedResources(DELAY_NANOS);
             disk.crash(random);
         } catch (PowerLostError power) {
-            // anywhere
+            // Expected at any step.
         }
         disk.restorePower();
         restart();
@@ -254,7 +254,7 @@ class SegmentsPendingDeletionTest {
     }
 
     @Test
-    void aSyncThatBeganBeforeFindsTheFileUnderItsOtherName() {
+    void earlierFlushTaskSucceedsAfterItsSegmentIsDeleted() {
         disk.kill();
         restart(); // no file is open now
         var ticket = log.beginSync();
@@ -266,9 +266,9 @@ class SegmentsPendingDeletionTest {
         assertThat(failures).isEmpty();
     }
 
-    /** As a file system may leave it that keeps renames and forgets the new file. */
+    /** Simulates a file system that keeps the renames but loses the new file. */
     @Test
-    void anEmptiedLogWhoseNewestFileIsLostIsNotDamaged() {
+    void emptiedLogWhoseNewSegmentIsLostIsNotCorrupt() {
         long end = log.logEnd();
         log.advanceLogStart(end);
         log.pendingDeletion().markDeleted(0);
@@ -284,7 +284,7 @@ class SegmentsPendingDeletionTest {
     }
 
     @Test
-    void theStartOfADamagedLogIsNotNotedOrTheDamageWouldBeForgotten() {
+    void deletionDoesNotHideAMissingFirstSegment() {
         disk.kill();
         disk.delete(FOLDER + "/" + LogFileNames.name(0, LogFileNames.SEGMENT));
         restart();
@@ -297,13 +297,13 @@ class SegmentsPendingDeletionTest {
     }
 
     @Test
-    void withoutSpaceForTheNoteItIsTriedAgain() {
+    void deletionIsRetriedIfTheCheckpointHasNoSpace() {
         int segments = bases().size();
         log.advanceLogStart(100);
         disk.limitFreeBytes(0);
         log.pendingDeletion().markDeleted(0);
         assertThat(files(LogFileNames.SEGMENT))
-                .as("nothing is touched before the note")
+                .as("no file changes before the checkpoint")
                 .hasSize(segments);
         disk.limitFreeBytes(Long.MAX_VALUE);
         directory.releaseUnusedResources(1);
@@ -313,7 +313,7 @@ class SegmentsPendingDeletionTest {
     }
 
     @Test
-    void aLogThatIsDeletedMeanwhileIsLeftAlone() {
+    void pendingDeletionOfADeletedLogDoesNothing() {
         log.advanceLogStart(100);
         log.pendingDeletion().markDeleted(0);
         var gone = log;

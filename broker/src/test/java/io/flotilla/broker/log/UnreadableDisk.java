@@ -5,7 +5,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.disk.DiskFile;
 import java.nio.ByteBuffer;
 
-/** A disk with one sector that cannot be read: a byte of a file, by all who read over it. */
+/** A disk on which every read that covers one byte of one file fails. */
 final class UnreadableDisk extends ForwardingDisk {
     private final String path;
     private final long bad;

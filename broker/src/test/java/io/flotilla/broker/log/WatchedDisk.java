@@ -5,7 +5,7 @@ import io.flotilla.model.disk.DiskFile;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
 
-/** A disk that tells how many bytes are written to it, after each write and on the thread that wrote. */
+/** A disk that reports the size of each write, on the writing thread. */
 public final class WatchedDisk extends ForwardingDisk {
     private final LongConsumer written;
 

@@ -24,14 +24,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Words for the metadata of a small cluster. */
+/** Builds the metadata of a small cluster. */
 public final class Cluster {
     public static final TopicId ORDERS = new TopicId(new UUID(1, 1));
     public static final PartitionId ORDERS_0 = new PartitionId(ORDERS, 0);
 
     private Cluster() {}
 
-    /** History h1 of cluster c1, with brokers 1, 2, 3, each in its first run, at revision 3. */
+    /** History h1 of cluster c1 at revision 3, with brokers 1, 2 and 3. */
     public static MetadataImage threeBrokers() {
         return image(
                 3,
@@ -78,7 +78,7 @@ public final class Cluster {
                 PartitionPlan.NONE);
     }
 
-    /** The controller has heard that the broker's log was lost; another one counts from the revision on. */
+    /** The state after a broker reported a lost log: it leaves the ISR and ELR, and gets a new log revision. */
     public static PartitionState withoutLogOf(int broker, long revision, PartitionState state) {
         return new PartitionState(
                 state.replicas().stream()
@@ -93,7 +93,7 @@ public final class Cluster {
                 state.plan());
     }
 
-    /** Run {@code epoch} of a broker, unfenced. */
+    /** An unfenced registration with this broker epoch. */
     public static BrokerRegistration broker(int id, long epoch) {
         return new BrokerRegistration(
                 id,

@@ -44,7 +44,7 @@ class GrpcMetadataFeedTest {
     private final ScriptedService service = new ScriptedService();
     private Server server;
 
-    /** Answers as the test says. */
+    /** Hands each call to the test. */
     private static final class ScriptedService extends MetadataFeedServiceGrpc.MetadataFeedServiceImplBase {
         private final BlockingQueue<FollowRequest> requests = new LinkedBlockingQueue<>();
         private final BlockingQueue<StreamObserver<FollowResponse>> answers = new LinkedBlockingQueue<>();
@@ -71,7 +71,7 @@ class GrpcMetadataFeedTest {
     }
 
     @Test
-    void whatTheNodeStreamsArrivesAsTheModelsRecords() throws InterruptedException {
+    void streamedMessagesAreConvertedToModelRecords() throws InterruptedException {
         feed.open(node(1), new ResumePoint("h1", 12), sink());
 
         FollowRequest request = service.requests.poll(WAIT_S_MAX, TimeUnit.SECONDS);
@@ -125,7 +125,7 @@ class GrpcMetadataFeedTest {
     }
 
     @Test
-    void aRefusalKeepsItsError() throws InterruptedException {
+    void rejectionKeepsItsErrorCode() throws InterruptedException {
         feed.open(node(1), new ResumePoint("", 0), sink());
 
         service.answers

@@ -66,7 +66,7 @@ class MetadataFollowerTest {
             });
 
     @Test
-    void aSnapshotIsAppliedWholeWhenItsLastPartHasCome() {
+    void snapshotIsAppliedOnlyWhenItsLastPartArrives() {
         follow();
         List<MetadataRecord> records = records(threeBrokers());
 
@@ -116,7 +116,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void halfARevisionDiesWithItsStream() {
+    void partialRevisionIsDiscardedWithItsStream() {
         followFrom(threeBrokers());
         MetadataRecord[] topic = orders(led(1, 0, 0), led(2, 0, 0));
         feed.latest().says(new DeltaPart(3, 4, List.of(topic[0], topic[1]), false));
@@ -131,7 +131,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void aSnapshotInsteadOfTheMissedRevisionsSkipsThem() {
+    void snapshotReplacesMissedRevisions() {
         followFrom(threeBrokers());
         feed.latest().breaks(BROKEN);
         loop.pass(20);
@@ -146,7 +146,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void aNodeThatLagsBehindIsWaitedForAndThenLeft() {
+    void laggingNodeTimesOutAndTheNextIsTried() {
         followFrom(threeBrokers().withRevision(40));
         feed.latest().breaks(BROKEN);
         loop.pass(20);
@@ -161,7 +161,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void anOlderSnapshotNeverTakesTheMetadataBack() {
+    void olderSnapshotIsNotApplied() {
         followFrom(threeBrokers().withRevision(40));
 
         feed.latest().says(snapshot(threeBrokers().withRevision(39)));
@@ -184,7 +184,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void whatAnAbandonedStreamStillSaysIsDropped() {
+    void lateMessagesOfAClosedStreamAreIgnored() {
         followFrom(threeBrokers());
         ScriptedFeed.Opened first = feed.latest();
         first.breaks(BROKEN);
@@ -213,7 +213,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void anOutageIsToldAfterTenSecondsAndThenEveryMinute() {
+    void outageIsReportedAfterTenSecondsAndThenEveryMinute() {
         followFrom(threeBrokers());
 
         loseFeedFor(9_900);
@@ -231,7 +231,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void anOutageIsOverWithTheFirstWordOfAnyNode() {
+    void outageEndsWithTheFirstMessageFromAnyNode() {
         followFrom(threeBrokers());
         loseFeedFor(15_000);
 
@@ -246,7 +246,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void whoStoppedIsNotToldOfOutages() {
+    void stoppedFollowerReportsNoOutage() {
         followFrom(threeBrokers());
         loseFeedFor(1_000);
 
@@ -256,7 +256,7 @@ class MetadataFollowerTest {
         assertThat(outages).isEmpty();
     }
 
-    /** Every stream that is opened meanwhile breaks. */
+    /** Breaks every stream that is opened during this time. */
     private void loseFeedFor(long ms) {
         for (long passed = 0; passed < ms; passed += 100) {
             feed.latest().breaks(BROKEN);
@@ -303,7 +303,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void anotherClustersNodeIsNotTriedAgain() {
+    void clusterIdMismatchIsNotRetried() {
         follow();
 
         feed.latest().breaks(FlotillaError.notApplied(ErrorCode.INCONSISTENT_CLUSTER_ID, "cluster c2, not c1"));
@@ -314,7 +314,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void whoWaitsForARevisionGetsTheFirstImageThatHasItAfterAllListeners() {
+    void waitForARevisionCompletesWithTheFirstImageThatIncludesIt() {
         followFrom(threeBrokers());
         CompletableFuture<MetadataImage> four = applied.reached(4);
         CompletableFuture<MetadataImage> given = applied.reached(4);
@@ -331,7 +331,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void theReplicasAreToldBeforeReadersSeeAChangeAndTheOthersAfter() {
+    void onlyTheFirstListenerRunsBeforeTheImageIsPublished() {
         List<Long> seen = new ArrayList<>();
         AppliedMetadata[] metadata = new AppliedMetadata[1];
         MetadataListener look = change -> seen.add(metadata[0].image().revision());
@@ -343,7 +343,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void stoppedItFollowsNobody() {
+    void stoppedFollowerClosesItsStreamAndAppliesNothing() {
         followFrom(threeBrokers());
 
         follower.stop();

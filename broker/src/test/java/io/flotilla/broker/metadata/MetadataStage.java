@@ -4,7 +4,7 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.List;
 import java.util.Optional;
 
-/** Shows applied metadata to those who read it, as the test says. */
+/** Lets a test publish images through {@link AppliedMetadata}. */
 public final class MetadataStage {
     private final AppliedMetadata applied;
 

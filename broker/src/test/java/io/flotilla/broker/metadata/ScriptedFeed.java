@@ -5,7 +5,7 @@ import io.flotilla.model.id.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A metadata feed whose every word the test says. */
+/** A metadata feed on which the test sends each message. */
 final class ScriptedFeed implements MetadataFeed {
     final List<Opened> opened = new ArrayList<>();
 

@@ -6,7 +6,7 @@ import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.Queue;
 
-/** A control loop and clock that the test drives: nothing runs, and no time passes, unless it says so. */
+/** A control loop and clock that run and advance only when the test calls them. */
 public final class SimulatedLoop implements ControlLoop, Clock {
     private static final long MS = 1_000_000L;
 
@@ -30,7 +30,7 @@ public final class SimulatedLoop implements ControlLoop, Clock {
         return () -> alarms.remove(alarm);
     }
 
-    /** Runs what is queued, and what that queues. */
+    /** Runs tasks until the queue is empty. */
     public SimulatedLoop run() {
         while (!tasks.isEmpty()) {
             tasks.remove().run();
@@ -38,7 +38,7 @@ public final class SimulatedLoop implements ControlLoop, Clock {
         return this;
     }
 
-    /** Lets time pass, running every timer at its moment. */
+    /** Advances the clock, running each timer when it is due. */
     public SimulatedLoop pass(long ms) {
         long until = nowNanos + ms * MS;
         run();

@@ -152,7 +152,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void aResponseWaitsUntilAStalledConnectionCanBeToldFromABusyOne() {
+    void responseWaitsUntilStalledAndBusyConnectionsCanBeDistinguished() {
         MemoryBudget.Account busy = unread("busy", 90 * MIB);
         unread("stalled", 10 * MIB);
         budget.addPooled(12 * MIB);

@@ -23,11 +23,11 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What producers are told, and when. */
+/** When an append is acknowledged or rejected, and with which outcome. */
 class AppendTest {
 
     @Test
-    void acksAllIsAnsweredWhenTheWatermarkPasses() {
+    void acksAllCompletesWhenTheHighWatermarkPassesTheBatch() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var ack = partition.produce(Acks.ALL, 1, 2);
         partition.fetchedBy(2, 2, EPOCH);
@@ -39,7 +39,7 @@ class AppendTest {
     }
 
     @Test
-    void acksOneOnASyncedTopicWaitsForTheLeadersDisk() {
+    void acksOneOnASyncedTopicWaitsForTheLeadersFsync() {
         var partition = PartitionFixture.synced().holdingSyncs().leads(1, 2, 3);
         var ack = partition.produce(Acks.LEADER, 1);
         assertThat(ack.isSilent()).isTrue();
@@ -48,13 +48,13 @@ class AppendTest {
     }
 
     @Test
-    void acksOneOnAReplicatedTopicNeedsNoDisk() {
+    void acksOneOnAReplicatedTopicDoesNotWaitForAnFsync() {
         var partition = PartitionFixture.replicated().holdingSyncs().leads(1, 2, 3);
         assertThat(partition.produce(Acks.LEADER, 1).get().lastOffset()).isZero();
     }
 
     @Test
-    void acksAllOnASyncedTopicWaitsForTheLeadersDiskToo() {
+    void acksAllOnASyncedTopicAlsoWaitsForTheLeadersFsync() {
         var partition = PartitionFixture.synced().holdingSyncs().leads(1, 2);
         var ack = partition.produce(Acks.ALL, 1);
         partition.fetchedBy(2, 1, EPOCH);
@@ -64,7 +64,7 @@ class AppendTest {
     }
 
     @Test
-    void acksNoneNeverAnswers() {
+    void acksNoneGetsNoResponse() {
         var partition = PartitionFixture.synced().leads(1, 2);
         var heard = partition.produce(Acks.NONE, 1);
         var refused = partition.produce(Acks.NONE, ByteBuffer.allocate(0));
@@ -77,7 +77,7 @@ class AppendTest {
     }
 
     @Test
-    void whoHasAPlaceInTheLogIsToldBeforeAnybodyElseHasIt() {
+    void localAppendCallbackRunsBeforeReplication() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var ack = partition.produce(Acks.ALL, 1, 2);
         assertThat(ack.isSilent()).isTrue();
@@ -90,7 +90,7 @@ class AppendTest {
     }
 
     @Test
-    void whatArrivesTogetherIsSyncedTogether() {
+    void queuedAppendsShareOneFsync() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         long before = partition.storage.disk().syncCount();
         for (int i = 0; i < 10; i++) {
@@ -98,12 +98,11 @@ class AppendTest {
         }
         partition.settle();
         assertThat(partition.status().highWatermark()).isEqualTo(10);
-        assertThat(partition.storage.disk().syncCount() - before)
-                .isLessThanOrEqualTo(2); // the file, perhaps its folder
+        assertThat(partition.storage.disk().syncCount() - before).isLessThanOrEqualTo(2); // file and directory
     }
 
     @Test
-    void timeoutAfterTheAppendIsUnknown() {
+    void timeoutAfterTheAppendHasUnknownOutcome() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var ack = partition.produce(Acks.ALL, TestBatches.of(1), 500);
         partition.after(550);
@@ -112,7 +111,7 @@ class AppendTest {
     }
 
     @Test
-    void deadlineBeforeTheAppendIsCertainlyNotApplied() {
+    void timeoutBeforeTheAppendIsNotApplied() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var ack = partition.produce(Acks.ALL, TestBatches.of(1), 0);
         assertThat(ack.code()).isEqualTo(ErrorCode.REQUEST_TIMED_OUT);
@@ -121,7 +120,7 @@ class AppendTest {
     }
 
     @Test
-    void r6AcksAllBelowMinIsrIsRefusedBeforeTheAppend() {
+    void r6AcksAllBelowMinIsrIsRejectedBeforeTheAppend() {
         var partition = PartitionFixture.synced().leads(1);
         var ack = partition.produce(Acks.ALL, 1);
         assertThat(ack.code()).isEqualTo(ErrorCode.NOT_ENOUGH_REPLICAS);
@@ -131,7 +130,7 @@ class AppendTest {
     }
 
     @Test
-    void fullQueueRefusesAtOnce() {
+    void fullQueueRejectsImmediately() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         for (int i = 0; i < 64; i++) {
             partition.submit(Acks.ALL, TestBatches.of(i), 1_000);
@@ -144,7 +143,7 @@ class AppendTest {
     }
 
     @Test
-    void corruptBatchIsRefusedAndHarmsNothing() {
+    void corruptBatchIsRejectedAndLeavesTheLogUnchanged() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         ByteBuffer corrupt = TestBatches.of(1);
         corrupt.put(corrupt.limit() - 1, (byte) ~corrupt.get(corrupt.limit() - 1));
@@ -154,7 +153,7 @@ class AppendTest {
     }
 
     @Test
-    void oversizedBatchIsRefusedWithTheLimit() {
+    void oversizedBatchErrorNamesTheLimit() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var refused = partition.produce(Acks.ALL, new long[200]);
         assertThat(refused.code()).isEqualTo(ErrorCode.MESSAGE_TOO_LARGE);
@@ -162,17 +161,15 @@ class AppendTest {
     }
 
     @Test
-    void followerNamesTheLeader() {
+    void followerRejectsAppendsWithALeaderHint() {
         var refused = PartitionFixture.synced().follows(2, EPOCH).produce(Acks.ALL, 1);
         assertThat(refused.code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
         assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
         assertThat(refused.error().leader().orElseThrow().endpoint()).isEqualTo("host2:9092");
     }
 
-    // ---- R20 -----------------------------------------------------------------------------------------------------
-
     @Test
-    void r20DuplicateIsAnsweredWithItsOriginalOffset() {
+    void r20DuplicateReturnsItsOriginalOffset() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1, 2));
         var again = partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1, 2));
@@ -183,7 +180,7 @@ class AppendTest {
     }
 
     @Test
-    void r20DuplicateIsNotAnsweredBeforeItsOriginalMeetsTheAskedAcks() {
+    void r20DuplicateWaitsUntilItsOriginalIsCommitted() {
         var partition = PartitionFixture.synced().leads(1, 2);
         var first = partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1));
         var again = partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1));
@@ -194,7 +191,7 @@ class AppendTest {
     }
 
     @Test
-    void r20GapIsRefusedBeforeTheAppend() {
+    void r20SequenceGapIsRejectedBeforeTheAppend() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1));
         var refused = partition.produce(Acks.ALL, TestBatches.idempotent(5, 2, 3));
@@ -249,7 +246,7 @@ class AppendTest {
     }
 
     @Test
-    void r20FollowerLearnsAProducerThatStartedAboveZero() {
+    void r20FollowerTracksAProducerThatStartedAboveSequenceZero() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         var batch = TestBatches.idempotent(5, 3, 1);
         BatchPatch.assign(BatchView.at(batch, 0), 0, EPOCH, 1_000);
@@ -276,7 +273,7 @@ class AppendTest {
         assertThat(partition.log().logEnd()).isEqualTo(1);
     }
 
-    /** A queue that is full refuses at the door, where no loop sees the batch. */
+    /** A full queue rejects the batch before the partition loop sees it. */
     @Test
     void r20AfterOverloadTheRestOfThePipelineIsOutOfOrder() {
         var partition = PartitionFixture.synced().leads(1, 2);
@@ -293,7 +290,7 @@ class AppendTest {
     }
 
     @Test
-    void r20AfterALeadershipRefusalTheRestOfThePipelineIsOutOfOrder() {
+    void r20AfterNotLeaderTheRestOfThePipelineIsOutOfOrder() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         var first = partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1));
         var second = partition.leadsIn(EPOCH + 1, 1, 2).produce(Acks.ALL, TestBatches.idempotent(5, 1, 2));
@@ -322,7 +319,7 @@ class AppendTest {
     }
 
     @Test
-    void r20NoProducerThatWroteLatelyIsForgottenForANewOne() {
+    void r20ActiveProducerIsNotEvictedForANewOne() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         int producersMax = RestartableLog.PRODUCERS_MAX;
         for (int id = 0; id < producersMax; id++) {
@@ -355,10 +352,8 @@ class AppendTest {
                 .isFalse();
     }
 
-    // ---- leader epochs -------------------------------------------------------------------------------------------
-
     @Test
-    void aFencedEpochNamesTheLeader() {
+    void fencedEpochErrorHasALeaderHint() {
         var partition = PartitionFixture.synced().leads(1, 2);
         var refused = partition.produceIn(EPOCH - 1, TestBatches.of(1));
         assertThat(refused.code()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
@@ -366,14 +361,14 @@ class AppendTest {
     }
 
     @Test
-    void anEpochThatThisLeaderDoesNotKnowYetNamesNobody() {
+    void unknownEpochErrorHasNoLeaderHint() {
         var refused = PartitionFixture.synced().leads(1, 2).produceIn(EPOCH + 1, TestBatches.of(1));
         assertThat(refused.code()).isEqualTo(ErrorCode.UNKNOWN_LEADER_EPOCH);
         assertThat(refused.error().leader()).isEmpty();
     }
 
     @Test
-    void r20DuplicateIsKnownToTheNextLeader() {
+    void r20NextLeaderDetectsADuplicate() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         var batch = TestBatches.idempotent(5, 0, 1);
         BatchPatch.assign(BatchView.at(batch, 0), 0, EPOCH, 1_000);
@@ -383,10 +378,8 @@ class AppendTest {
         assertThat(partition.log().logEnd()).isEqualTo(1);
     }
 
-    // ---- durability ----------------------------------------------------------------------------------------------
-
     @Test
-    void replicatedLogIsSyncedTogetherWithItsDirectorysOthers() {
+    void replicatedLogIsFsyncedAtTheDirectorysUnsyncedBytesLimit() {
         var partition = PartitionFixture.replicated().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1).get();
         assertThat(partition.log().durableEnd()).isZero();
@@ -394,10 +387,8 @@ class AppendTest {
         assertThat(partition.settle().log().durableEnd()).isEqualTo(1);
     }
 
-    // ---- disk ----------------------------------------------------------------------------------------------------
-
     @Test
-    void fullDiskRefusesWritesAndRecoversUnaided() {
+    void fullDiskRejectsWritesUntilSpaceIsFreed() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1);
         partition.storage.disk().limitFreeBytes(10);
@@ -410,7 +401,7 @@ class AppendTest {
     }
 
     @Test
-    void failedSyncTakesThePartitionOfflineAndNeverAcknowledges() {
+    void failedFsyncTakesThePartitionOfflineAndNeverAcknowledges() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.storage.disk().failSyncs(true);
         var ack = partition.produce(Acks.ALL, 1);
@@ -423,7 +414,7 @@ class AppendTest {
     }
 
     @Test
-    void aTopicMayHaveItsLeadersTimeInsteadOfItsProducers() {
+    void logAppendTimeReplacesTheProducersTimestamps() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.ALL, 1);
         String type = "message.timestamp.type";
@@ -438,7 +429,7 @@ class AppendTest {
 
         assertThat(ack.get().appendTimeMs()).isEqualTo(nowMs);
         var before = partition.consume(0, 0).get().records().copy();
-        assertThat(TestBatches.timesMs(before)).containsExactly(1_001L); // then a segment of another week
+        assertThat(TestBatches.timesMs(before)).containsExactly(1_001L); // the next append rolled the segment
         var stored = partition.consume(1, 0).get().records().copy();
         assertThat(BatchCheck.storedRegion(stored)).as("with a new checksum").isNull();
         assertThat(TestBatches.values(stored)).containsExactly(2L, 3L, 4L);
@@ -446,7 +437,7 @@ class AppendTest {
     }
 
     @Test
-    void aBatchThatWasSpoiledOnTheWayIsRefusedBeforeItsChecksumIsMadeAnew() {
+    void corruptBatchIsRejectedBeforeLogAppendTimeRecomputesItsCrc() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.partition.configure(new PartitionTopicConfig(
                 Durability.SYNCED, 1_000, LogSettings.of(Map.of("message.timestamp.type", "LogAppendTime"))));
@@ -456,7 +447,7 @@ class AppendTest {
     }
 
     @Test
-    void aCompactedTopicRefusesRecordsWithoutAKeyBeforeTheAppend() {
+    void compactedTopicRejectsRecordsWithoutAKey() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.partition.configure(new PartitionTopicConfig(
                 Durability.SYNCED, 1_000, LogSettings.of(Map.of("cleanup.policy", "compact"))));
@@ -477,6 +468,8 @@ class AppendTest {
                 .build();
         partition.produce(Acks.ALL, keyed);
         partition.fetchedBy(2, 2, EPOCH);
-        assertThat(partition.status().logEnd()).as("only the keyed ones").isEqualTo(2);
+        assertThat(partition.status().logEnd())
+                .as("only the keyed records are appended")
+                .isEqualTo(2);
     }
 }

@@ -40,7 +40,7 @@ class AppendValidationTest {
     }
 
     @Test
-    void largeBatchesGoOneAtATimeAndAreRefusedWhenLeadershipEnds() {
+    void largeBatchesAreValidatedSeriallyAndRejectedWhenLeadershipEnds() {
         var requests = List.of(submit(compressed(5 << 20)), submit(compressed(5 << 20)));
         assertThat(story.validations).isEmpty();
         assertThat(story.largeValidations).hasSize(1);

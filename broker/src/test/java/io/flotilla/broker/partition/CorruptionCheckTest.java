@@ -17,14 +17,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What became bad in a log that is in use is found by whoever reads it, and only the own bytes are believed (R19). */
+/** Detecting corruption in an open log. Only a broker's own read can mark its log corrupt (R19). */
 class CorruptionCheckTest {
     private static final String SEGMENT = "p/00000000000000000000.log";
 
-    // ---- the follower that was sent bad bytes --------------------------------------------------------------------
-
     @Test
-    void aFollowerTellsTheLeaderOncePerAnswerThatHoldsNoGoodBatches() {
+    void followerSendsOneCorruptionReportPerCorruptResponse() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         ByteBuffer corrupt = TestBatches.stored(0, EPOCH, 1);
         corrupt.put(corrupt.limit() - 1, (byte) 99);
@@ -45,10 +43,8 @@ class CorruptionCheckTest {
                 .count();
     }
 
-    // ---- the leader that hears of it -----------------------------------------------------------------------------
-
     @Test
-    void aSuspicionOfGoodBytesChangesNothing() {
+    void corruptionReportAboutValidBatchesChangesNothing() {
         var partition = led();
         for (long offset : new long[] {-1, 0, 1, 2, 3, 4, Long.MAX_VALUE}) {
             suspectedBy(2, partition, offset);
@@ -59,7 +55,7 @@ class CorruptionCheckTest {
     }
 
     @Test
-    void aLeaderWhoseOwnBytesAreBadStopsAndReportsIt() {
+    void leaderThatConfirmsCorruptionStopsAndReportsIt() {
         var partition = led();
         var waiting = partition.produce(Acks.ALL, 4);
         spoilSecondBatch(partition);
@@ -76,7 +72,7 @@ class CorruptionCheckTest {
     }
 
     @Test
-    void damageInWhatWasGivenUpMeanwhileIsNobodys() {
+    void corruptionInRecordsDeletedDuringTheCheckIsIgnored() {
         var partition = led().holdingSyncs();
         spoilSecondBatch(partition);
         suspectedBy(2, partition, 0);
@@ -88,7 +84,7 @@ class CorruptionCheckTest {
     }
 
     @Test
-    void nobodyHearsOfTheDamageBeforeARestartWouldKnowOfIt() {
+    void corruptionIsReportedOnlyAfterItsMarkerIsDurable() {
         var partition = led().holdingSyncs();
         spoilSecondBatch(partition);
         suspectedBy(2, partition, 0);
@@ -99,7 +95,7 @@ class CorruptionCheckTest {
     }
 
     @Test
-    void damageThatALaterFetchDoesNotReachIsNoneOfTheSuspicion() {
+    void checkSkipsBatchesBelowTheReportedOffset() {
         var partition = led();
         spoilSecondBatch(partition);
         suspectedBy(2, partition, 2);
@@ -107,7 +103,7 @@ class CorruptionCheckTest {
     }
 
     @Test
-    void strangersAndEarlierEpochsAreNotBelieved() {
+    void reportsFromNonReplicasAndStaleEpochsAreIgnored() {
         var partition = led();
         spoilSecondBatch(partition);
         partition.fetchedBy(2, 3, EPOCH);
@@ -118,9 +114,9 @@ class CorruptionCheckTest {
         assertThat(partition.log().corruption()).isNull();
     }
 
-    /** Its fetches do not count before it has given that up, for which it needs a good answer. */
+    /** Its fetches count only once it has raised its log start offset, for which it needs a valid response. */
     @Test
-    void whoHasNotGivenUpWhatWasDeletedIsHeardAllTheSame() {
+    void reportOfAFollowerWithAStaleLogStartIsStillChecked() {
         var partition = led();
         partition.fetchedBy(2, 3, EPOCH);
         partition.deletesBelow(1, 10_000);
@@ -132,7 +128,7 @@ class CorruptionCheckTest {
     }
 
     @Test
-    void aSuspicionIsAReportToo() {
+    void corruptionReportAlsoAdvancesTheHighWatermark() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.LEADER, 1);
         partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
@@ -140,10 +136,8 @@ class CorruptionCheckTest {
         assertThat(partition.status().highWatermark()).isEqualTo(1);
     }
 
-    // ---- whoever else reads --------------------------------------------------------------------------------------
-
     @Test
-    void whatAReaderBesideTheLoopFindsStopsTheLeaderToo() {
+    void corruptionFoundByAReaderThreadStopsTheLeader() {
         var partition = led();
         var slice = partition.log().view().read(0, 1 << 20, 3);
         partition.storage.disk().open(SEGMENT).truncate(10);
@@ -163,10 +157,8 @@ class CorruptionCheckTest {
         }
     }
 
-    // ---- whose records differ from a majority's ---------------------------------------------------------------------
-
     @Test
-    void aReplicaThatFindsItselfAloneWithItsRecordsIsDamagedThoughItsBytesReadWell() {
+    void replicaThatDiffersFromTheMajorityIsMarkedCorruptDespiteValidCrcs() {
         var partition = led();
         partition.partition.resignAsCorrupt(EPOCH, new LogCorruption(1, "a majority holds other records"));
         partition.settle();
@@ -176,7 +168,7 @@ class CorruptionCheckTest {
     }
 
     @Test
-    void whatWasFoundInAnEarlierEpochOrIsGivenUpMeanwhileChangesNothing() {
+    void mismatchFromAnEarlierEpochOrInDeletedRecordsIsIgnored() {
         var partition = led();
         partition.partition.resignAsCorrupt(EPOCH - 1, new LogCorruption(1, "a majority held other records"));
         partition.fetchedBy(2, 3, EPOCH);
@@ -187,10 +179,8 @@ class CorruptionCheckTest {
         assertThat(partition.events).isEmpty();
     }
 
-    // ---- afterwards ----------------------------------------------------------------------------------------------
-
     @Test
-    void aDamagedReplicaNeitherLeadsNorFollowsInThisRun() {
+    void corruptReplicaNeitherLeadsNorFollows() {
         var partition = led();
         spoilSecondBatch(partition);
         suspectedBy(2, partition, 0);
@@ -205,7 +195,7 @@ class CorruptionCheckTest {
     }
 
     @Test
-    void aStopWaitsForWhatIsUnderWayInTheFolder() {
+    void stopWaitsForThePendingCorruptionCheck() {
         var partition = led().holdingSyncs();
         spoilSecondBatch(partition);
         suspectedBy(2, partition, 0);
@@ -232,7 +222,7 @@ class CorruptionCheckTest {
     }
 
     private static void suspectedBy(int follower, PartitionFixture partition, long offset) {
-        partition.fetchedBy(follower, 3, EPOCH); // leaders hear nothing of replicas that have not fetched
+        partition.fetchedBy(follower, 3, EPOCH); // a leader ignores reports before the first fetch
         ReplicaRequestType wish = new ReplicaRequestType.CorruptionReport(offset, 0);
         assertThat(partition
                         .asks(follower, new ReplicaRequest(EPOCH, 40 + follower, 1, 0, wish))

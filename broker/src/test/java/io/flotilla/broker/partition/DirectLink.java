@@ -4,9 +4,8 @@ import io.flotilla.broker.partition.replication.ReplicaRequest;
 import io.flotilla.broker.partition.replication.ReplicaRequestSender;
 import io.flotilla.model.id.PartitionId;
 
-/** A link on which every question goes at once. */
+/** A sender that delivers each request immediately. */
 public record DirectLink(Taker taker) implements ReplicaRequestSender {
-    /** Has the questions. */
     @FunctionalInterface
     public interface Taker {
         void take(int leaderId, PartitionId partition, ReplicaRequest params);
@@ -19,6 +18,6 @@ public record DirectLink(Taker taker) implements ReplicaRequestSender {
 
     @Override
     public void send() {
-        // It has gone.
+        // Nothing is queued.
     }
 }

@@ -14,26 +14,24 @@ import io.flotilla.model.error.Outcome;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** Whoever meets a log that fails, or waits when it does, hears of it at once and exactly. */
+/** When a log fails, current and pending requests complete immediately with the correct outcome. */
 class FailingLogTest {
     private static final String SEGMENT = "p/00000000000000000000.log";
 
-    // ---- writers -------------------------------------------------------------------------------------------------
-
     @Test
-    void aWriteThatFailedHalfwayThroughTheBatchesMayHaveBeenApplied() {
+    void writeThatFailsBetweenBatchesHasUnknownOutcome() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         ByteBuffer first = TestBatches.of(1);
         partition.storage.disk().limitFreeBytes(first.remaining() + 10);
         var refused = partition.produce(Acks.ALL, TestBatches.together(first, TestBatches.of(2)));
         assertThat(refused.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
-        assertThat(refused.outcome()).isEqualTo(Outcome.UNKNOWN); // the cut is not synced: a crash may bring it back
+        assertThat(refused.outcome()).isEqualTo(Outcome.UNKNOWN); // the rollback is not fsynced, so a crash may undo it
         partition.storage.disk().limitFreeBytes(1 << 20);
         assertThat(partition.produce(Acks.ALL, 3).get().baseOffset()).isZero();
     }
 
     @Test
-    void inADirectoryThatFailedBeforeNothingIsApplied() {
+    void appendInAnOfflineDirectoryIsNotApplied() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.storage.health().fail(new DiskException(DiskException.Kind.SYNC_FAILED, "another log's sync"));
         var refused = partition.produce(Acks.ALL, 1);
@@ -43,7 +41,7 @@ class FailingLogTest {
     }
 
     @Test
-    void anAppendThatWaitsMayHaveBeenApplied() {
+    void failedFsyncFailsPendingAppendsWithUnknownOutcome() {
         var partition = PartitionFixture.synced().leads(1, 2).holdingSyncs();
         var waiting = partition.produce(Acks.ALL, 1);
         partition.storage.disk().failSyncs(true);
@@ -53,7 +51,7 @@ class FailingLogTest {
     }
 
     @Test
-    void whatNoRestartWouldKnowToBeSyncedIsNotAcknowledgedUntilItWould() {
+    void appendIsNotAcknowledgedUntilItsDurableEndIsRecorded() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.storage.limitNotes(true);
         var waiting = partition.produce(Acks.ALL, 1);
@@ -70,7 +68,7 @@ class FailingLogTest {
     }
 
     @Test
-    void onADiskThatStaysFullTheAppendEndsAsUnknown() {
+    void appendTimesOutWithUnknownOutcomeIfTheDiskStaysFull() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.storage.limitNotes(true);
         var waiting = partition.produce(Acks.ALL, TestBatches.of(1), 1_000);
@@ -80,7 +78,7 @@ class FailingLogTest {
     }
 
     @Test
-    void aFollowerReportsOnlyWhatARestartWouldKnowToBeSynced() {
+    void followerReportsAnOffsetOnlyOnceItsDurableEndIsRecorded() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         partition.storage.limitNotes(true);
         partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1)).after(1_000);
@@ -92,10 +90,8 @@ class FailingLogTest {
         assertThat(partition.lastAsked().type()).isEqualTo(new ReplicaRequestType.Report(1));
     }
 
-    // ---- leaders of it -------------------------------------------------------------------------------------------
-
     @Test
-    void aFollowerInADirectoryThatFailedAsksNoMore() {
+    void followerInAnOfflineDirectoryStopsFetching() {
         var partition = PartitionFixture.replicated().follows(2, EPOCH);
         partition.storage.health().fail(new DiskException(DiskException.Kind.IO, "another log's append"));
         partition.answered(2, 0, ByteBuffer.allocate(0));
@@ -104,7 +100,7 @@ class FailingLogTest {
     }
 
     @Test
-    void aFollowerWithoutSpaceGoesOnByItselfOnceThereIsSome() {
+    void followerOnAFullDiskResumesOnceSpaceIsFreed() {
         var partition = PartitionFixture.synced().follows(2, EPOCH).answered(2, 0, TestBatches.stored(0, EPOCH, 1));
         partition.storage.disk().limitFreeBytes(20);
         for (int attempt = 0; attempt < 3; attempt++) {
@@ -114,7 +110,7 @@ class FailingLogTest {
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.FOLLOWER);
         assertThat(partition.log().logEnd()).isEqualTo(1);
         assertThat(partition.storage.health().isOffline()).isFalse();
-        assertThat(partition.events).containsExactly("full"); // told once
+        assertThat(partition.events).containsExactly("full"); // reported once
 
         partition.storage.disk().limitFreeBytes(1 << 20);
         partition.answered(2, 1, TestBatches.stored(1, EPOCH, 2));
@@ -123,7 +119,7 @@ class FailingLogTest {
     }
 
     @Test
-    void aFollowerThatCannotNoteATruncationCutsLater() {
+    void followerThatCannotRecordATruncationRetriesIt() {
         var partition = PartitionFixture.synced().follows(2, EPOCH).answered(2, 0, TestBatches.stored(0, EPOCH, 1));
         partition.answered(2, 0, TestBatches.stored(1, EPOCH, 2));
         partition.storage.limitNotes(true);
@@ -136,10 +132,8 @@ class FailingLogTest {
         assertThat(partition.log().logEnd()).isEqualTo(1);
     }
 
-    // ---- readers -------------------------------------------------------------------------------------------------
-
     @Test
-    void theFetchThatMeetsTheDamageIsAnswered() {
+    void fetchThatReadsACorruptBatchFailsWithAStorageError() {
         var partition = damaged();
         var fetch = partition.consume(0, 30_000);
         assertThat(fetch.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
@@ -151,7 +145,7 @@ class FailingLogTest {
     }
 
     @Test
-    void everyFetchWhoseWaitIsOverWhenTheDamageIsMetIsAnswered() {
+    void allExpiredFetchesFailWhenOneFindsCorruption() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1);
         var first = new RecordingCallback<FetchResult>();
@@ -165,7 +159,7 @@ class FailingLogTest {
     }
 
     @Test
-    void theFollowerThatMeetsTheDamageAndThoseThatAreHeldAreAnswered() {
+    void allFollowerFetchesFailWhenOneFindsCorruption() {
         var partition = damaged();
         var upToDate = partition.fetchedBy(3, 1, EPOCH);
         var behind = partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
@@ -175,14 +169,14 @@ class FailingLogTest {
     }
 
     @Test
-    void aDeletionThatMeetsTheFailureIsAnswered() {
+    void deleteRecordsCompletesInAnOfflineDirectory() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1);
         partition.storage.health().fail(new DiskException(DiskException.Kind.IO, "another log's append"));
         assertThat(partition.deletesBelow(1, 30_000).isSilent()).isFalse();
     }
 
-    /** A leader whose only batch was spoiled on the disk since. */
+    /** A leader whose only batch is corrupt on disk. */
     private static PartitionFixture damaged() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1);

@@ -16,11 +16,11 @@ import io.flotilla.model.image.MetadataImage;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** A follower towards its leader. */
+/** How a follower fetches, truncates and reports. */
 class FollowerReplicaTest {
 
     @Test
-    void followerAsksFromItsEndAndAgainAfterEachAnswer() {
+    void followerFetchesFromItsLogEndAfterEachResponse() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         assertThat(partition.lastFetch().logEnd()).isZero();
         assertThat(partition.lastFetch().lastEpoch()).isEqualTo(EpochEnd.NO_EPOCH);
@@ -30,7 +30,7 @@ class FollowerReplicaTest {
     }
 
     @Test
-    void syncedFollowerReportsOnlyWhatIsOnItsDisk() {
+    void syncedFollowerReportsOnlyFsyncedOffsets() {
         var partition = PartitionFixture.synced().holdingSyncs().follows(2, EPOCH);
         partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
         assertThat(partition.lastFetch().reportedOffset()).isZero();
@@ -47,21 +47,21 @@ class FollowerReplicaTest {
     }
 
     @Test
-    void replicatedFollowerReportsWhatItHolds() {
+    void replicatedFollowerReportsItsLogEnd() {
         var partition = PartitionFixture.replicated().holdingSyncs().follows(2, EPOCH);
         partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
         assertThat(partition.lastFetch().reportedOffset()).isEqualTo(2);
     }
 
     @Test
-    void r1FollowerCutsBackAndAsksAgainUntilItAgrees() {
+    void r1FollowerTruncatesAndRefetchesUntilTheLogsMatch() {
         var partition = PartitionFixture.synced().follows(2, 3).answered(2, 0, TestBatches.stored(0, 3, 1, 2));
         partition.follows(3, 5).answered(3, 0, TestBatches.stored(2, 5, 3, 4));
-        partition.follows(2, EPOCH).diverges(2, 4, 3); // epoch 4 is not here: own end of epoch 3
+        partition.follows(2, EPOCH).diverges(2, 4, 3); // no local epoch 4: truncate to the end of epoch 3
         assertThat(partition.log().logEnd()).isEqualTo(2);
         assertThat(partition.lastFetch().lastEpoch()).isEqualTo(3);
         partition.diverges(2, 3, 1);
-        assertThat(partition.log().logEnd()).isZero(); // the batch of two records is cut as a whole
+        assertThat(partition.log().logEnd()).isZero(); // the batch of two records is truncated as a whole
         assertThat(partition.answered(2, 1, TestBatches.stored(0, 3, 9)).log().logEnd())
                 .isEqualTo(1);
     }
@@ -80,14 +80,14 @@ class FollowerReplicaTest {
         partition.answered(2, 1, TestBatches.stored(1, 3, 2));
         partition.follows(3, EPOCH).answered(3, partition.lastAsked(), 2, new EpochEnd(3, 1), ByteBuffer.allocate(0));
         assertThat(partition.log().logEnd()).isEqualTo(1);
-        assertThat(partition.status().highWatermark()).isEqualTo(1); // not 2, although the leader said so
+        assertThat(partition.status().highWatermark()).isEqualTo(1); // not the leader's 2
         partition.answered(3, 2, TestBatches.stored(1, EPOCH, 9));
         assertThat(partition.status().highWatermark()).isEqualTo(2);
         assertThat(partition.events).isEmpty();
     }
 
     @Test
-    void r10AnswersToEarlierQuestionsAreDropped() {
+    void r10ResponsesFromAnEarlierSessionAreDiscarded() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         ReplicaRequest first = partition.lastAsked();
         partition.partition.onStreamOpened(2);
@@ -104,11 +104,11 @@ class FollowerReplicaTest {
         assertThat(partition.log().logEnd()).isZero();
         assertThat(partition.events).hasSize(1);
         int asked = partition.asked.size();
-        assertThat(partition.after(100).asked).hasSizeGreaterThan(asked); // and it goes on
+        assertThat(partition.after(100).asked).hasSizeGreaterThan(asked); // it fetches again
     }
 
     @Test
-    void r10CorruptAnswerNeverStopsTheFollower() {
+    void r10FollowerRetriesAfterACorruptResponse() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         ByteBuffer corrupt = TestBatches.stored(0, EPOCH, 1);
         corrupt.put(corrupt.limit() - 1, (byte) 99);
@@ -119,7 +119,7 @@ class FollowerReplicaTest {
     }
 
     @Test
-    void r10AnswerOfAnotherBrokerIsDropped() {
+    void r10ResponseFromAnotherBrokerIsDiscarded() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         partition.answered(3, 0, TestBatches.stored(0, EPOCH, 1));
         assertThat(partition.log().logEnd()).isZero();
@@ -135,7 +135,7 @@ class FollowerReplicaTest {
     }
 
     @Test
-    void droppedCommittedRecordsAreReported() {
+    void truncationOfCommittedRecordsIsReported() {
         var partition = PartitionFixture.synced().follows(2, 3).answered(2, 1, TestBatches.stored(0, 3, 1));
         partition.follows(3, EPOCH).diverges(3, EpochEnd.NO_EPOCH, 0);
         assertThat(partition.events).containsExactly("committed truncated at 0 below 1");
@@ -186,14 +186,14 @@ class FollowerReplicaTest {
     }
 
     @Test
-    void followerTellsItsOldLeaderThatItStops() {
+    void followerSendsStopToItsOldLeader() {
         var partition = PartitionFixture.synced().follows(2, EPOCH).leadsIn(EPOCH + 1, 1, 2);
         assertThat(partition.lastAsked().type()).isEqualTo(new ReplicaRequestType.Stop());
         assertThat(partition.lastAsked().leaderEpoch()).isEqualTo(EPOCH);
     }
 
     @Test
-    void replicasOfEveryDutyGiveTheRangeOfTheirDigest() {
+    void followerReturnsItsDigestRange() {
         var partition = PartitionFixture.synced().follows(2, EPOCH).answered(2, 1, TestBatches.stored(0, EPOCH, 1));
         var heard = new RecordingCallback<DigestRange>();
         partition.partition.digestRange(new DigestParams(-1, -1, -1), heard);
@@ -203,7 +203,7 @@ class FollowerReplicaTest {
     }
 
     @Test
-    void aScrubIsGivenWhatIsHereAndCommittedInItsEpochOnly() {
+    void digestRangeCoversOnlyCommittedRecordsAndChecksTheEpoch() {
         var partition = PartitionFixture.synced().follows(2, EPOCH).answered(2, 1, TestBatches.stored(0, EPOCH, 1));
         assertThat(digestOf(partition, 0, 9, EPOCH).get().endOffset()).isEqualTo(1);
         var beyond = digestOf(partition, 5, 9, EPOCH).get();

@@ -17,7 +17,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a leader does with a follower's report on the network thread, and what it leaves to a worker. */
+/** A leader handles a follower's report on the network thread, and leaves blocking work to a worker. */
 class FollowerReportTest {
     private final PartitionFixture leader = PartitionFixture.synced().leads(1, 2);
     private final Queue<Runnable> wokenWorkers = new ArrayDeque<>();

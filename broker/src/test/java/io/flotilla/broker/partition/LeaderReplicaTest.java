@@ -20,13 +20,11 @@ import io.flotilla.model.error.Outcome;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A leader towards its followers, its consumers and the controller. */
+/** How a leader serves followers and consumers, and proposes ISR changes. */
 class LeaderReplicaTest {
 
-    // ---- followers -----------------------------------------------------------------------------------------------
-
     @Test
-    void heldFetchIsAnsweredWithWhatIsAppended() {
+    void pendingFollowerFetchCompletesOnAppend() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var held = partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
         assertThat(held.isSilent()).isTrue();
@@ -36,7 +34,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void laterFetchReplacesTheHeldOne() {
+    void laterFetchReplacesThePendingOne() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var first = partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
         var second = partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
@@ -46,7 +44,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void aFetchOfAnOlderSessionIsToldToTryAgain() {
+    void fetchFromAnOlderSessionGetsARetriableError() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var fetch = new ReplicaRequestType.Fetch(0, 0, EpochEnd.NO_EPOCH, 0, 1 << 20);
         partition.asks(2, new ReplicaRequest(EPOCH, 42, 5, 0, fetch));
@@ -57,7 +55,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void closedStreamIsNotAnsweredAndALaterOneKeepsItsQuestion() {
+    void closingAStreamDropsOnlyItsOwnPendingFetch() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var held = partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
         partition.partition.onReplicaStreamClosed(new FollowerStream(2, 102, 0)); // an earlier one
@@ -70,7 +68,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void idleFollowerLearnsTheWatermarkWithinTwoTicks() {
+    void idleFollowerGetsTheHighWatermarkWithinTwoTicks() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.ALL, 1);
         var held = partition.fetchedBy(2, 1, EPOCH);
@@ -85,7 +83,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void aFollowerWithoutRecordsOfAPartitionWithoutAnyHasNothingToLearn() {
+    void fetchOnAnEmptyPartitionStaysPendingWithoutTicks() {
         var partition = PartitionFixture.synced().leads(1, 2);
         var held = partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
         partition.after(100);
@@ -94,19 +92,19 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void r1FetchThatDisagreesIsToldWhereItsEpochEndsAndCountsForNothing() {
+    void r1DivergingFetchGetsTheEpochEndAndDoesNotAdvanceTheHighWatermark() {
         var partition = PartitionFixture.synced().leadsWith(3, 0, 1, 1);
         partition.produce(Acks.LEADER, 1, 2);
         partition.leadsIn(EPOCH, 1, 2).produce(Acks.LEADER, 3);
         var answer = partition.fetchedBy(2, 9, 5);
         assertThat(answer.get().header().diverging()).isEqualTo(new EpochEnd(3, 2));
-        assertThat(partition.status().highWatermark()).isEqualTo(2); // what the first leadership committed alone
+        assertThat(partition.status().highWatermark()).isEqualTo(2); // committed in the first epoch
         assertThat(partition.fetchedBy(2, 3, 3).get().header().diverging()).isEqualTo(new EpochEnd(3, 2));
         assertThat(partition.fetchedBy(2, 2, 3).get().records().baseOffset()).isEqualTo(2);
     }
 
     @Test
-    void r2StaleEpochIsFencedAndANewerOneMustTryLater() {
+    void r2StaleEpochIsFencedAndANewerOneIsUnknown() {
         var partition = PartitionFixture.synced().leads(1, 2);
         ReplicaRequestType fetch = new ReplicaRequestType.Fetch(0, 0, -1, 0, 100);
         var stale = partition.asks(2, new ReplicaRequest(EPOCH - 1, 42, 1, 0, fetch));
@@ -116,7 +114,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void r5FetchOfAnEarlierRunIsRefused() {
+    void r5FetchWithAStaleBrokerEpochIsRejected() {
         var partition = PartitionFixture.synced().leads(1, 2);
         ReplicaRequestType fetch = new ReplicaRequestType.Fetch(0, 0, -1, 0, 100);
         var params = new ReplicaRequest(EPOCH, 42, 1, 0, fetch);
@@ -126,10 +124,8 @@ class LeaderReplicaTest {
         assertThat(old.get().header().error().code()).isEqualTo(ErrorCode.STALE_BROKER_EPOCH);
     }
 
-    // ---- the ISR -------------------------------------------------------------------------------------------------
-
     @Test
-    void r3r4FollowerThatCaughtUpIsProposedAndCountsAtOnce() {
+    void r3r4CaughtUpFollowerIsProposedAndCountsTowardsTheHighWatermark() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.LEADER, 1);
         partition.fetchedBy(2, 1, EPOCH);
@@ -137,14 +133,14 @@ class LeaderReplicaTest {
         assertThat(partition.proposals.get(0).brokerIds()).containsExactly(1, 2, 3);
         partition.produce(Acks.LEADER, 2);
         partition.fetchedBy(2, 2, EPOCH);
-        assertThat(partition.status().highWatermark()).isEqualTo(1); // 3 counts while the proposal is under way
+        assertThat(partition.status().highWatermark()).isEqualTo(1); // 3 counts while the proposal is in flight
         partition.fetchedBy(3, 2, EPOCH);
         assertThat(partition.controllerAgrees().status().isr()).containsExactly(1, 2, 3);
         assertThat(partition.status().highWatermark()).isEqualTo(2);
     }
 
     @Test
-    void r4ProposalOfUnknownOutcomeIsSettled() {
+    void r4UnknownOutcomeIsFollowedByAProposalOfTheCommittedIsr() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.fetchedBy(3, 0, EpochEnd.NO_EPOCH);
         partition.outcomes.get(0).accept(ProposalOutcome.UNKNOWN);
@@ -153,7 +149,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void r17FrozenFollowerStallsAcksAllForTheLagLimitAtMost() {
+    void r17StalledFollowerDelaysAcksAllByAtMostTheMaximumLag() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var ack = partition.produce(Acks.ALL, 1);
         partition.fetchedBy(2, 1, EPOCH);
@@ -165,14 +161,12 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void deadFollowerIsProposedOutAtOnce() {
+    void deadFollowersRemovalIsProposedImmediately() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         partition.fetchedBy(3, 0, EpochEnd.NO_EPOCH);
         partition.partition.onReplicaLost(stream(3));
         assertThat(partition.settle().proposals.get(0).brokerIds()).containsExactly(1, 2);
     }
-
-    // ---- R13, R14 ------------------------------------------------------------------------------------------------
 
     @Test
     void r13NewerEpochStopsWritesAtOnce() {
@@ -186,7 +180,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void r13IsolatedLeaderRefusesWritesAndKeepsServingCommittedReads() {
+    void r13IsolatedLeaderRejectsWritesAndKeepsServingCommittedReads() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.ALL, 1);
         partition.fetchedBy(2, 1, EPOCH);
@@ -238,7 +232,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void r14LaterLeadershipNeverCompletesAnEarlierOnesAcks() {
+    void r14LaterLeaderEpochNeverCompletesAcksOfAnEarlierOne() {
         var partition = PartitionFixture.synced().leads(1, 2);
         var ack = partition.produce(Acks.ALL, 1);
         partition.leadsIn(EPOCH + 1, 1, 2).fetchedBy(2, 1, EPOCH);
@@ -247,7 +241,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void r14DrainRefusesWritesLetsAcksFinishAndResigns() {
+    void r14DrainRejectsWritesCompletesPendingAcksAndResigns() {
         var partition = PartitionFixture.synced().leads(1, 2);
         var pending = partition.produce(Acks.ALL, 1);
         partition.partition.drain();
@@ -260,7 +254,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void r14AShutdownLearnsWhenTheLastPendingAckHasCompleted() {
+    void r14DrainCallbackRunsAfterTheLastPendingAck() {
         var partition = PartitionFixture.synced().leads(1, 2);
         var pending = partition.produce(Acks.ALL, 1);
         var drained = new CompletableFuture<Void>();
@@ -274,11 +268,9 @@ class LeaderReplicaTest {
         assertThat(drained).isCompleted();
     }
 
-    // ---- reading -------------------------------------------------------------------------------------------------
-
-    /** What is read at once ends with a file, and the next file's records are no reason to wait for new ones. */
+    /** A read stops at the end of a segment, and must not wait for min bytes if a later segment has records. */
     @Test
-    void whoWantsManyBytesDoesNotWaitAtTheEndOfAFile() {
+    void fetchBelowMinBytesDoesNotWaitAtTheEndOfAClosedSegment() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         for (int batch = 0; batch < 100; batch++) {
             partition.produce(Acks.ALL, batch);
@@ -302,7 +294,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void r15ReadBetweenWatermarkAndLogEndParks() {
+    void r15FetchBetweenHighWatermarkAndLogEndWaits() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.ALL, 1);
         var read = partition.consume(0, 1_000);
@@ -312,7 +304,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void waitThatEndsIsAnsweredWithNothing() {
+    void expiredFetchReturnsNoRecords() {
         var partition = PartitionFixture.synced().leads(1, 2);
         var read = partition.consume(0, 500);
         partition.after(450);
@@ -322,7 +314,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void readWaitsForTheBytesThatItAsksFor() {
+    void fetchWaitsForMinBytes() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1);
         var read = new RecordingCallback<FetchResult>();
@@ -333,7 +325,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void cancelledReadIsForgottenAtOnce() {
+    void cancelledFetchIsRemovedImmediately() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         var read = new RecordingCallback<FetchResult>();
         partition.consume(0, 60_000, 1, read).cancel();
@@ -359,13 +351,13 @@ class LeaderReplicaTest {
         var held = partition.fetchedBy(2, 1, EPOCH);
         var latest = partition.ask(OffsetSpec.LATEST);
         assertThat(latest.isSilent()).isTrue();
-        assertThat(held.get().header().round()).isEqualTo(1); // nudged, so that it speaks again
+        assertThat(held.get().header().round()).isEqualTo(1); // completed early, so that the follower fetches again
         partition.fetchedBy(2, 1, EPOCH, held.get().header().round());
         assertThat(latest.get().run().offset()).isEqualTo(1);
     }
 
     @Test
-    void r15UnconfirmedEndIsNotAvailable() {
+    void r15UnconfirmedLatestOffsetIsNotAvailable() {
         var partition = PartitionFixture.synced().leads(1, 2);
         var latest = partition.ask(OffsetSpec.LATEST);
         partition.after(3_050);
@@ -382,7 +374,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void anOffsetComesWithTheEpochOfItsRecord() {
+    void offsetLookupReturnsTheLeaderEpochOfItsRecord() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         assertThat(partition.ask(OffsetSpec.EARLIEST).get().run().recordEpoch()).isEqualTo(EPOCH);
         partition.produce(Acks.ALL, 1);

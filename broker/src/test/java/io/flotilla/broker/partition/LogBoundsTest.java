@@ -7,12 +7,12 @@ import io.flotilla.broker.partition.request.LogBounds;
 import io.flotilla.model.error.ErrorCode;
 import org.junit.jupiter.api.Test;
 
-/** Who writes a log alone is told where it begins, in its own epoch only. */
+/** A leader returns its log start and end offsets, but only for its current epoch. */
 class LogBoundsTest {
     private final PartitionFixture story = PartitionFixture.synced().leads(1, 2);
 
     @Test
-    void theEndIsTheLogsAndNotTheHighWatermark() {
+    void endIsTheLogEndOffsetNotTheHighWatermark() {
         story.produce(Acks.ALL, 1, 2, 3);
 
         assertThat(asks(PartitionFixture.EPOCH).get()).isEqualTo(new LogBounds(0, 3));
@@ -20,13 +20,13 @@ class LogBoundsTest {
     }
 
     @Test
-    void anotherEpochIsRefused() {
+    void otherEpochsAreRejected() {
         assertThat(asks(PartitionFixture.EPOCH - 1).error().code()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
         assertThat(asks(PartitionFixture.EPOCH + 1).error().code()).isEqualTo(ErrorCode.UNKNOWN_LEADER_EPOCH);
     }
 
     @Test
-    void aFollowerDoesNotKnow() {
+    void followerRejectsTheRequest() {
         story.follows(2, PartitionFixture.EPOCH + 1);
 
         assertThat(asks(PartitionFixture.EPOCH + 1).error().code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);

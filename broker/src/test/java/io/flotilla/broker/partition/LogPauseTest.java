@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A partition whose log nobody touches for a moment. */
+/** Pausing a partition's log, as the last step of a log move does. */
 class LogPauseTest {
     private final PartitionFixture partition = PartitionFixture.synced().leads(1);
     private final List<LogPause> rests = new ArrayList<>();
@@ -24,7 +24,7 @@ class LogPauseTest {
     }
 
     @Test
-    void whatComesMeanwhileWaitsAndKeepsItsOrder() {
+    void requestsDuringAPauseAreDeferredInOrder() {
         var rest = rests();
         long end = partition.log().logEnd();
         var first = partition.produce(Acks.LEADER, TestBatches.of(1, 2));
@@ -43,14 +43,14 @@ class LogPauseTest {
     }
 
     @Test
-    void itBeginsWithNoSyncUnderWayAndDelaysTheNext() {
+    void pauseWaitsForTheFsyncInFlightAndDefersTheNext() {
         partition.holdingSyncs();
         var produced = partition.produce(Acks.LEADER, TestBatches.of(1));
         partition.partition.pause(rests::add);
         var later = partition.produce(Acks.LEADER, TestBatches.of(2));
         assertThat(rests).isEmpty();
         assertThat(partition.log().logEnd())
-                .as("the partition goes on until then")
+                .as("appends continue until the pause starts")
                 .isEqualTo(2);
 
         partition.syncsFinish();
@@ -63,7 +63,7 @@ class LogPauseTest {
     }
 
     @Test
-    void syncsGoOnWhileFilesArePutAsideFirst() {
+    void fsyncsContinueWhileAPauseWaitsForSegmentDeletion() {
         partition.leadsWith(EPOCH + 1, 1, 1, 1).produce(Acks.LEADER, TestBatches.of(1, 2, 3));
         partition.holdingFiles(true).deletesBelow(2, 60_000);
         assertThat(partition.log().logStart()).isEqualTo(2);
@@ -81,7 +81,7 @@ class LogPauseTest {
     }
 
     @Test
-    void itIsOverWhenItTakesTooLong() {
+    void uncommittedPauseTimesOut() {
         var rest = rests();
         var produced = partition.produce(Acks.LEADER, TestBatches.of(1));
         partition.after(1_100);
@@ -94,7 +94,7 @@ class LogPauseTest {
     }
 
     @Test
-    void aDecisionIsWaitedFor() {
+    void committedPauseDoesNotTimeOut() {
         var rest = rests();
         assertThat(rest.commit()).isTrue();
         var produced = partition.produce(Acks.LEADER, TestBatches.of(1));
@@ -108,7 +108,7 @@ class LogPauseTest {
     }
 
     @Test
-    void aPartitionThatStopsMeanwhileStopsAfterwards() {
+    void stopDuringAPauseCompletesAfterTheResume() {
         var rest = rests();
         List<String> told = new ArrayList<>();
         partition.partition.stop(() -> told.add("stopped"));
@@ -119,11 +119,11 @@ class LogPauseTest {
         assertThat(told).containsExactly("stopped");
         partition.partition.pause(rests::add);
         partition.settle();
-        assertThat(rests).as("there is nothing to move").hasSize(1);
+        assertThat(rests).as("a stopped partition does not pause").hasSize(1);
     }
 
     @Test
-    void aFollowerRestsToo() {
+    void followerDefersResponsesDuringAPause() {
         partition.follows(2, EPOCH + 1);
         var rest = rests();
         partition.answered(2, 0, TestBatches.stored(0, EPOCH + 1, 1));

@@ -11,17 +11,15 @@ import io.flotilla.model.error.Outcome;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A directory that is nearly full takes nothing new, and does everything else. */
+/** A nearly full directory rejects appends, but still allows reads, deletions and truncation. */
 class LowSpaceTest {
     private static void find(PartitionFixture partition, long freeBytes) {
         partition.storage.disk().limitFreeBytes(freeBytes);
         partition.space.refresh();
     }
 
-    // ---- leaders -------------------------------------------------------------------------------------------------
-
     @Test
-    void aWriteIsRefusedWithWhatIsWrongAndWhatHelps() {
+    void rejectedWriteNamesTheFreeSpaceTheLimitAndTheRemedy() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         find(partition, FREE_BYTES_MIN - 1);
         var refused = partition.produce(Acks.ALL, 1);
@@ -34,7 +32,7 @@ class LowSpaceTest {
     }
 
     @Test
-    void writesAreTakenAgainOnceThereIsSpace() {
+    void writesAreAcceptedAgainOnceSpaceIsFreed() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         find(partition, 0);
         assertThat(partition.produce(Acks.ALL, 1).code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
@@ -62,7 +60,7 @@ class LowSpaceTest {
     }
 
     @Test
-    void theReserveIsLeftAloneHoweverFastTheWritesCome() {
+    void burstOfWritesDoesNotUseUpTheReserve() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         find(partition, FREE_BYTES_MIN + 1_000);
         for (int batch = 0; batch < 100; batch++) {
@@ -73,7 +71,7 @@ class LowSpaceTest {
     }
 
     @Test
-    void recordsAreReadAndGivenUpMeanwhile() {
+    void fetchAndDeleteRecordsWorkOnAFullDisk() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1);
         partition.produce(Acks.ALL, 2);
@@ -83,10 +81,8 @@ class LowSpaceTest {
         assertThat(partition.log().logStart()).isEqualTo(1);
     }
 
-    // ---- followers -----------------------------------------------------------------------------------------------
-
     @Test
-    void aFollowerTakesWhatLeadersHaveAlreadyPromised() {
+    void followerStillAppendsJustBelowTheMinimum() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         find(partition, FREE_BYTES_MIN - 1);
         partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1));
@@ -95,14 +91,14 @@ class LowSpaceTest {
     }
 
     @Test
-    void belowHalfOfTheMinimumItWaitsAndThenGoesOnByItself() {
+    void followerPausesBelowHalfTheMinimumAndResumesOnceSpaceIsFreed() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         find(partition, FREE_BYTES_MIN / 2 - 1);
         partition.answered(2, 1, TestBatches.stored(0, EPOCH, 1)).after(1_000);
         partition.answered(2, 1, TestBatches.stored(0, EPOCH, 1)).after(1_000);
         assertThat(partition.log().logEnd()).isZero();
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.FOLLOWER);
-        assertThat(partition.events).containsExactly("full"); // told once
+        assertThat(partition.events).containsExactly("full"); // reported once
 
         find(partition, FREE_BYTES_MIN);
         partition.answered(2, 1, TestBatches.stored(0, EPOCH, 1));
@@ -110,7 +106,7 @@ class LowSpaceTest {
     }
 
     @Test
-    void whatItsLeaderHasGivenUpItGivesUpAlthoughItCannotGoOn() {
+    void followerOnAFullDiskStillAdvancesItsLogStart() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1));
         partition.answered(2, 0, TestBatches.stored(1, EPOCH, 2));
@@ -121,7 +117,7 @@ class LowSpaceTest {
     }
 
     @Test
-    void itStillCutsOffWhatItsLeaderNeverHad() {
+    void followerOnAFullDiskStillTruncates() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1));
         partition.answered(2, 0, TestBatches.stored(1, EPOCH, 2));

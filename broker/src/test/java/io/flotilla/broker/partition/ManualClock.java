@@ -2,7 +2,7 @@ package io.flotilla.broker.partition;
 
 import io.flotilla.model.time.Clock;
 
-/** Time that passes only when the test says so. */
+/** A clock that only the test advances. */
 final class ManualClock implements Clock {
     private static final long MS = 1_000_000L;
     private long nanos = 5_000 * MS;

@@ -52,7 +52,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One real partition on broker 1, with the rest of the cluster played by the test. */
+/** A real partition on broker 1. The test plays the clients, the other brokers and the controller. */
 final class PartitionFixture implements LastContactTimes, PartitionListener {
     static final long MS = 1_000_000L;
     static final int EPOCH = 7;
@@ -65,7 +65,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     final List<Consumer<ProposalOutcome>> outcomes = new ArrayList<>();
     final List<ReplicaRequest> asked = new ArrayList<>();
     final List<String> events = new ArrayList<>();
-    /** What is counted, in words. */
+    /** The metrics callbacks, as text. */
     final List<String> traffic = new ArrayList<>();
 
     /** Tasks of the validator threads; the test runs them. */
@@ -124,7 +124,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         return new PartitionFixture(Durability.SYNCED);
     }
 
-    /** The broker after a crash, on the same disk. */
+    /** Crashes the broker, and restarts it on the same disk. */
     static PartitionFixture restartedFrom(PartitionFixture before) {
         before.storage.crash(new Random(7));
         return new PartitionFixture(Durability.SYNCED, before.storage);
@@ -152,7 +152,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         return settle();
     }
 
-    /** The last proposal is committed and applied here. */
+    /** Commits the last proposal and applies it. */
     PartitionFixture controllerAgrees() {
         IsrProposal proposal = proposals.get(proposals.size() - 1);
         outcomes.get(outcomes.size() - 1).accept(ProposalOutcome.ACCEPTED);
@@ -188,7 +188,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         return heard;
     }
 
-    /** Hands the batches to the loop without letting it run. */
+    /** Queues an append without running the loop. */
     RecordingCallback<AppendResult> submit(Acks acks, ByteBuffer batches, long timeoutMs) {
         RecordingCallback<AppendResult> heard = new RecordingCallback<>();
         partition.append(new AppendRequest(caller(timeoutMs), Partition.ANY_EPOCH, acks, batches), heard);
@@ -205,7 +205,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         return heard;
     }
 
-    /** From a client that knows this leader epoch. */
+    /** With an explicit leader epoch. */
     RecordingCallback<AppendResult> produceIn(int epoch, ByteBuffer batches) {
         RecordingCallback<AppendResult> heard = new RecordingCallback<>();
         partition.append(new AppendRequest(caller(1_000), epoch, Acks.ALL, batches), heard);
@@ -249,14 +249,14 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         return asks(follower, new ReplicaRequest(committed.leaderEpoch(), 40 + follower, 1, seenRound, wish));
     }
 
-    /** By a follower that has given up all below a start for good. */
+    /** A fetch by a follower with this durable log start offset. */
     RecordingCallback<ReplicaResponse> fetchedFrom(int follower, long logStart, long logEnd) {
         ReplicaRequestType wish =
                 new ReplicaRequestType.Fetch(logEnd, logEnd, committed.leaderEpoch(), logStart, 1 << 20);
         return asks(follower, new ReplicaRequest(committed.leaderEpoch(), 40 + follower, 1, 0, wish));
     }
 
-    /** The follower's disk went on, and nothing else. */
+    /** A follower reports a new offset without fetching. */
     PartitionFixture reports(int follower, long reportedOffset) {
         ReplicaRequestType wish = new ReplicaRequestType.Report(reportedOffset);
         asks(follower, new ReplicaRequest(committed.leaderEpoch(), 40 + follower, 1, 0, wish));
@@ -281,7 +281,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         return new FollowerStream(follower, BROKER_EPOCH + follower, 1);
     }
 
-    /** The leader, some other broker, answers the last question. */
+    /** Delivers a leader's response to the last fetch. */
     PartitionFixture answered(int leader, long highWatermark, ByteBuffer batches) {
         return answered(leader, lastFetchQuestion(), highWatermark, null, batches);
     }
@@ -290,7 +290,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         return answered(leader, lastFetchQuestion(), 0, new EpochEnd(epoch, endOffset), ByteBuffer.allocate(0));
     }
 
-    /** The leader, some other broker, answers the last question and says where its log starts. */
+    /** Delivers a response to the last fetch, with the leader's log start offset. */
     PartitionFixture answeredFrom(int leader, long logStart, long highWatermark) {
         return answeredFrom(leader, logStart, highWatermark, ByteBuffer.allocate(0));
     }
@@ -321,7 +321,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
                 return asked.get(i);
             }
         }
-        throw new AssertionError("no fetch was asked");
+        throw new AssertionError("no fetch was sent");
     }
 
     ReplicaRequestType.Fetch lastFetch() {
@@ -340,7 +340,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         return settle();
     }
 
-    /** No files are put aside until then. */
+    /** Blocks or unblocks background file operations, such as segment deletion. */
     PartitionFixture holdingFiles(boolean held) {
         filesHeld = held;
         return settle();

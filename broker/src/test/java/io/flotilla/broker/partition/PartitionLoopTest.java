@@ -21,7 +21,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The one thread that owns partitions. */
 @Timeout(30)
 class PartitionLoopTest {
     private static final long MS = 1_000_000L;
@@ -49,7 +48,7 @@ class PartitionLoopTest {
         return loop;
     }
 
-    /** Writes down when it is called, and wants so many ticks, each of which takes so long. */
+    /** Records its callbacks, and requests a number of ticks that each take the given time. */
     private final class Recorder implements LoopMember {
         private final long tickMs;
         private int ticksWanted;
@@ -77,7 +76,7 @@ class PartitionLoopTest {
     }
 
     @Test
-    void everythingThatWaitsRunsBeforeTheTurnEnds() {
+    void allQueuedTasksRunBeforeTheIterationEnds() {
         var loop = loop(10, 10);
         var member = new Recorder(0, 0);
         loop.offer(() -> {
@@ -94,7 +93,7 @@ class PartitionLoopTest {
     }
 
     @Test
-    void longQueueTakesSeveralTurns() {
+    void longQueueTakesSeveralIterations() {
         var loop = loop(10, 2);
         for (int i = 0; i < 5; i++) {
             loop.offer(() -> story.add("task"));
@@ -104,7 +103,7 @@ class PartitionLoopTest {
     }
 
     @Test
-    void fullQueueRefusesRequestsButNotCompletions() {
+    void fullQueueRejectsRequestsButNotCompletions() {
         var loop = loop(2, 10);
         assertThat(loop.offer(() -> {})).isTrue();
         assertThat(loop.offer(() -> {})).isTrue();
@@ -116,7 +115,7 @@ class PartitionLoopTest {
     }
 
     @Test
-    void memberGetsTicksForAsLongAsItWantsThem() {
+    void memberIsTickedUntilItReturnsFalse() {
         var loop = loop(10, 10);
         loop.keepTicking(new Recorder(2, 0));
         loop.runOne();
@@ -130,7 +129,7 @@ class PartitionLoopTest {
     }
 
     @Test
-    void ticksThatTakeLongLeaveTimeForTasks() {
+    void slowTicksLeaveTimeForTasks() {
         var loop = loop(10, 10);
         loop.keepTicking(new Recorder(3, 20));
         clock.passMs(50);

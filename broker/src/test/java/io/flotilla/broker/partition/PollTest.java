@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Which polls of {@link FetchApi} need the partition's loop, which here runs only when the test lets it. */
+/** Polls of {@link FetchApi} that bypass the partition loop, and those that need it. The test runs the loop. */
 class PollTest implements FetchApi.PollCallback {
     private final PartitionFixture leader = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
     private final List<String> events = new ArrayList<>();
@@ -48,7 +48,7 @@ class PollTest implements FetchApi.PollCallback {
     }
 
     @Test
-    void aDeposedLeaderWhoseLoopIsStalledDoesNotReportThatNothingIsNew() {
+    void deposedLeaderWithAStalledLoopDoesNotReturnAnEmptyResult() {
         image = image(2, EPOCH + 1);
         poll(false);
         assertThat(events).isEmpty();

@@ -22,15 +22,13 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.PartitionState;
 import org.junit.jupiter.api.Test;
 
-/** A damaged log that nobody can replace is read below the damage, and nothing else happens to it (R19). */
+/** Without a leader, a corrupt replica serves committed records below the corruption, and nothing else (R19). */
 class ReadOnlyReplicaTest {
     private static final String SEGMENT = "p/00000000000000000000.log";
     private static final int NOBODY = PartitionState.NO_LEADER;
 
-    // ---- what is served ------------------------------------------------------------------------------------------
-
     @Test
-    void whatLiesBelowTheDamageIsReadOnceTheMetadataShowsThatNobodyLeads() {
+    void recordsBelowTheCorruptionAreServedOnceThereIsNoLeader() {
         var partition = damagedAt(1);
         assertThat(partition.consume(0, 0).code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
         partition.follows(NOBODY, EPOCH + 1);
@@ -43,7 +41,7 @@ class ReadOnlyReplicaTest {
     }
 
     @Test
-    void itIsReadAfterARestartToo() {
+    void recordsAreAlsoServedAfterARestart() {
         var partition = PartitionFixture.restartedFrom(damagedAt(2)).follows(NOBODY, EPOCH + 1);
         FetchResult answer = partition.consume(0, 0).get();
         assertThat(answer.records().nextOffset()).isEqualTo(2);
@@ -51,7 +49,7 @@ class ReadOnlyReplicaTest {
     }
 
     @Test
-    void readersAtTheDamageHearOfTheFileAndOfTheWayOutAndKeepTheirPosition() {
+    void fetchAtOrAboveTheCorruptionGetsARetriableErrorNamingFileAndRemedy() {
         var partition = damagedAt(1).follows(NOBODY, EPOCH + 1);
         for (long offset : new long[] {1, 2, 3, 1_000}) {
             assertUnreadable(partition.consume(offset, 0).error());
@@ -59,7 +57,7 @@ class ReadOnlyReplicaTest {
     }
 
     @Test
-    void whatWasNeverCommittedIsNotServed() {
+    void uncommittedRecordsAreNotServed() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.LEADER, 1);
         partition.fetchedBy(2, 1, EPOCH); // the high watermark is 1
@@ -74,7 +72,7 @@ class ReadOnlyReplicaTest {
     }
 
     @Test
-    void damageFurtherBelowIsFoundByWhoReadsThere() {
+    void fetchDetectsCorruptionAtALowerOffset() {
         var partition = damagedAt(2).follows(NOBODY, EPOCH + 1);
         partition.storage.disk().flipBit(SEGMENT, 0, 3);
         FlotillaError refused = partition.consume(0, 0).error();
@@ -82,10 +80,8 @@ class ReadOnlyReplicaTest {
         assertThat(refused.message()).contains("corrupt from offset 0", SEGMENT);
     }
 
-    // ---- where the log begins and ends ---------------------------------------------------------------------------
-
     @Test
-    void theStartIsKnownAndTheEndIsNot() {
+    void earliestOffsetIsAvailableButLatestIsNot() {
         var partition = damagedAt(1).follows(NOBODY, EPOCH + 1);
         assertThat(partition.ask(OffsetSpec.EARLIEST).get().run().offset()).isZero();
         assertUnreadable(partition.ask(OffsetSpec.LATEST).error());
@@ -94,7 +90,7 @@ class ReadOnlyReplicaTest {
     }
 
     @Test
-    void aTimeThatNoReadableRecordHasMayBeInTheDamage() {
+    void timestampSearchThatReachesTheCorruptionFails() {
         var partition = damagedAt(1).follows(NOBODY, EPOCH + 1);
         var heard = new RecordingCallback<OffsetSearch>();
         partition.partition.findOffset(
@@ -104,9 +100,9 @@ class ReadOnlyReplicaTest {
         assertThatThrownBy(heard.get()::run).isInstanceOf(CorruptLogException.class);
     }
 
-    /** R16: a position moves only with proof of a truncation, and damage is none. */
+    /** R16: only proof of truncation may reset a consumer's position, and corruption is no proof. */
     @Test
-    void anEpochThatReachesIntoTheDamageEndsNowhere() {
+    void epochThatExtendsIntoTheCorruptionHasNoEndOffset() {
         var partition = damagedAt(1).follows(NOBODY, EPOCH + 1);
         assertThat(epochEnd(partition, EPOCH).get().end()).isEqualTo(new EpochEnd(EpochEnd.NO_EPOCH, -1));
         assertUnreadable(epochEnd(partition, EPOCH + 1).error());
@@ -120,7 +116,7 @@ class ReadOnlyReplicaTest {
     }
 
     @Test
-    void anotherEpochIsRefusedWithoutTheHintThatThisBrokerLeads() {
+    void staleEpochIsFencedWithoutALeaderHint() {
         var partition = damagedAt(1).follows(NOBODY, EPOCH + 1);
         var old = new RecordingCallback<FetchResult>();
         partition.partition.fetch(new FetchParams(EPOCH, 0, 1 << 20, 1, 0, 1 << 20), old);
@@ -129,10 +125,8 @@ class ReadOnlyReplicaTest {
         assertThat(old.error().leader()).isEmpty();
     }
 
-    // ---- what is not ---------------------------------------------------------------------------------------------
-
     @Test
-    void nothingIsWrittenAndNoReplicaIsToldWhereTheLogEnds() {
+    void appendsReplicaRequestsAndDeletionsAreRejected() {
         var partition = damagedAt(1).follows(NOBODY, EPOCH + 1);
         FlotillaError refused = partition.produce(Acks.ALL, 9).error();
         assertUnreadable(refused);
@@ -146,7 +140,7 @@ class ReadOnlyReplicaTest {
     }
 
     @Test
-    void anUncleanElectionInTheSameRunDoesNotMakeItWritable() {
+    void uncleanElectionDoesNotMakeTheOpenLogWritable() {
         var partition = damagedAt(1).leadsIn(EPOCH + 2, 1);
         assertUnreadable(partition.produce(Acks.ALL, 9).error());
         FetchResult answer = partition.consume(0, 0).get();
@@ -155,14 +149,14 @@ class ReadOnlyReplicaTest {
     }
 
     @Test
-    void whereAnotherReplicaLeadsItIsTheOneToBeRead() {
+    void fetchesAreRejectedOnceAnotherReplicaLeads() {
         var partition = damagedAt(1).follows(NOBODY, EPOCH + 1).follows(2, EPOCH + 2);
         FlotillaError refused = partition.consume(0, 0).error();
         assertThat(refused.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
         assertThat(refused.message()).contains("Another replica that has the records takes over");
     }
 
-    /** Three committed batches of one record each, of which one went bad. */
+    /** Three committed batches of one record each; the one at the offset is corrupt. */
     private static PartitionFixture damagedAt(int offset) {
         var partition = PartitionFixture.synced().leads(1, 2);
         for (int value = 1; value <= 3; value++) {

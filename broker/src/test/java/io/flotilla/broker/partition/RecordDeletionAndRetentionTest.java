@@ -15,7 +15,7 @@ import io.flotilla.model.image.LogSettings;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** How leaders and followers give records up, by age and because somebody asks. */
+/** How DeleteRecords and retention advance the log start offset on leaders and followers. */
 class RecordDeletionAndRetentionTest {
     private static final long WEEK_MS = 7 * 24 * 3_600_000L;
 
@@ -27,10 +27,8 @@ class RecordDeletionAndRetentionTest {
         return partition;
     }
 
-    // ---- because somebody asks -----------------------------------------------------------------------------------
-
     @Test
-    void deletionIsAnsweredOnceEveryInSyncReplicaHasFollowed() {
+    void deletionCompletesOnceEveryIsrMemberHasAdvancedItsLogStart() {
         var partition = leader();
         assertThat(partition.status().highWatermark()).isEqualTo(3);
         var held = partition.fetchedBy(2, 3, EPOCH);
@@ -40,7 +38,7 @@ class RecordDeletionAndRetentionTest {
 
         partition.after(50);
         assertThat(held.get().header().logStart())
-                .as("an idle follower hears of it")
+                .as("an idle follower gets the new log start")
                 .isEqualTo(2);
         assertThat(partition.fetchedFrom(2, 1, 3).isSilent()).isTrue();
         assertThat(deleted.isSilent()).isTrue();
@@ -50,7 +48,7 @@ class RecordDeletionAndRetentionTest {
     }
 
     @Test
-    void followerThatDoesNotSayThatItFollowedIsToldAgainWhileSomebodyWaits() {
+    void pendingDeletionResendsTheLogStartUntilTheFollowerConfirmsIt() {
         var partition = leader();
         var deleted = partition.deletesBelow(2, 10_000);
         for (int i = 0; i < 3; i++) {
@@ -62,11 +60,13 @@ class RecordDeletionAndRetentionTest {
         assertThat(partition.after(50).fetchedFrom(2, 2, 3).isSilent()).isTrue();
         assertThat(deleted.get()).isEqualTo(2);
         partition.after(150);
-        assertThat(partition.loop.nextTickNanos()).as("and then it is idle").isEqualTo(Long.MAX_VALUE);
+        assertThat(partition.loop.nextTickNanos())
+                .as("the loop is idle afterwards")
+                .isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
-    void theLeadersOwnNoteIsWaitedForToo() {
+    void deletionWaitsUntilTheLeadersLogStartIsDurable() {
         var partition = leader();
         partition.fetchedFrom(2, 2, 3);
         partition.holdingSyncs();
@@ -79,7 +79,7 @@ class RecordDeletionAndRetentionTest {
     }
 
     @Test
-    void whoWouldBringDeletedRecordsBackDoesNotJoinTheIsr() {
+    void followerWithAStaleLogStartDoesNotJoinTheIsr() {
         var partition = leader();
         partition.deletesBelow(2, 10_000);
         partition.fetchedFrom(2, 2, 3);
@@ -87,7 +87,7 @@ class RecordDeletionAndRetentionTest {
             var held = partition.fetchedFrom(3, 0, 3);
             partition.after(50);
             assertThat(held.get().header().logStart())
-                    .as("it is told as often as it asks")
+                    .as("every response has the log start")
                     .isEqualTo(2);
         }
         assertThat(partition.proposals).isEmpty();
@@ -95,9 +95,9 @@ class RecordDeletionAndRetentionTest {
         assertThat(partition.proposals.get(0).brokerIds()).containsExactly(1, 2, 3);
     }
 
-    /** It fetched before anything was deleted, and only reports since. */
+    /** Follower 3 fetches before the deletion, and afterwards only reports. */
     @Test
-    void whoWasCaughtUpBeforeADeletionDoesNotJoinTheIsrWithoutHavingFollowedItEither() {
+    void followerThatFetchedBeforeADeletionMustConfirmItToJoinTheIsr() {
         var partition = leader();
         partition.fetchedFrom(3, 0, 2);
         partition.deletesBelow(2, 10_000);
@@ -109,7 +109,7 @@ class RecordDeletionAndRetentionTest {
     }
 
     @Test
-    void belowMinIsrNobodyIsToldThatRecordsAreGone() {
+    void deletionDoesNotCompleteBelowMinIsr() {
         var partition = leader();
         partition.leadsWith(EPOCH, 1, 2, 1);
         var deleted = partition.deletesBelow(2, 10_000);
@@ -121,7 +121,7 @@ class RecordDeletionAndRetentionTest {
     }
 
     @Test
-    void minusOneMeansTheHighWatermarkAndWhatIsNotCommittedStays() {
+    void offsetMinusOneDeletesUpToTheHighWatermark() {
         var partition = leader();
         partition.produce(Acks.ALL, 4);
         partition.fetchedFrom(2, 3, 3);
@@ -145,7 +145,7 @@ class RecordDeletionAndRetentionTest {
     }
 
     @Test
-    void whatIsGoneAlreadyIsNoError() {
+    void deletingBelowTheLogStartSucceeds() {
         var partition = leader();
         partition.fetchedFrom(2, 3, 3);
         partition.deletesBelow(3, 10_000);
@@ -153,17 +153,17 @@ class RecordDeletionAndRetentionTest {
     }
 
     @Test
-    void aFollowerThatDoesNotComeInTimeLeavesTheOutcomeOpen() {
+    void deletionTimesOutWithUnknownOutcomeIfAFollowerLags() {
         var partition = leader();
         var deleted = partition.deletesBelow(2, 200);
         partition.after(250);
         assertThat(deleted.error().code()).isEqualTo(ErrorCode.REQUEST_TIMED_OUT);
         assertThat(deleted.error().outcome()).isEqualTo(Outcome.UNKNOWN);
-        assertThat(partition.status().logStart()).as("it is done here").isEqualTo(2);
+        assertThat(partition.status().logStart()).as("the leader has deleted").isEqualTo(2);
     }
 
     @Test
-    void theEndOfTheLeadershipLeavesTheOutcomeOpen() {
+    void leaderChangeFailsAPendingDeletionWithUnknownOutcome() {
         var partition = leader();
         var deleted = partition.deletesBelow(2, 10_000);
         partition.follows(2, EPOCH + 1);
@@ -173,7 +173,7 @@ class RecordDeletionAndRetentionTest {
     }
 
     @Test
-    void aFetchBelowTheStartIsToldWhereTheLogStarts() {
+    void fetchBelowTheLogStartFailsWithTheValidRange() {
         var partition = leader();
         partition.deletesBelow(2, 10_000);
         var refused = partition.consume(0, 0);
@@ -182,10 +182,8 @@ class RecordDeletionAndRetentionTest {
         assertThat(partition.consume(2, 0).get().logStart()).isEqualTo(2);
     }
 
-    // ---- followers -----------------------------------------------------------------------------------------------
-
     @Test
-    void followerStartsWhereItsLeaderDoesAndSaysSoOnceThatIsOnItsDisk() {
+    void followerAdoptsTheLeadersLogStartAndReportsItOnceDurable() {
         var partition =
                 PartitionFixture.synced().follows(2, EPOCH).answered(2, 3, TestBatches.stored(0, EPOCH, 1, 2, 3));
         partition.holdingSyncs().answeredFrom(2, 2, 3);
@@ -197,7 +195,7 @@ class RecordDeletionAndRetentionTest {
     }
 
     @Test
-    void anEmptyFollowerTakesTheBatchWithinWhichItsLeaderStarts() {
+    void emptyFollowerAppendsTheBatchThatContainsTheLeadersLogStart() {
         var partition = PartitionFixture.synced().follows(2, EPOCH).answeredFrom(2, 2, 3);
         assertThat(partition.lastFetch().logEnd()).isEqualTo(2);
         partition.answeredFrom(2, 2, 3, TestBatches.stored(0, EPOCH, 1, 2, 3));
@@ -213,7 +211,7 @@ class RecordDeletionAndRetentionTest {
     }
 
     @Test
-    void followerThatEndsWhereItsLeaderStartsKeepsWhatItKnowsOfProducers() {
+    void followerThatEndsAtTheLeadersLogStartKeepsItsLastEpoch() {
         var partition =
                 PartitionFixture.synced().follows(2, EPOCH).answered(2, 3, TestBatches.stored(0, EPOCH, 1, 2, 3));
         partition.answeredFrom(2, 3, 3);
@@ -222,14 +220,12 @@ class RecordDeletionAndRetentionTest {
         var leader = leader();
         leader.deletesBelow(3, 10_000);
         assertThat(leader.fetchedBy(2, 3, EPOCH).isSilent())
-                .as("no divergence is seen where nothing is left to compare")
+                .as("an emptied leader log reports no divergence")
                 .isTrue();
     }
 
-    // ---- by age --------------------------------------------------------------------------------------------------
-
     @Test
-    void leaderGivesUpWhatIsTooOldAndFollowersWaitForIt() {
+    void onlyTheLeaderAppliesTimeRetention() {
         var partition = leader();
         partition.clock.passMs(WEEK_MS + 10_000);
         partition.partition.deleteOldSegments();
@@ -270,7 +266,7 @@ class RecordDeletionAndRetentionTest {
     }
 
     @Test
-    void whatIsNotCommittedIsKeptWhateverItsAge() {
+    void retentionKeepsUncommittedRecords() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.LEADER, 1, 2, 3);
         partition.clock.passMs(WEEK_MS + 10_000);
@@ -279,7 +275,7 @@ class RecordDeletionAndRetentionTest {
     }
 
     @Test
-    void aNewRetentionHoldsWithoutARestart() {
+    void retentionChangeAppliesWithoutARestart() {
         var partition = leader();
         partition.clock.passMs(10_000);
         partition.partition.deleteOldSegments();

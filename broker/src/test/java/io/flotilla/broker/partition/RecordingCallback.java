@@ -10,7 +10,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import org.jspecify.annotations.Nullable;
 
-/** What a test's asker heard, at most once. */
+/** Records the result of a request, and fails if it completes twice. */
 final class RecordingCallback<T> implements ResultCallback<T>, AppendCallback, ReplicaResponseCallback {
     private @Nullable Object answer;
     private @Nullable FlotillaError error;
@@ -35,7 +35,7 @@ final class RecordingCallback<T> implements ResultCallback<T>, AppendCallback, R
     @Override
     public void onFailure(FlotillaError refusal) {
         if (!isSilent()) {
-            throw new AssertionError("heard twice: " + refusal);
+            throw new AssertionError("completed twice: " + refusal);
         }
         error = refusal;
     }
@@ -53,14 +53,14 @@ final class RecordingCallback<T> implements ResultCallback<T>, AppendCallback, R
     @Override
     public void onLocalAppend() {
         if (consumed == 0 || !isSilent()) {
-            throw new AssertionError("a place is told behind the end of the bytes, and before the answer");
+            throw new AssertionError("onLocalAppend must follow onConsumed and precede the result");
         }
         placed++;
     }
 
     private void hear(Object heard) {
         if (!isSilent()) {
-            throw new AssertionError("heard twice: " + heard);
+            throw new AssertionError("completed twice: " + heard);
         }
         answer = heard;
     }
@@ -77,17 +77,17 @@ final class RecordingCallback<T> implements ResultCallback<T>, AppendCallback, R
         return placed;
     }
 
-    @SuppressWarnings("unchecked") // each test asks in one way only
+    @SuppressWarnings("unchecked") // each instance serves one request type
     T get() {
         if (answer == null) {
-            throw new AssertionError("no answer but " + error);
+            throw new AssertionError("expected a result, but got " + error);
         }
         return (T) answer;
     }
 
     FlotillaError error() {
         if (error == null) {
-            throw new AssertionError("no error but " + answer);
+            throw new AssertionError("expected an error, but got " + answer);
         }
         return error;
     }

@@ -74,7 +74,7 @@ class SparseAppendTest {
 
     @ParameterizedTest
     @ValueSource(ints = {BatchLayout.PRODUCER_ID, BatchLayout.BASE_SEQUENCE})
-    void aCorruptOriginalIsNotTakenForOneThatWasNeverStored(int field) {
+    void corruptOriginalMakesTheRetryUnknownNotAbsent(int field) {
         append(ANY, batch(10));
         append(ANY, batch(20));
         int body = BatchView.at(batch(10), 0).bodyPosition();

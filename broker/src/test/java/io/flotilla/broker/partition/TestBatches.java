@@ -20,7 +20,7 @@ final class TestBatches {
         return build(new RecordBatchBuilder(Codec.NONE, 64), values);
     }
 
-    /** Records of this time. */
+    /** Records with timestamps relative to this one. */
     static ByteBuffer at(long timestampMs, long... values) {
         return build(new RecordBatchBuilder(Codec.NONE, 64), timestampMs, values);
     }
@@ -29,7 +29,7 @@ final class TestBatches {
         return build(new RecordBatchBuilder(Codec.NONE, 64).producer(producerId, 0, sequence), values);
     }
 
-    /** As a leader of that epoch stores it. */
+    /** A batch as a leader of this epoch stores it. */
     static ByteBuffer stored(long baseOffset, int leaderEpoch, long... values) {
         ByteBuffer batch = of(values);
         BatchPatch.assign(BatchView.at(batch, 0), baseOffset, leaderEpoch, 1_000);
@@ -69,7 +69,7 @@ final class TestBatches {
         return values;
     }
 
-    /** What a reader takes for the records' times. */
+    /** The timestamps that a consumer sees. */
     static List<Long> timesMs(ByteBuffer region) {
         List<Long> times = new ArrayList<>();
         for (BatchView batch : BatchRegion.of(region)) {

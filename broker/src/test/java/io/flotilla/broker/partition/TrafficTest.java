@@ -6,10 +6,10 @@ import io.flotilla.broker.partition.request.Acks;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** What a partition tells those who count. */
+/** The metrics callbacks of a partition. */
 class TrafficTest {
     @Test
-    void aLeaderTellsWhatItAppendedAndNothingOfWhatItRefused() {
+    void leaderCountsOnlyAcceptedAppends() {
         PartitionFixture story = PartitionFixture.replicated().leads(1, 2, 3);
         ByteBuffer batches = TestBatches.together(TestBatches.of(1, 2), TestBatches.of(3));
         int bytes = batches.remaining();
@@ -19,7 +19,7 @@ class TrafficTest {
     }
 
     @Test
-    void aRepeatedBatchIsCountedOnce() {
+    void duplicateBatchIsCountedOnce() {
         PartitionFixture story = PartitionFixture.replicated().leads(1);
         story.produce(Acks.LEADER, TestBatches.idempotent(9, 0, 1));
         story.produce(Acks.LEADER, TestBatches.idempotent(9, 0, 1));
@@ -27,7 +27,7 @@ class TrafficTest {
     }
 
     @Test
-    void aFollowerTellsWhatItTookOver() {
+    void followerCountsReplicatedBytes() {
         PartitionFixture story = PartitionFixture.replicated().follows(2, PartitionFixture.EPOCH);
         ByteBuffer stored = TestBatches.stored(0, PartitionFixture.EPOCH, 1, 2);
         int bytes = stored.remaining();
@@ -36,7 +36,7 @@ class TrafficTest {
     }
 
     @Test
-    void theIsrShrinksAndGrowsWithinALeadershipOnly() {
+    void isrChangesAreCountedOnlyWithinALeaderEpoch() {
         PartitionFixture story = PartitionFixture.replicated().leads(1, 2, 3);
         story.leadsWith(PartitionFixture.EPOCH, 1, 2, 1, 2);
         story.leadsWith(PartitionFixture.EPOCH, 2, 2, 1, 2, 3);
@@ -45,7 +45,7 @@ class TrafficTest {
     }
 
     @Test
-    void theLagIsThatOfTheSlowestFollowerThatWasHeard() {
+    void lagIsThatOfTheSlowestFollowerThatHasFetched() {
         PartitionFixture story = PartitionFixture.replicated().leads(1, 2, 3);
         story.produce(Acks.LEADER, 1, 2, 3, 4, 5);
         assertThat(story.status().followerLagMax()).isZero();

@@ -51,7 +51,7 @@ class BrokerLifecycleTest {
     private static final FlotillaError UNREACHABLE =
             FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "UNAVAILABLE: connection refused");
 
-    /** The log with which broker 1 was assigned. */
+    /** Broker 1's original log. */
     private static final LostLog LOST = new LostLog(ORDERS_0, 4);
 
     private final SimulatedLoop loop = new SimulatedLoop();
@@ -83,7 +83,7 @@ class BrokerLifecycleTest {
             fatal::add);
 
     @Test
-    void theDisksAreMarkedBeforeTheBrokerRegistersWithWhatTheyRemember() {
+    void incarnationIsRecordedOnDiskBeforeRegistration() {
         lifecycle.start();
         loop.run();
 
@@ -95,7 +95,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void theRegistrationIsRepeatedUnchangedUntilAControllerTakesIt() {
+    void registrationIsRetriedUnchangedUntilAccepted() {
         lifecycle.start();
         loop.run();
         for (int attempt = 0; attempt < 3; attempt++) {
@@ -115,7 +115,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void theRegistrationDoesNotWaitAnyLongerOnceTheActiveControllerIsNamed() {
+    void registrationSkipsItsBackoffWhenTheFeedNamesTheController() {
         lifecycle.start();
         loop.run();
         for (int attempt = 0; attempt < 5; attempt++) {
@@ -132,11 +132,11 @@ class BrokerLifecycleTest {
         assertThat(controller.registrations).hasSize(7);
         lifecycle.onActiveController(node(2));
         loop.pass(1_000);
-        assertThat(controller.registrations).hasSize(7); // its answer is awaited
+        assertThat(controller.registrations).hasSize(7); // the attempt is still in flight
     }
 
     @Test
-    void aRefusalOfWhatTheBrokerIsEndsTheRun() {
+    void clusterIdMismatchIsFatal() {
         lifecycle.start();
         loop.run();
 
@@ -162,7 +162,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void anotherRunOfTheSameBrokerGetsTimeToDisappear() {
+    void duplicateRegistrationIsRetriedUntilATimeout() {
         FlotillaError duplicate = FlotillaError.notApplied(
                         ErrorCode.DUPLICATE_BROKER_REGISTRATION, "run 1 is not fenced")
                 .withRetryAfterMs(1000);
@@ -182,7 +182,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void itAsksToServeOnceItHasAppliedItsRegistrationAndReportedWhatItLost() {
+    void brokerRequestsUnfencingAndReportsLostLogsOnceCaughtUp() {
         register();
         logs.lost = List.of(LOST);
         assertThat(heartbeat())
@@ -204,7 +204,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void aLostLogIsReportedUntilTheControllerCountsOnALaterOneWhoeverIsInSync() {
+    void lostLogIsReportedUntilItsLogRevisionChanges() {
         register();
         logs.lost = List.of(LOST);
         MetadataImage outside = registeredImage(isrOf(2, 3));
@@ -227,7 +227,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void theStateIsToldAtEachInterval() {
+    void heartbeatIsSentEveryInterval() {
         serve();
         int told = controller.stream().heartbeats.size();
 
@@ -242,7 +242,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void whileAnotherBrokerStopsWhatIsAppliedIsToldAtOnce() {
+    void appliedRevisionIsSentImmediatelyWhileAnotherBrokerShutsDown() {
         serve();
         MetadataImage image = metadata.applied().image();
         int told = controller.stream().heartbeats.size();
@@ -270,7 +270,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void aNodeThatIsNoLongerActiveIsLeft() {
+    void notControllerErrorReopensTheStream() {
         serve();
 
         controller.stream().refuses(FlotillaError.notApplied(ErrorCode.NOT_CONTROLLER, "node 2 is"));
@@ -281,7 +281,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void aSilentControllerIsAbandoned() {
+    void streamToASilentControllerTimesOut() {
         serve();
         long heard = lifecycle.controllerHeardAtNanos();
 
@@ -293,7 +293,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void theFeedsWordOnTheControllerCountsOnlyWhileTheOwnStreamIsSilent() {
+    void controllerNamedByTheFeedIsUsedOnlyIfTheStreamIsSilent() {
         serve();
         lifecycle.onActiveController(node(2));
         loop.run();
@@ -309,7 +309,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void fencedWhileItRunsItKeepsAskingToServe() {
+    void fencedBrokerKeepsRequestingUnfencing() {
         serve();
 
         controller.stream().answers(true, false);
@@ -323,7 +323,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void aReplacedRegistrationEndsTheRun() {
+    void staleBrokerEpochIsFatal() {
         serve();
 
         controller.stream().refuses(FlotillaError.notApplied(ErrorCode.STALE_BROKER_EPOCH, "run 9 has registered"));
@@ -337,7 +337,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void aControlledShutdownDrainsFirstThenAsksAndWaitsForConsent() {
+    void controlledShutdownDrainsAndThenWaitsForTheControllersApproval() {
         serve();
 
         CompletableFuture<Boolean> consent = lifecycle.shutDown();
@@ -359,7 +359,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void aDrainThatDoesNotEndDelaysTheQuestionOnlySoLong() {
+    void shutdownIsRequestedWhenTheDrainTimesOut() {
         serve();
         lifecycle.shutDown();
 
@@ -369,7 +369,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void aShutdownThatNobodyAnswersEndsSoon() {
+    void shutdownEndsEarlyIfTheControllerIsSilent() {
         serve();
         CompletableFuture<Boolean> consent = lifecycle.shutDown();
 
@@ -381,7 +381,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void aShutdownThatIsAnsweredWithoutConsentEndsByItself() {
+    void shutdownTimesOutIfTheControllerNeverApproves() {
         serve();
         CompletableFuture<Boolean> consent = lifecycle.shutDown();
 
@@ -395,7 +395,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void aShutdownBeforeTheRegistrationNeedsNobodysConsent() {
+    void shutdownBeforeRegistrationCompletesImmediately() {
         lifecycle.start();
         loop.run();
 
@@ -406,7 +406,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void stoppedItSaysNothingMore() {
+    void stoppedLifecycleSendsNoHeartbeats() {
         serve();
 
         lifecycle.stop();
@@ -448,7 +448,7 @@ class BrokerLifecycleTest {
         return controller.stream().latest();
     }
 
-    /** Run EPOCH of broker 1 is registered, at revision EPOCH or later. */
+    /** An image in which broker 1 is registered with EPOCH. */
     private static MetadataImage registeredImage(PartitionState state) {
         MetadataImage registered =
                 change(threeBrokers(), new BrokerSet(broker(1, EPOCH))).after();

@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/** Quorum nodes in this process, of which one is active and serves the script; the others point to it. */
+/** In-process quorum nodes. The active one serves the script; the others return NOT_CONTROLLER with a hint. */
 public final class FakeQuorum implements AutoCloseable {
     private final String prefix = "quorum-" + UUID.randomUUID() + "-";
     private final Map<Integer, Server> nodes = new TreeMap<>();
@@ -51,7 +51,7 @@ public final class FakeQuorum implements AutoCloseable {
         active = node;
     }
 
-    /** The nodes that are not active do not know who is. */
+    /** Omits the hint from NOT_CONTROLLER errors. */
     public void withoutHints() {
         hinting = false;
     }

@@ -67,7 +67,7 @@ class GrpcControllerClientTest {
     private final ActiveController active = new ActiveController(quorum.endpoints());
     private final GrpcControllerClient client = new GrpcControllerClient(channels, active, 1, 10_000);
 
-    /** Answers well, and keeps what it was asked. */
+    /** Records each request, and returns a fixed response. */
     private final class Script extends ControllerServiceGrpc.ControllerServiceImplBase {
         @Override
         public void registerBroker(RegisterBrokerRequest request, StreamObserver<RegisterBrokerResponse> response) {
@@ -137,7 +137,7 @@ class GrpcControllerClientTest {
     }
 
     @Test
-    void theRegistrationSaysAllThatTheControllerMustKnow() throws Exception {
+    void registrationRequestCarriesEveryField() throws Exception {
         DirectoryId directory = new DirectoryId(new UUID(3, 3));
         Registration registration = new Registration(
                 "c1",
@@ -173,7 +173,7 @@ class GrpcControllerClientTest {
     }
 
     @Test
-    void proposalsAreAnsweredOneByOne() throws Exception {
+    void eachProposalGetsItsOwnResult() throws Exception {
         List<Optional<FlotillaError>> verdicts = result(client.propose(
                 4,
                 List.of(
@@ -194,13 +194,13 @@ class GrpcControllerClientTest {
     }
 
     @Test
-    void anErrorInTheAnswerFailsTheCall() {
+    void errorInTheResponseFailsTheCall() {
         assertThat(failure(client.allocateProducerIds(3))).isEqualTo(STALE);
         assertThat(active.endpoint()).isEqualTo(node(1));
     }
 
     @Test
-    void aHintThatNamesNoEndpointDoesNotKeepTheCallerWaiting() {
+    void malformedHintFailsTheCallAndSelectsTheNextNode() {
         producerIdError = FlotillaError.notApplied(ErrorCode.NOT_CONTROLLER, "ask another")
                 .withLeader(new LeaderHint(2, "nowhere", 0));
 
@@ -209,7 +209,7 @@ class GrpcControllerClientTest {
     }
 
     @Test
-    void anAnswerThatCannotBeTakenFailsTheCall() {
+    void exceptionWhileConvertingAResponseFailsTheCall() {
         CompletionStage<Object> call = client.attempt(
                 10_000,
                 stub -> stub.alterPartition(AlterPartitionRequest.getDefaultInstance()),
@@ -270,7 +270,7 @@ class GrpcControllerClientTest {
     }
 
     @Test
-    void heartbeatsGoOutAndAnswersComeBack() throws Exception {
+    void heartbeatRequestsAndResponsesAreConverted() throws Exception {
         HeartbeatStream stream = client.openHeartbeats(sink());
         stream.send(new Heartbeat(
                 "c1",
@@ -328,7 +328,7 @@ class GrpcControllerClientTest {
     }
 
     @Test
-    void aQuorumOfOneIsAskedAgainAndAgain() {
+    void singleNodeQuorumIsRetriedAtThatNode() {
         ActiveController alone = new ActiveController(List.of(node(1)));
 
         alone.isNotAt(node(1));

@@ -41,7 +41,7 @@ class PartitionProposalsTest {
     private final Map<PartitionId, List<ProposalOutcome>> outcomes = new TreeMap<>();
 
     @Test
-    void proposalsOfOneEventTravelTogether() {
+    void proposalsOfOneEventShareARequest() {
         propose(0, 1);
         propose(1, 1);
         propose(2, 1);
@@ -52,7 +52,7 @@ class PartitionProposalsTest {
     }
 
     @Test
-    void eachProposerHearsItsOwnVerdict() {
+    void eachProposalGetsItsOwnOutcome() {
         propose(0, 1);
         propose(1, 1);
         propose(2, 1);
@@ -75,7 +75,7 @@ class PartitionProposalsTest {
     }
 
     @Test
-    void whileOneRequestIsUnderWayTheNextCollects() {
+    void proposalsAreBatchedWhileARequestIsInFlight() {
         propose(0, 1);
         loop.run();
         propose(1, 1);
@@ -90,7 +90,7 @@ class PartitionProposalsTest {
     }
 
     @Test
-    void aBrokenCallIsAmbiguousAndNotSentAgain() {
+    void failedCallHasUnknownOutcomeAndIsNotRetried() {
         propose(0, 1);
         loop.run();
 
@@ -102,7 +102,7 @@ class PartitionProposalsTest {
     }
 
     @Test
-    void whatTheWrongNodeRefusedGoesToTheRightOneUnlessALaterProposalReplacedIt() {
+    void notControllerErrorIsRetriedUnlessALaterProposalExists() {
         propose(0, 1);
         propose(1, 1);
         loop.run();
@@ -121,7 +121,7 @@ class PartitionProposalsTest {
     }
 
     @Test
-    void aProposalThatWaitsGivesWayToALaterOneOfItsPartition() {
+    void laterProposalReplacesAnUnsentOne() {
         propose(0, 1);
         loop.run();
         propose(1, 1);
@@ -142,7 +142,7 @@ class PartitionProposalsTest {
     }
 
     @Test
-    void thousandsAtOnceBeginWithAFewSoThatTheControllersOwnDecisionIsNotHeldUp() {
+    void burstStartsWithSmallBatchesThatDouble() {
         for (int partition = 0; partition < 1_000; partition++) {
             propose(partition, 1);
         }
@@ -162,14 +162,14 @@ class PartitionProposalsTest {
     }
 
     @Test
-    void whatTheControllerHasDecidedItselfIsNotSentAnyMore() {
+    void obsoleteProposalIsNotSent() {
         applied = image(0, 1);
         propose(7, 1);
         loop.run();
         propose(0, 1);
         propose(1, 1);
         loop.run();
-        applied = image(2, 1); // of partition 0 the state that the proposal was based on has passed
+        applied = image(2, 1); // partition 0 has a later partition epoch
 
         acceptAll();
 

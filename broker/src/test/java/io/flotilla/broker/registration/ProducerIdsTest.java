@@ -34,7 +34,7 @@ class ProducerIdsTest {
     }
 
     @Test
-    void anUnreachableControllerIsAskedAgainAndTheBlockOfALostAnswerIsNeverUsed() {
+    void failedAllocationIsRetriedAndGetsANewBlock() {
         CompletableFuture<Long> id = ids.next();
         loop.run();
 
@@ -50,7 +50,7 @@ class ProducerIdsTest {
     }
 
     @Test
-    void aCallerThatGaveUpCostsNoId() {
+    void cancelledRequestConsumesNoId() {
         CompletableFuture<Long> impatient = ids.next();
         CompletableFuture<Long> patient = ids.next();
         loop.run();
@@ -63,7 +63,7 @@ class ProducerIdsTest {
     }
 
     @Test
-    void aFloodOfCallersIsRefusedWithABound() {
+    void requestsBeyondTheLimitAreRejected() {
         List<CompletableFuture<Long>> asked =
                 IntStream.range(0, 10_001).mapToObj(i -> ids.next()).toList();
         loop.run();

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** A controller whose every answer the test gives. */
+/** A controller on which the test completes each call. */
 final class ScriptedController implements ControllerClient {
     final List<Registration> registrations = new ArrayList<>();
     final List<CompletableFuture<Registered>> registrationAnswers = new ArrayList<>();

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Logs that are as the test says. */
+/** Local logs whose state the test sets. */
 final class ScriptedLogs implements LocalLogs {
     final List<IncarnationId> markedFor = new ArrayList<>();
     final List<CompletableFuture<Void>> drains = new ArrayList<>();

@@ -5,7 +5,7 @@ import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
 import org.jspecify.annotations.Nullable;
 
-/** A disk below which something breaks as no disk may: with another exception than a DiskException. */
+/** A disk that fails on request, also with exceptions other than DiskException. */
 final class FailingDisk extends ForwardingDisk {
     private @Nullable Throwable nextDeletion;
     private boolean breaksNextReplacement;
@@ -19,7 +19,7 @@ final class FailingDisk extends ForwardingDisk {
         nextDeletion = failure;
     }
 
-    /** The next file that is replaced is so, but whoever replaces it hears of a failure. */
+    /** The next rename succeeds, but then throws. */
     void breakNextReplacement() {
         breaksNextReplacement = true;
     }

@@ -20,12 +20,12 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Broker 1 with two log directories, between which its replica of orders moves. */
+/** Moves of a log between the two log directories of broker 1. */
 class LogDirMoverTest {
     private final MovingReplicas broker = new MovingReplicas(1);
 
     @Test
-    void aLeaderGoesOnInTheOtherDirectory() {
+    void leaderKeepsItsEpochAndLogAcrossAMove() {
         assertThat(broker.place()).isEqualTo("/data/1");
         assertThat(broker.produce(10)).containsExactly("appended at 0");
         int epoch = broker.partition().status().leaderEpoch();
@@ -50,7 +50,7 @@ class LogDirMoverTest {
     }
 
     @Test
-    void aMoveIsShownAndHeldToItsRateAndCanBeTakenBack() {
+    void moveIsListedThrottledAndCancellable() {
         broker.limit(1_000);
         for (int i = 0; i < 20; i++) {
             broker.produce(1_000);
@@ -74,7 +74,7 @@ class LogDirMoverTest {
     }
 
     @Test
-    void aRestartGoesOnWithTheMove() {
+    void moveResumesAfterARestart() {
         broker.limit(1_000);
         for (int i = 0; i < 20; i++) {
             broker.produce(1_000);
@@ -91,7 +91,7 @@ class LogDirMoverTest {
     }
 
     @Test
-    void aDeletedTopicTakesItsCopyWithIt() {
+    void deletingATopicDeletesItsFutureLog() {
         broker.limit(1_000);
         for (int i = 0; i < 20; i++) {
             broker.produce(1_000);
@@ -109,7 +109,7 @@ class LogDirMoverTest {
     }
 
     @Test
-    void aTopicDeletedBeforeItsMoveIsTakenUpAgainLeavesNoCopy() {
+    void topicDeletedBeforeItsMoveResumesLeavesNoFutureLog() {
         broker.limit(1_000);
         for (int i = 0; i < 20; i++) {
             broker.produce(1_000);
@@ -125,7 +125,7 @@ class LogDirMoverTest {
     }
 
     @Test
-    void aDirectoryThatFailsOnTheWayChangesNothingForTheReplica() {
+    void failureOfTheDestinationDoesNotAffectTheReplica() {
         broker.limit(1_000);
         for (int i = 0; i < 20; i++) {
             broker.produce(1_000);
@@ -141,7 +141,7 @@ class LogDirMoverTest {
     }
 
     @Test
-    void aLogThatIsYetToBeMadeIsMadeWhereItIsWanted() {
+    void newLogIsCreatedInItsPreferredDirectory() {
         PartitionId second = new PartitionId(ORDERS, 1);
         PartitionId third = new PartitionId(ORDERS, 2);
         for (PartitionId wanted : List.of(second, third)) {
@@ -157,7 +157,7 @@ class LogDirMoverTest {
     }
 
     @Test
-    void aLogDoesNotRestForADecisionThatItsDirectoryHasNoSpaceFor() {
+    void logIsNotPausedWhileTheSourceHasNoSpaceToCommitTheMove() {
         broker.produce(1_000);
         broker.move("/data/2");
         broker.disks.get(0).limitFreeBytes(10);
@@ -172,7 +172,7 @@ class LogDirMoverTest {
     }
 
     @Test
-    void anUnknownDirectoryIsNamed() {
+    void unknownDirectoryIsRejectedByName() {
         FlotillaError error = broker.move("/data/3").orElseThrow();
         assertThat(error.code()).isEqualTo(ErrorCode.LOG_DIR_NOT_FOUND);
         assertThat(error.message()).contains("/data/3");

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** New logs go where there are the fewest, of the directories that have room. */
+/** A new log goes to the directory with the fewest logs, among those with free space. */
 class LogPlacementTest {
     private static final long FREE_BYTES_MIN = 1_000_000;
 
@@ -46,14 +46,14 @@ class LogPlacementTest {
     }
 
     @Test
-    void theyAreSpreadEvenly() {
+    void logsAreSpreadEvenly() {
         create(0, 10);
         assertThat(first.logs()).hasSize(5);
         assertThat(second.logs()).hasSize(5);
     }
 
     @Test
-    void aDirectoryThatIsShortOfSpaceGetsNoneWhileAnotherHasRoom() {
+    void directoryLowOnSpaceGetsNoLogWhileAnotherHasSpace() {
         leave(firstDisk, first, FREE_BYTES_MIN - 1);
         create(0, 4);
         assertThat(first.logs()).isEmpty();
@@ -65,7 +65,7 @@ class LogPlacementTest {
     }
 
     @Test
-    void whereNoneHasRoomTheyAllTakeTheirShare() {
+    void logsAreSpreadEvenlyIfAllDirectoriesAreLowOnSpace() {
         leave(firstDisk, first, FREE_BYTES_MIN - 1);
         leave(secondDisk, second, FREE_BYTES_MIN - 1);
         create(0, 4);

@@ -30,7 +30,7 @@ class ManyMovesTest {
     }
 
     @Test
-    void oneLogRestsAtATimeAndTheMoverTurnsToItAtOnce() {
+    void oneLogIsPausedAtATimeAndTheMoverFinishesItFirst() {
         produceToEach(4, 900_000);
         moveAll();
         for (int i = 0; i < 10 * PARTITIONS && moved() < PARTITIONS; i++) {
@@ -43,7 +43,7 @@ class ManyMovesTest {
     }
 
     @Test
-    void allHaveAShareOfAThrottle() {
+    void movesShareTheThrottle() {
         produceToEach(50, 1_000);
         broker.limit(5_000);
         moveAll();
@@ -56,10 +56,10 @@ class ManyMovesTest {
     }
 
     @Test
-    void aStopEndsTheRoundUnderWayAndARestartGoesOn() {
+    void stopInterruptsTheCurrentRoundAndARestartResumesTheMoves() {
         produceToEach(4, 900_000);
         moveAll();
-        broker.rounds(PARTITIONS); // each has agreed with its log
+        broker.rounds(PARTITIONS); // every future log now matches its source
         long[] written = {0};
         broker.afterWrites = () -> {
             written[0]++;

@@ -48,7 +48,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.UUID;
 
-/** Broker 1 with two log directories, between which its replicas of orders move. The test is its threads and clock. */
+/** A fixture for log moves: broker 1 with two log directories. The test drives its threads and clock. */
 final class MovingReplicas {
     private static final int SELF = 1;
     private static final String RATE = "replica.alter.log.dirs.io.max.bytes.per.second";
@@ -57,7 +57,7 @@ final class MovingReplicas {
     final List<SimulatedDisk> disks = List.of(new SimulatedDisk("/data/1"), new SimulatedDisk("/data/2"));
     MetadataImage image;
     Node node;
-    /** Bytes written to the second directory since a log there began to wait for the mover. */
+    /** Bytes written to the second directory while a paused log waits for the mover. */
     private long writtenWhileOneRests;
 
     private long writtenWhileOneRestsMax;
@@ -65,10 +65,10 @@ final class MovingReplicas {
     private int rests;
     private boolean inRound;
 
-    /** What else happens after each write of the mover to the second directory. */
+    /** Runs after each write of the mover to the second directory. */
     Runnable afterWrites = () -> {};
 
-    /** All led by this broker, with their logs in the first directory. */
+    /** Creates partitions that this broker leads, with their logs in the first directory. */
     MovingReplicas(int partitions) {
         image = change(
                         threeBrokers(),
@@ -77,7 +77,7 @@ final class MovingReplicas {
         node = new Node(partitions);
     }
 
-    /** One run of the broker. */
+    /** One incarnation of the broker. */
     final class Node {
         final Queue<Runnable> tasks = new ArrayDeque<>();
         final Queue<Runnable> moverTasks = new ArrayDeque<>();
@@ -88,7 +88,7 @@ final class MovingReplicas {
         final LogDirMover moves;
         final MetadataStage stage;
 
-        /** @param partitions whose logs are made in the first directory, if they are to be made */
+        /** @param partitions how many new logs to place in the first directory */
         Node(int partitions) {
             directories = List.of(open(0), open(1));
             local = new LogManager(directories);
@@ -135,7 +135,7 @@ final class MovingReplicas {
                     new Validators(Runnable::run));
         }
 
-        /** Everything but the mover's rounds. */
+        /** Runs all queued tasks, but no round of the mover. */
         void settle() {
             boolean ran = true;
             while (ran) {
@@ -179,9 +179,7 @@ final class MovingReplicas {
         public void onResponseDiscarded(PartitionId partition, String reason) {}
     }
 
-    // ---- words -----------------------------------------------------------------------------------------------------
-
-    /** The partitions' loop has its turns while the mover writes. */
+    /** Runs the partition loop between the mover's writes. */
     private void onWritten(long bytes) {
         if (!inRound) {
             return;
@@ -207,17 +205,17 @@ final class MovingReplicas {
         }
     }
 
-    /** How often a log rested. */
+    /** The number of log pauses. */
     int rests() {
         return rests;
     }
 
-    /** Logs that rested at the same time and waited for the mover, at most. */
+    /** The maximum number of logs that were paused at the same time. */
     int restsAtOnceMax() {
         return restsAtOnceMax;
     }
 
-    /** Bytes that the mover wrote while it could have ended a rest, at most. */
+    /** The most bytes that the mover wrote while a paused log was waiting for it. */
     long writtenWhileOneRestsMax() {
         return writtenWhileOneRestsMax;
     }

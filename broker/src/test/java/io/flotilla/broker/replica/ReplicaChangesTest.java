@@ -68,7 +68,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void aNewLeadershipIsFollowedAnewAndOneInTheSameEpochOnlyUpdates() {
+    void newLeaderEpochChangesTheRoleAndANewPartitionEpochOnlyUpdates() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
         assertThat(broker2.of(change(before, set(led(3, 6, 10)))))
@@ -80,7 +80,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void ofATopicOnlyWhatChangedIsSpokenOfUnlessAllOfItDid() {
+    void partitionChangeUpdatesOnePartitionAndConfigChangeUpdatesAll() {
         MetadataImage before =
                 change(threeBrokers(), orders(led(1, 5, 9), led(2, 3, 4))).after();
 
@@ -98,7 +98,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void aLeaderThatRunsAnewIsFetchedFromAnew() {
+    void followerOfARestartedLeaderGetsItsNewBrokerEpoch() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
         assertThat(broker2.of(change(before, new BrokerSet(broker(1, 40)))))
@@ -106,7 +106,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void aLeaderIsToldOfAFollowerThatRunsAnew() {
+    void leaderGetsTheNewBrokerEpochOfARestartedFollower() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
         assertThat(broker1.of(change(before, new BrokerSet(broker(3, 40)))))
@@ -130,7 +130,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void whatAnEarlierRunLedIsNotLedByThisOneUntilItIsRegistered() {
+    void unregisteredIncarnationDoesNotInheritLeaderships() {
         ReplicaChanges secondRun = new ReplicaChanges(1, run(50));
         MetadataImage before = withOrders(led(1, 5, 9));
 
@@ -141,7 +141,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void aRunThatWasReplacedLeadsNothing() {
+    void replacedIncarnationLeadsNothing() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
         assertThat(broker1.of(change(before, new BrokerSet(broker(1, 50)), set(led(1, 6, 10)))))
@@ -149,7 +149,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void aDeletedTopicIsRemovedWhetherADeltaOrASnapshotSaysSo() {
+    void deletedTopicIsRemovedByADeltaOrASnapshot() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
         assertThat(broker1.of(change(before, new TopicRemoved(ORDERS)))).containsExactly(new Remove(ORDERS_0));
@@ -158,7 +158,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void aTopicThatANewHistoryDoesNotKnowIsAbandonedNotRemoved() {
+    void topicMissingAfterAMetadataRecoveryIsAbandonedNotRemoved() {
         MetadataImage before = withOrders(led(1, 5, 9));
         MetadataImage recovered = threeBrokers().withCluster("c1", "h2").withRevision(1L << 32);
 
@@ -167,7 +167,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void inANewHistoryAnotherAssignmentKeepsTheLog() {
+    void newLogRevisionAfterAMetadataRecoveryKeepsTheLog() {
         MetadataImage before = withOrders(led(1, 5, 9));
         PartitionState readded = replicas(new Replica(1, 4), new Replica(2, 8), new Replica(3, 4));
         MetadataImage after = change(before, set(readded)).after().withCluster("c1", "h2");
@@ -185,7 +185,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void removedAndAddedAgainBetweenTwoImagesStartsFromNothing() {
+    void replicaReaddedBetweenTwoImagesIsRemovedAndRecreated() {
         MetadataImage before = withOrders(led(1, 5, 9));
         PartitionState readded = replicas(new Replica(1, 4), new Replica(2, 8), new Replica(3, 4));
         MetadataImage after = change(before, set(readded)).after();
@@ -211,7 +211,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void whatHappensToOthersChangesNothing() {
+    void changesToOtherBrokersPartitionsAreIgnored() {
         MetadataImage before = withOrders(led(1, 5, 9));
         TopicId elsewhere = new TopicId(new UUID(1, 2));
 

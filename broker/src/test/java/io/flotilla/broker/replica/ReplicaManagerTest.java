@@ -88,7 +88,7 @@ class ReplicaManagerTest {
     private final FailingDisk failing = new FailingDisk(disk);
     private Node node = new Node(1);
 
-    /** One run of broker 1 on the disks. */
+    /** One incarnation of broker 1. */
     private final class Node {
         final Queue<Runnable> diskTasks = new ArrayDeque<>();
         final Queue<Runnable> heldSyncs = new ArrayDeque<>();
@@ -133,7 +133,7 @@ class ReplicaManagerTest {
         }
 
         void releaseSyncs() {
-            assertThat(heldSyncs).as("syncs under way").isNotEmpty();
+            assertThat(heldSyncs).as("fsyncs in flight").isNotEmpty();
             holdsSyncs = false;
             while (!heldSyncs.isEmpty()) {
                 heldSyncs.remove().run();
@@ -214,7 +214,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void theMetadataGoesOnWhileLogsAreMadeAndThoseThatWaitShareTheirSyncs() {
+    void logCreationDoesNotBlockMetadataAndSharesFsyncs() {
         MetadataImage image = threeBrokers();
         long syncs = disk.syncCount() + secondDisk.syncCount();
         for (int topic = 0; topic < 100; topic++) {
@@ -224,7 +224,7 @@ class ReplicaManagerTest {
             image = created.after();
         }
         assertThat(node.stage.applied().image()).isEqualTo(image);
-        assertThat(held()).as("before the disk had its turn").isEmpty();
+        assertThat(held()).as("before the disk executor ran").isEmpty();
 
         node.settle();
 
@@ -235,9 +235,9 @@ class ReplicaManagerTest {
         assertThat(disk.syncCount() + secondDisk.syncCount() - syncs).isLessThan(20);
     }
 
-    /** Each change of a catalogue costs as much as there are logs: 10,000 deleted one by one took minutes. */
+    /** Each catalogue update takes time proportional to the number of logs, so deletions must be batched. */
     @Test
-    void logsThatAreDeletedTogetherShareTheirSyncs() {
+    void logsDeletedTogetherShareFsyncs() {
         List<PartitionState> partitions =
                 IntStream.range(0, 500).mapToObj(number -> led(1, 0, 0)).toList();
         MetadataImage created = change(threeBrokers(), topic("t", ORDERS, partitions.toArray(PartitionState[]::new)))
@@ -258,7 +258,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aTopicDeletedWhileItsLogIsMadeIsDeletedInOrder() {
+    void topicDeletedDuringLogCreationLeavesNoLog() {
         MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
         node.stage.show(created);
         node.stage.show(change(created, new TopicRemoved(ORDERS)));
@@ -270,7 +270,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void withoutADirectoryLeftAReplicaWaitsForTheNextChangeOfItsMetadata() {
+    void noReplicaStartsIfAllDirectoriesAreOffline() {
         node.directories.forEach(
                 directory -> directory.health().fail(new DiskException(DiskException.Kind.SYNC_FAILED, "injected")));
 
@@ -332,7 +332,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aLogThatIsReplacedInThisRunGoesOnInLaterSessions() {
+    void replacedLogUsesLaterSessionIds() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 0, 0))).after();
         show(created);
         long last = askedSessions.get(askedSessions.size() - 1);
@@ -343,7 +343,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aDeletionThatBreaksTakesItsDirectoryOfflineAndTheReplicaElsewhere() {
+    void failedDeletionTakesItsDirectoryOfflineAndTheNewLogGoesToAnother() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 0, 0))).after();
         show(created);
         LogDirectory first = node.directories.get(0);
@@ -359,7 +359,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aBugInADeletionHoldsNeitherTheReplicaNorTheStopUp() {
+    void errorDuringADeletionDoesNotBlockShutdown() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 0, 0))).after();
         show(created);
         writeTo(ORDERS_0);
@@ -373,14 +373,14 @@ class ReplicaManagerTest {
         assertThat(stopped).isCompleted();
     }
 
-    /** Broker 1 taken off the partition and put on it again, in one step. */
+    /** The state after broker 1 was removed from the partition and added again. */
     private static PartitionState readded() {
         return new PartitionState(
                 List.of(new Replica(1, 9), new Replica(2, 4)), List.of(2), List.of(), 2, 0, 1, 2, PartitionPlan.NONE);
     }
 
     @Test
-    void aTopicDeletedWhileItsReplicaIsStillRetiringIsDeletedInOrder() {
+    void topicDeletedWhileItsReplicaIsBeingReplacedLeavesNoLog() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 0, 0))).after();
         show(created);
         PartitionState readded = new PartitionState(
@@ -405,7 +405,7 @@ class ReplicaManagerTest {
         assertThat(held()).containsExactly(ORDERS_0);
 
         show(created);
-        assertThat(node.registry.all()).as("of a run that is not registered").isEmpty();
+        assertThat(node.registry.all()).as("before registration").isEmpty();
         MetadataChange registered =
                 change(created, new BrokerSet(broker(1, 40)), new PartitionSet(ORDERS, 0, isr(led(2, 1, 1), 2, 3)));
         node.stage.show(registered);
@@ -414,7 +414,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aRunThatIsNotRegisteredYetFollowsNobody() {
+    void unregisteredIncarnationStartsNoReplica() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 1, 1))).after();
         show(created);
         assertThat(status(0).role()).isEqualTo(Role.FOLLOWER);
@@ -428,7 +428,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aLogThatIsGoneIsReportedAndFetchedAnewOnceNobodyCountsOnIt() {
+    void missingLogIsReportedAndRefetchedOnceItsLogRevisionChanges() {
         MetadataImage registered = comesBackWithoutItsLog();
         assertThat(node.registry.find(ORDERS_0)).isEmpty();
 
@@ -438,7 +438,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aReplicaThatIsFoundDamagedWhileItRunsIsKeptAsideAndFetchedAnewOnceNobodyCountsOnIt() {
+    void corruptLogIsQuarantinedAndRefetchedOnceItsLogRevisionChanges() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 0, 0))).after();
         show(created);
         damage(ORDERS_0);
@@ -451,9 +451,9 @@ class ReplicaManagerTest {
                 .anySatisfy(each -> assertThat(each.list("")).anyMatch(name -> name.endsWith(".damaged-1")));
     }
 
-    /** Its leader may just have proposed it for the ISR, for what the old log held. */
+    /** Its leader may just have proposed it for the ISR, based on the old log. */
     @Test
-    void aDamagedReplicaOnWhichNobodyCountsKeepsItsLogUntilTheControllerKnowsToo() {
+    void corruptLogOutsideTheIsrIsKeptUntilItsLogRevisionChanges() {
         PartitionState outside = isr(led(2, 0, 1), 2, 3);
         MetadataImage created = change(threeBrokers(), orders(outside)).after();
         show(created);
@@ -469,9 +469,9 @@ class ReplicaManagerTest {
         assertThat(node.replicas.lostLogs()).as("the new log, too").containsExactly(new LostLog(ORDERS_0, 9));
     }
 
-    /** An operator may elect what is left of a log; once another leads, it is fetched anew after all. */
+    /** An operator may elect a corrupt replica. Once another replica leads, the log is fetched again. */
     @Test
-    void aDamagedReplicaThatWasElectedIsReportedAgainWhenItLeadsNoMore() {
+    void electedCorruptReplicaIsReportedAgainWhenItStopsLeading() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 0, 0))).after();
         show(created);
         damage(ORDERS_0);
@@ -494,7 +494,7 @@ class ReplicaManagerTest {
         return node.replicas.lostLogs().stream().map(LostLog::partition).toList();
     }
 
-    /** As if a reader had found it. */
+    /** Marks a log corrupt, as a reader would. */
     private void damage(PartitionId id) {
         PartitionLog log = node.local.log(id).orElseThrow().log();
         log.markCorrupt(new LogCorruption(0, "found by a reader"));
@@ -513,9 +513,9 @@ class ReplicaManagerTest {
         assertThat(node.local.logs()).containsExactly(new PartitionId(ORDERS, 1));
     }
 
-    /** What it holds may be of an assignment that is yet to come in what it is shown. */
+    /** Its log may belong to an assignment that comes later in the replayed metadata. */
     @Test
-    void aNodeThatReplaysItsPastDeletesNothing() {
+    void replayOfOldMetadataDeletesNoLog() {
         MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
         PartitionState elsewhere = new PartitionState(
                 List.of(new Replica(2, 4), new Replica(3, 4)),
@@ -569,13 +569,13 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void logsOfUnknownTopicsAreKeptForGoodWhereMetadataMayBeLost() {
+    void logsOfUnknownTopicsAreNeverDeletedAfterAMetadataRecovery() {
         show(change(threeBrokers(), orders(led(2, 0, 0))).after());
         node.replicas.recordBrokerEpoch(1);
         restart(40);
 
         MetadataImage recovered = threeBrokers().withCluster("c1", "h2").withRevision(1L << 32);
-        for (long epoch = (1L << 32) + 1; epoch < (1L << 32) + 3; epoch++) { // also by a run that registered since
+        for (long epoch = (1L << 32) + 1; epoch < (1L << 32) + 3; epoch++) { // also after later registrations
             show(change(recovered, new BrokerSet(broker(1, 40))).after());
             node.replicas.recordBrokerEpoch(epoch);
             loop.pass(Duration.ofDays(3).toMillis());
@@ -586,7 +586,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void logsAreKeptWhereMetadataMayBeLost() {
+    void strayLogsAreKeptAfterAMetadataRecovery() {
         show(change(threeBrokers(), orders(led(2, 0, 0))).after());
         node.replicas.recordBrokerEpoch(1);
         restart(40);
@@ -598,7 +598,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void logsAreKeptWhereNobodyRemembersARegistration() {
+    void strayLogsAreKeptIfNoBrokerEpochIsStored() {
         show(change(threeBrokers(), orders(led(2, 0, 0))).after());
         restart(40);
 
@@ -640,7 +640,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void withoutADirectoryOfEarlierRunsAReplicaWithoutALogHasLostIt() {
+    void replicaWithoutALogIsLostIfADirectoryIsMissing() {
         MetadataImage image = change(threeBrokers(), orders(led(2, 0, 0))).after();
         restart(40);
         MetadataImage registered = change(image, new BrokerSet(withDirectoryMissing(broker(1, 40))))
@@ -656,12 +656,12 @@ class ReplicaManagerTest {
         PartitionState given = new PartitionState(
                 List.of(new Replica(1, 42), new Replica(2, 42)), List.of(2), List.of(), 2, 0, 0, 2, PartitionPlan.NONE);
         show(change(known, new PartitionSet(ORDERS, 1, given)).after());
-        assertThat(held()).as("a replica that this run was given is new").contains(new PartitionId(ORDERS, 1));
+        assertThat(held()).as("a replica assigned since registration is new").contains(new PartitionId(ORDERS, 1));
     }
 
-    /** The first disk says that the log moved to the second, whose copy belongs to a later move from a third. */
+    /** The first disk records a move to the second, whose copy belongs to a later move from a third. */
     @Test
-    void aCopyThatMayBeStaleIsReportedByEveryStartUntilTheBrokerHasServed() {
+    void possiblyStaleCopyIsReportedOnEveryStartUntilTheBrokerIsUnfenced() {
         LogDirectory first = node.directories.get(0);
         LogDirectory second = node.directories.get(1);
         LogDirectory third = node.open(new SimulatedDisk("disk-c"), 3);
@@ -743,7 +743,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void forALostLogNoneIsMadeWhileNobodyLeads() {
+    void lostLogIsNotRecreatedWhileThereIsNoLeader() {
         PartitionState leaderless = withoutLogOf(1, 41, led(PartitionState.NO_LEADER, 1, 1));
         MetadataImage image = change(threeBrokers(), orders(leaderless)).after();
         show(image);
@@ -753,9 +753,9 @@ class ReplicaManagerTest {
         assertThat(held()).containsExactly(ORDERS_0);
     }
 
-    /** An operator, or the topic's config, has chosen it, because there is no other. */
+    /** An unclean election chose it, because no other replica is left. */
     @Test
-    void whoIsElectedWithoutALogLeadsWithAnEmptyOne() {
+    void replicaElectedWithoutALogLeadsWithAnEmptyOne() {
         MetadataImage registered = comesBackWithoutItsLog();
         MetadataImage known = apply(registered, withoutLogOf(1, 41, led(PartitionState.NO_LEADER, 1, 1)));
 
@@ -766,7 +766,7 @@ class ReplicaManagerTest {
         assertThat(node.replicas.lostLogs()).isEmpty();
     }
 
-    /** A follower of broker 2, whose folder is gone after a restart. */
+    /** Restarts a follower of broker 2 after deleting its log from the disk. */
     private MetadataImage comesBackWithoutItsLog() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 0, 0))).after();
         show(created);
@@ -810,7 +810,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void theMarkListsEveryRunAndTheEpochIsRemembered() {
+    void directoriesRecordEveryIncarnationAndTheBrokerEpoch() {
         node.replicas.recordIncarnation(run(1));
         node.replicas.recordBrokerEpoch(17);
 
@@ -823,7 +823,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aDrainEndsWhenNoLeadershipIsLeftThatCouldMove() {
+    void drainCompletesWhenNoTransferableLeadershipRemains() {
         PartitionState alone = isr(led(1, 0, 0), 1);
         MetadataImage created =
                 change(threeBrokers(), orders(led(1, 0, 0), alone)).after();
@@ -843,7 +843,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aPlannedMoveDrainsThatPartitionAloneAndAnEndedPlanLetsItWriteAgain() {
+    void plannedHandoverDrainsOnlyItsPartitionUntilItIsCancelled() {
         MetadataImage created =
                 change(threeBrokers(), orders(led(1, 0, 0), led(1, 0, 0))).after();
         show(created);
@@ -890,7 +890,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void stoppedNothingRunsAndLaterMetadataChangesNothing() {
+    void stoppedManagerHasNoPartitionsAndIgnoresMetadata() {
         MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
         show(created);
 
@@ -905,7 +905,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aLogThatAFailedDirectoryMayHoldIsLostAndNotMadeElsewhere() {
+    void logThatAFailedDirectoryMayHoldIsLostAndNotCreatedElsewhere() {
         failing.breakNextReplacement(); // of the catalogue
 
         show(change(threeBrokers(), orders(led(2, 0, 0))).after());
@@ -917,9 +917,9 @@ class ReplicaManagerTest {
         assertThat(held()).containsExactly(ORDERS_0);
     }
 
-    /** Else a restart would find it twice, and take neither for good. */
+    /** Otherwise a restart would find two logs, and trust neither. */
     @Test
-    void aLogWhoseDeletionCouldNotBeNotedIsNotMadeElsewhere() {
+    void logWhoseDeletionWasNotRecordedIsNotCreatedElsewhere() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 0, 0))).after();
         show(created);
         assertThat(node.directories.get(0).logs()).containsExactly(ORDERS_0);
@@ -935,7 +935,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aPartitionThatTwoDirectoriesHoldIsLostAndBothOfItsLogsAreKeptAside() {
+    void partitionInTwoDirectoriesIsLostAndBothLogsAreQuarantined() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 0, 0))).after();
         node.directories.forEach(directory -> {
             directory.create(Map.of(ORDERS_0, "orders"));
@@ -959,14 +959,14 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aLogWhoseSyncIsUnderWayIsDeletedAfterIt() {
+    void deletionWaitsForTheFsyncInFlight() {
         MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
         show(created);
         node.holdsSyncs = true;
         append(0);
 
         show(change(created, new TopicRemoved(ORDERS)).after());
-        assertThat(held()).as("while the sync is under way").containsExactly(ORDERS_0);
+        assertThat(held()).as("while the fsync is in flight").containsExactly(ORDERS_0);
         node.releaseSyncs();
         node.settle();
 
@@ -977,7 +977,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aLogOfAFailedDirectoryIsLeftAloneTooUntilItsSyncIsOver() {
+    void stopWaitsForAnFsyncInFlightEvenInAFailedDirectory() {
         MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
         show(created);
         node.holdsSyncs = true;
@@ -997,7 +997,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aStopWaitsForTheSyncsUnderWay() {
+    void stopWaitsForFsyncsInFlight() {
         show(change(threeBrokers(), orders(led(1, 0, 0))).after());
         node.holdsSyncs = true;
         append(0);
@@ -1057,7 +1057,7 @@ class ReplicaManagerTest {
         append(partition, batch(), refusal -> {});
     }
 
-    /** Gives the log a folder and a file. */
+    /** Appends a batch, which creates the log's directory and first segment. */
     private void writeTo(PartitionId id) {
         node.local.log(id).orElseThrow().log().appendAsLeader(batch(), 0, 1_000);
     }

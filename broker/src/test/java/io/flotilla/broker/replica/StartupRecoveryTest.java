@@ -17,7 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Logs are opened by threads of their own, and a start that fails for another reason does not wait for them all. */
+/** Logs are recovered on their own threads, and a failed startup does not wait for all of them. */
 class StartupRecoveryTest {
     private static final int LOGS = 6;
 
@@ -39,7 +39,7 @@ class StartupRecoveryTest {
     }
 
     @Test
-    void itEndsSoonOnceAbandonedAndTheNextStartFindsTheLogsAsTheyWere() {
+    void abortedRecoveryEndsEarlyAndLeavesTheLogsUnchanged() {
         List<NewLog> logs = new ArrayList<>();
         for (int number = 0; number < LOGS; number++) {
             logs.add(new NewLog(new PartitionId(new TopicId(new UUID(5, 6)), number), "orders"));
@@ -58,7 +58,7 @@ class StartupRecoveryTest {
 
         abandoned.abortRecovery();
         run(recovery.size());
-        run(recovery.size()); // what notes the recovery of all, behind the last log
+        run(recovery.size()); // the final task, queued after the last log
         assertThat(done).isCompleted();
         assertThat(abandoned.openLogCount()).isEqualTo(2);
         second.close();

@@ -29,7 +29,7 @@ class BatchesResponseTest {
     }
 
     @Test
-    void answersWithoutBatchesGoTogetherInTheirOrder() {
+    void responsesWithoutBatchesAreMergedInOrder() {
         var waiting = new ArrayDeque<>(List.of(answer(2), answer(3), withBatches(4), answer(5)));
         assertThat(partitions(answer(1).coalesce(waiting, MANY, false))).containsExactly(1, 2, 3);
         assertThat(waiting).extracting(BatchesResponseTest::partitions).containsExactly(List.of(4), List.of(5));
@@ -64,7 +64,7 @@ class BatchesResponseTest {
     }
 
     @Test
-    void oneMessageHoldsNoMoreThanItMay() {
+    void mergingStopsAtTheResponseLimit() {
         var waiting = new ArrayDeque<>(List.of(answer(2), answer(3), answer(4)));
         assertThat(partitions(answer(1).coalesce(waiting, 3, false))).containsExactly(1, 2, 3);
         assertThat(partitions(waiting.remove().coalesce(waiting, 3, false))).containsExactly(4);

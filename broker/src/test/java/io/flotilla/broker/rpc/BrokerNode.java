@@ -63,8 +63,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * One run of a broker with one real partition, both services on a real socket, and the fetcher to other such nodes. The
- * controller is played by {@link TwoBrokers}.
+ * A broker incarnation with one real partition, the log and replication services on a socket, and a fetcher.
+ * {@link TwoBrokers} plays the controller.
  */
 public final class BrokerNode implements AutoCloseable, LastContactTimes, PartitionListener {
     private static final MessagePool POOL = new MessagePool(1 << 20, 4);
@@ -250,7 +250,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
         events.add("discarded: " + reason);
     }
 
-    /** Ends the run: connections break, nothing is told to anybody. */
+    /** Stops abruptly, breaking all connections. */
     @Override
     public void close() {
         server.shutdownNow();

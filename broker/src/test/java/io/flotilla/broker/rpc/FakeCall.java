@@ -10,7 +10,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** A call whose transport the test plays. */
+/** A server call whose transport the test controls. */
 public final class FakeCall<Q, A> extends ServerCall<Q, A> {
     public final List<A> sent = new CopyOnWriteArrayList<>();
     public final AtomicInteger requested = new AtomicInteger();

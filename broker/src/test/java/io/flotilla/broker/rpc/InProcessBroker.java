@@ -8,7 +8,7 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import java.io.IOException;
 import java.util.UUID;
 
-/** Services of a broker in this process, called on the caller's own thread. */
+/** An in-process gRPC server whose services run on the caller's thread. */
 public final class InProcessBroker implements AutoCloseable {
     private final String name = "broker-" + UUID.randomUUID();
     private final Server server;

@@ -31,7 +31,7 @@ class ResponseQueueTest {
     private final ResponseQueue<ProduceResponse> writer = new ResponseQueue<>(call, Runnable::run, hooks);
 
     @Test
-    void answersGoOutInTheirOrder() {
+    void responsesAreSentInOrder() {
         writer.add(answer(1));
         writer.add(answer(2));
         assertThat(sent()).containsExactly(1L, 2L);
@@ -55,7 +55,7 @@ class ResponseQueueTest {
     }
 
     @Test
-    void nothingGoesToATransportThatIsNotReady() {
+    void nothingIsSentUntilTheTransportIsReady() {
         call.ready = false;
         writer.add(answer(1));
         writer.addUrgent(answer(2));
@@ -66,7 +66,7 @@ class ResponseQueueTest {
     }
 
     @Test
-    void anAnswerThatMayNotGoHoldsBackOthersButNotUrgentOnes() {
+    void blockedResponseDelaysLaterOnesButNotUrgentOnes() {
         mayGo = false;
         writer.add(answer(1));
         writer.add(answer(2));
@@ -78,7 +78,7 @@ class ResponseQueueTest {
     }
 
     @Test
-    void finishingWaitsForWhatIsQueued() {
+    void finishWaitsForQueuedResponses() {
         call.ready = false;
         writer.add(answer(1));
         writer.finish();
@@ -90,7 +90,7 @@ class ResponseQueueTest {
     }
 
     @Test
-    void failingDropsWhatIsQueuedAndEverythingAfter() {
+    void failDropsQueuedAndLaterResponses() {
         call.ready = false;
         writer.add(answer(1));
         writer.fail(Status.INVALID_ARGUMENT, new Metadata());
@@ -101,7 +101,7 @@ class ResponseQueueTest {
     }
 
     @Test
-    void aCallThatEndedByItselfIsNotClosed() {
+    void cancelledCallIsNotClosed() {
         writer.stop();
         writer.add(answer(1));
         assertThat(call.closed).isNull();
@@ -109,7 +109,7 @@ class ResponseQueueTest {
     }
 
     @Test
-    void aTransportThatRefusesAnAnswerEndsTheCall() {
+    void failedSendEndsTheCall() {
         call.close(Status.CANCELLED, new Metadata());
         writer.add(answer(1));
         writer.add(answer(2));
@@ -117,7 +117,7 @@ class ResponseQueueTest {
     }
 
     @Test
-    void anExecutorThatShutDownDropsAnswers() {
+    void responsesAreDroppedAfterTheExecutorShutsDown() {
         ResponseQueue<ProduceResponse> late = new ResponseQueue<>(
                 call,
                 task -> {
@@ -130,7 +130,7 @@ class ResponseQueueTest {
     }
 
     @Test
-    void manyThreadsHaveOneWriter() throws Exception {
+    void concurrentResponsesAreSentByOneThreadAtATime() throws Exception {
         int threads = 8;
         int each = 5_000;
         CountDownLatch go = new CountDownLatch(1);

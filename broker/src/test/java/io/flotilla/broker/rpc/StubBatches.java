@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** Batches as a client builds them that has nothing but the generated stub. */
+/** Builds batches as a client with only the generated stub would. */
 public final class StubBatches {
     public static final long TIMESTAMP_MS = 1_700_000_000_000L;
 

@@ -40,9 +40,9 @@ public final class StubStream<Q, A> {
         call.cancel("the test cancels", null);
     }
 
-    /** The next answer; fails when the stream ends, or stays silent, instead. */
+    /** The next response; fails if the stream ends or times out. */
     @SuppressWarnings("unchecked")
-    public // what is no status came as an answer
+    public // every element other than a Status is a response
     A next() {
         Object next = take();
         if (next instanceof Status status) {
@@ -51,13 +51,13 @@ public final class StubStream<Q, A> {
         return (A) next;
     }
 
-    /** How the stream ended; fails when an answer comes instead. */
+    /** The stream's final status; fails if a response arrives instead. */
     public Status end() {
         Object next = take();
         if (next instanceof Status status) {
             return status;
         }
-        throw new AssertionError("an answer instead of the end: " + next);
+        throw new AssertionError("expected the end of the stream, but got " + next);
     }
 
     /** What the stub reported when the stream ended with an error. */
@@ -69,7 +69,7 @@ public final class StubStream<Q, A> {
         try {
             Object next = heard.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
             if (next == null) {
-                throw new AssertionError("nothing heard for " + PATIENCE_SECONDS + " s");
+                throw new AssertionError("nothing received for " + PATIENCE_SECONDS + " s");
             }
             return next;
         } catch (InterruptedException e) {

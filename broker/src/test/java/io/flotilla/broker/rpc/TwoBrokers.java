@@ -28,8 +28,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Partition 0 of topic orders on brokers 1 and 2, with files, sockets and threads; the test is the controller, which
- * takes every proposal of the current leader.
+ * Partition 0 of topic orders on brokers 1 and 2, with real files, sockets and threads. Acts as the controller, and
+ * accepts every valid proposal.
  */
 public final class TwoBrokers implements AutoCloseable {
     public static final PartitionId PARTITION = Cluster.ORDERS_0;
@@ -71,7 +71,7 @@ public final class TwoBrokers implements AutoCloseable {
                 .isPresent();
     }
 
-    /** Starts a run of the broker on its files and registers it. */
+    /** Starts and registers a new incarnation of the broker. */
     synchronized BrokerNode start(int id) throws IOException {
         long epoch = ++registrations;
         BrokerNode node = new BrokerNode(id, epoch, Cluster.run(epoch), storage.get(id), durability, this);
@@ -92,19 +92,19 @@ public final class TwoBrokers implements AutoCloseable {
         return node;
     }
 
-    /** Ends the run of a broker; its files stay as they are. */
+    /** Stops a broker, and keeps its files. */
     public void stop(int id) {
         node(id).close();
         nodes[id] = null;
     }
 
-    /** Opens the log of a stopped broker from its files again and starts another run. */
+    /** Reopens the log of a stopped broker, and starts it again. */
     public BrokerNode restart(int id) throws IOException {
         storage.get(id).reopen();
         return start(id);
     }
 
-    /** Decides on a leadership. */
+    /** Sets the leader and the ISR. */
     public synchronized void lead(int leader, int leaderEpoch, Integer... isr) {
         decide(new PartitionState(
                 List.of(new Replica(1, ASSIGNED_AT), new Replica(2, ASSIGNED_AT)),
@@ -150,7 +150,7 @@ public final class TwoBrokers implements AutoCloseable {
         tell();
     }
 
-    /** Brings the applied metadata to the partition of every broker that runs. */
+    /** Applies the metadata to the partition of every running broker. */
     private void tell() {
         Optional<PartitionState> known = state();
         for (BrokerNode node : nodes) {

@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a replica says of its stored bytes, so that others can compare. */
+/** The digests with which replicas compare their stored bytes. */
 class ReplicaDigesterTest {
     private static final int EPOCH = 3;
 
@@ -47,7 +47,7 @@ class ReplicaDigesterTest {
     }
 
     @Test
-    void theSameBatchesHaveTheSameDigestAndOthersAnother() {
+    void digestsAreEqualOnlyForEqualBatches() {
         for (RestartableLog log : List.of(one, other)) {
             append(log, batch("a", "b"));
         }
@@ -79,7 +79,7 @@ class ReplicaDigesterTest {
     }
 
     @Test
-    void aBatchThatReachesOverTheEndIsPartOfTheDifference() {
+    void batchThatSpansTheEndOfTheRangeIsDigested() {
         append(one, batch("a"));
         append(one, batch("b"));
         append(other, batch("a", "b"));
@@ -88,7 +88,7 @@ class ReplicaDigesterTest {
     }
 
     @Test
-    void aReplicaSaysThatItWasCleaned() {
+    void digestFlagsACompactedRange() {
         append(one, batch("a", "b"));
         append(one, BatchRewrite.filler(BatchView.at(batch("c", "d"), 0), 1));
         assertThat(digest(one, 0, 2).getCleaned()).isFalse();
@@ -96,7 +96,7 @@ class ReplicaDigesterTest {
     }
 
     @Test
-    void badBytesAreNotDigestedButReadAgain() {
+    void corruptBatchFailsTheDigestAndIsReported() {
         List<CorruptLogException> found = new ArrayList<>();
         one.log().onCorruption(found::add);
         append(one, batch("a"));

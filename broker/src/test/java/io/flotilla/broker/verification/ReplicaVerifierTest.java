@@ -74,7 +74,7 @@ class ReplicaVerifierTest {
             loop));
     private final AdminServiceGrpc.AdminServiceFutureStub admin = AdminServiceGrpc.newFutureStub(broker.channel());
 
-    /** A replica whose digest is its range and a flavour. */
+    /** A fake replica whose digest is its range plus a suffix. */
     private static final class Replica extends ReplicationServiceGrpc.ReplicationServiceImplBase {
         final InProcessBroker host = new InProcessBroker(bindService());
         final List<DigestReplicaRequest> requested = new ArrayList<>();
@@ -116,7 +116,7 @@ class ReplicaVerifierTest {
     }
 
     @Test
-    void replicasThatStandAlikeAreReadOnce() throws Exception {
+    void replicasWithEqualRangesAreReadOnce() throws Exception {
         replicas(new Replica(0, 90), new Replica(0, 90), new Replica(0, 90));
 
         VerifyReplicasResponse response = verify(0).get();
@@ -134,7 +134,7 @@ class ReplicaVerifierTest {
     }
 
     @Test
-    void whatDiffersInReachIsComparedOverWhatIsCommon() throws Exception {
+    void replicasWithDifferentRangesAreComparedOverTheirOverlap() throws Exception {
         replicas(new Replica(5, 90), new Replica(0, 80), new Replica(0, 90));
         replicas.get(3).flavour = "spoilt";
 
@@ -146,7 +146,7 @@ class ReplicaVerifierTest {
     }
 
     @Test
-    void aReplicaThatCannotBeReadSaysWhyAndTheOthersAreCompared() throws Exception {
+    void unreadableReplicaReturnsItsErrorAndTheOthersAreCompared() throws Exception {
         replicas(new Replica(0, 90), new Replica(0, 90), new Replica(0, 90));
         replicas.get(2).error = FlotillaError.notApplied(ErrorCode.KAFKA_STORAGE_ERROR, "bad sector");
         replicas.remove(3).host.close();
@@ -159,7 +159,7 @@ class ReplicaVerifierTest {
     }
 
     @Test
-    void replicasThatEndedEarlyElsewhereAreComparedUpToTheFirstEndAndThereIsMore() throws Exception {
+    void byteLimitOnOneReplicaShortensTheRangeForAllAndSetsMore() throws Exception {
         replicas(new Replica(0, 90), new Replica(0, 80), new Replica(0, 90));
         replicas.get(2).more = true;
 
@@ -181,7 +181,7 @@ class ReplicaVerifierTest {
     }
 
     @Test
-    void withoutANumberAllPartitionsAreCompared() throws Exception {
+    void allPartitionsAreComparedByDefault() throws Exception {
         replicas(new Replica(0, 90), new Replica(0, 90), new Replica(0, 90));
 
         assertThat(verify().get().getDigestsList())
@@ -190,7 +190,7 @@ class ReplicaVerifierTest {
     }
 
     @Test
-    void whatDoesNotExistIsRefused() {
+    void unknownTopicOrPartitionIsRejected() {
         assertThat(failure(verify(2)).message()).isEqualTo("topic orders has partitions 0 to 1, not 2");
         ListenableFuture<?> absent = admin.verifyReplicas(
                 VerifyReplicasRequest.newBuilder().setTopic("absent").build());

@@ -32,7 +32,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Broker 1 leads and compares; what the others hold is played by the test. */
+/** Broker 1 leads and compares the digests of fake replicas. */
 class ScrubVerifierTest {
     private static final int EPOCH = 7;
     private static final int BYTES = 100;
@@ -47,7 +47,7 @@ class ScrubVerifierTest {
                             .orElse("nobody"))
                     .directExecutor()
                     .build());
-    /** Partitions that were looked for to have them give way. */
+    /** Partitions that the verifier looked up in order to mark them corrupt. */
     private final List<PartitionId> givesWay = new ArrayList<>();
 
     private final ScrubVerifier comparison = comparisonOf(1);
@@ -63,7 +63,7 @@ class ScrubVerifierTest {
         return change(threeBrokers(), orders(led(leader, epoch, 0))).after();
     }
 
-    /** Holds everything below an offset, and says what it was asked. */
+    /** A fake replica that records its requests. */
     private final class Replica extends ReplicationServiceGrpc.ReplicationServiceImplBase {
         final InProcessBroker host = new InProcessBroker(bindService());
         final List<DigestReplicaRequest> requested = new ArrayList<>();
@@ -128,7 +128,7 @@ class ScrubVerifierTest {
     }
 
     @Test
-    void whatAFollowerDoesNotKnowToBeCommittedIsLeftOut() {
+    void rangeEndsAtTheLowestHighWatermark() {
         hold("same", "same", "same");
         replicas.get(2).highWatermark = 50;
         assertThat(compare().outcome()).isEqualTo(Outcome.ALIKE);
@@ -138,7 +138,7 @@ class ScrubVerifierTest {
     }
 
     @Test
-    void aFollowerAloneWithItsRecordsIsToldToCompareAndNothingElse() {
+    void outvotedFollowerIsOnlyAskedToRunItsOwnComparison() {
         hold("same", "same", "other");
         assertThat(compare().outcome()).isEqualTo(Outcome.DIFFERENT);
         assertThat(replicas.get(2).errorSent).isEmpty();
@@ -149,7 +149,7 @@ class ScrubVerifierTest {
     }
 
     @Test
-    void whoFindsItselfAloneGivesWay() {
+    void outvotedLeaderMarksItselfCorrupt() {
         hold("other", "same", "same");
         assertThat(compare().outcome()).isEqualTo(Outcome.DIFFERENT);
         assertThat(givesWay).containsExactly(ORDERS_0);
@@ -158,7 +158,7 @@ class ScrubVerifierTest {
     }
 
     @Test
-    void aFollowerComparesOnlyWhenItIsToldTo() {
+    void followerComparesOnlyOnRequest() {
         hold("same", "same", "other");
         ScrubVerifier follower = comparisonOf(3);
         assertThat(follower.compare(ORDERS_0, 10, 80).join()).isEqualTo(Comparison.NOTHING);
@@ -170,7 +170,7 @@ class ScrubVerifierTest {
     }
 
     @Test
-    void whoCannotBeAskedIsNoEvidence() {
+    void unreachableReplicaDoesNotCountTowardsAMajority() {
         hold("same", "other", "same");
         replicas.get(3).host.close();
         assertThat(compare().outcome()).isEqualTo(Outcome.DIFFERENT);
@@ -179,16 +179,16 @@ class ScrubVerifierTest {
     }
 
     @Test
-    void whatAnyReplicaHasCleanedIsNotCompared() {
+    void compactedRangeIsNotCompared() {
         hold("same", "same", "cleaned");
         replicas.get(3).cleaned = true;
         assertThat(compare()).isEqualTo(new Comparison(Outcome.NOT_COMPARED, 3 * BYTES));
         assertThat(replicas.get(3).errorSent).isEmpty();
     }
 
-    /** The retention, or somebody who deletes records, works while copies are compared. */
+    /** Retention or DeleteRecords runs during the comparison. */
     @Test
-    void nothingFollowsFromCopiesThatBeginElsewhereByNow() {
+    void logStartChangeDiscardsTheComparison() {
         hold("from 10", "from 10", "from 30");
         Replica shorter = replicas.get(3);
         shorter.highWatermark = 50;
@@ -198,7 +198,7 @@ class ScrubVerifierTest {
     }
 
     @Test
-    void nothingFollowsFromAnswersThatALaterEpochOvertook() {
+    void leaderChangeDiscardsTheComparison() {
         hold("other", "same", "same");
         replicas.get(3).meanwhile = () -> image = ledIn(EPOCH + 1, 2);
         assertThat(compare().outcome()).isEqualTo(Outcome.NOT_COMPARED);

@@ -32,7 +32,7 @@ class KafkaErrorsTest {
 
     @ParameterizedTest
     @EnumSource
-    void whatFlotillaRetriesKafkaClientsRetryToo(ErrorCode code) {
+    void errorsThatFlotillaRetriesAreRetriableForKafkaClients(ErrorCode code) {
         FlotillaError error = FlotillaError.notApplied(code, "");
         List<Errors> mapped = List.of(
                 KafkaErrors.ofProduce(error, (short) 11),

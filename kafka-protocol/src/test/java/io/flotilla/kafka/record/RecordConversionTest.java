@@ -152,7 +152,7 @@ class RecordConversionTest {
 
     @ParameterizedTest
     @EnumSource
-    void belowItsFeatureLevelNoBatchIsStoredAsItCame(CompressionType codec) {
+    void belowItsFeatureLevelNoBatchIsStoredKafkaEncoded(CompressionType codec) {
         ByteBuffer batch = batch(codec, RECORDS);
 
         assertThat(new ProduceConverter(true).validate(batch, FeatureRange.KAFKA_BATCHES - 1))

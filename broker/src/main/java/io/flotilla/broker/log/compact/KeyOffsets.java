@@ -28,9 +28,7 @@ public final class KeyOffsets {
     private final int keysMax;
     private int size;
 
-    /**
-     * @param keys the capacity
-     */
+    /** @param keys the capacity */
     public KeyOffsets(int keys) {
         this.keysMax = Math.max(1, keys);
         this.slotCount = (int) Math.min(SLOTS_MAX, (long) (keysMax / LOAD) + 1);

@@ -48,9 +48,7 @@ public final class Sieve {
         private static final Sifted GONE = new Sifted(null);
     }
 
-    /**
-     * @param isRemembered whether the producer state needs the batch with this base offset
-     */
+    /** @param isRemembered whether the producer state needs the batch with this base offset */
     public Sieve(KeyOffsets latest, Scope scope, LongPredicate isRemembered) {
         this.latest = latest;
         this.scope = scope;

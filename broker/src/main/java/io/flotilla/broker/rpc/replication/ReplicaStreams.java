@@ -27,9 +27,7 @@ public final class ReplicaStreams implements AutoCloseable {
 
     private volatile boolean closed;
 
-    /**
-     * @param loop runs the heartbeat timer
-     */
+    /** @param loop runs the heartbeat timer */
     public ReplicaStreams(
             ReplicaAdmission admission, FailureProbe probe, ControlLoop loop, Clock clock, StreamLimits settings) {
         this.admission = admission;

@@ -16,20 +16,20 @@ class CanonicalBatchesTest {
     private static final RecordBatch SPARSE = StubBatches.of("third");
 
     @Test
-    void batchesWithAllFieldsStayWhereTheyAre() {
+    void canonicalBatchesAreNotCopied() {
         ByteBuffer region = region(COMPLETE, COMPLETE);
         assertThat(CanonicalBatches.of(region)).isSameAs(region);
     }
 
     @Test
-    void batchesWithoutTheBrokersFieldsGetThem() {
+    void missingBrokerFieldsAreAdded() {
         ByteBuffer canonical = CanonicalBatches.of(region(COMPLETE, SPARSE, COMPLETE));
         assertThat(BatchCheck.producedRegion(canonical)).isNull();
         assertThat(StubBatches.payloads(canonical)).containsExactly("first", "second", "third", "first", "second");
     }
 
     @Test
-    void whatIsNoBatchIsRefusedByItsNumber() {
+    void malformedBatchIsRejectedWithItsIndex() {
         assertRefused(region(COMPLETE, RecordBatch.getDefaultInstance()), "batch 1");
         assertRefused(ByteBuffer.wrap(HexFormat.of().parseHex("0a03ffffff")), "batch 0");
         assertRefused(region(COMPLETE.toBuilder().clearPayload().build()), "payload");

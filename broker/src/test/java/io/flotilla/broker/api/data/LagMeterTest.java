@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whoever asks knows the leaders from the metadata only. */
+/** Measures consumer lag through a client that finds the leaders in the metadata. */
 class LagMeterTest {
     private static final long HOUR_MS = 3_600_000;
     private static final int EPOCH = 4;
@@ -44,7 +44,7 @@ class LagMeterTest {
     private TwoBrokers cluster;
     private PartitionLagClient lags;
 
-    /** Offsets 0 and 1 of three hours ago, 2 of two hours ago, 3 to 9 cleaned away, 10 of an hour ago. */
+    /** Offsets 0 and 1 are three hours old, 2 is two hours old, 3 to 9 are compacted away, and 10 is an hour old. */
     @BeforeEach
     void fourBatches() throws Exception {
         cluster = new TwoBrokers(directory, Durability.REPLICATED);
@@ -97,7 +97,7 @@ class LagMeterTest {
     }
 
     @Test
-    void theOldestRecordThatNobodyReadCounts() {
+    void ageIsThatOfTheOldestUnreadRecord() {
         assertAppended(0, nowMs - 3 * HOUR_MS);
         assertAppended(1, nowMs - 3 * HOUR_MS);
         assertAppended(2, nowMs - 2 * HOUR_MS);
@@ -106,14 +106,14 @@ class LagMeterTest {
     }
 
     @Test
-    void whatACleaningLeftNothingOfIsNotWaitedFor() {
+    void ageSkipsCompactedOffsets() {
         assertAppended(3, nowMs - HOUR_MS);
         assertAppended(7, nowMs - HOUR_MS);
         assertThat(lag(7).getRecords()).isEqualTo(4);
     }
 
     @Test
-    void whoHasCaughtUpIsNotBehind() {
+    void offsetAtOrBeyondTheLogEndHasNoLag() {
         for (long offset : new long[] {11, 12, Long.MAX_VALUE}) {
             PartitionLag lag = lag(offset);
             assertThat(lag.getRecords()).isZero();
@@ -123,7 +123,7 @@ class LagMeterTest {
     }
 
     @Test
-    void recordsThatAreGoneDoNotGrowOlder() {
+    void ageSkipsDeletedRecords() {
         CallbackFuture<Long> deleted = new CallbackFuture<>();
         cluster.node(1).partition.deleteRecords(new DeleteRecordsParams(2, clock.nanos() + 10_000_000_000L), deleted);
         assertThat(deleted.future().join()).isEqualTo(2);
@@ -131,7 +131,7 @@ class LagMeterTest {
     }
 
     @Test
-    void manyAreAskedAtOnceAndWhatNobodyCanTellIsMissing() {
+    void unknownAndUnreachablePartitionsAreOmittedFromTheResult() {
         PartitionOffset unknown = new PartitionOffset(new PartitionId(TwoBrokers.PARTITION.topic(), 8), 0);
         Map<PartitionOffset, PartitionLag> found =
                 lags.of(List.of(at(0), at(11), unknown, at(0), at(10))).join();

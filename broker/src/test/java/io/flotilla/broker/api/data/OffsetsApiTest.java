@@ -81,7 +81,7 @@ class OffsetsApiTest {
     }
 
     @Test
-    void eachQueryFailsByItself() {
+    void invalidQueryFailsOnlyItsOwnResult() {
         List<ListOffsetsResult> found = stub.listOffsets(ListOffsetsRequest.newBuilder()
                         .addQueries(query(OffsetSpec.OFFSET_SPEC_UNSPECIFIED))
                         .addQueries(query(OffsetSpec.OFFSET_SPEC_LATEST))
@@ -109,7 +109,7 @@ class OffsetsApiTest {
     }
 
     @Test
-    void aCallWithoutQueriesIsRefusedAsAWhole() {
+    void requestWithoutQueriesIsRejected() {
         FlotillaError error =
                 StatusErrors.ofFailure(catchThrowable(() -> stub.listOffsets(ListOffsetsRequest.getDefaultInstance())));
         assertThat(error.code()).isEqualTo(ErrorCode.INVALID_REQUEST);

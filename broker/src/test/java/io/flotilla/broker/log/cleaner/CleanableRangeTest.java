@@ -13,7 +13,7 @@ class CleanableRangeTest {
     private static final int NEVER = -1;
     private static final CompactionRules RULES = rules(0.5, 0, Long.MAX_VALUE);
 
-    /** Offsets 0 to 10, 10 to 20, 20 to 30 and, open, 30 to 35. */
+    /** Offsets 0 to 10, 10 to 20, 20 to 30, and the active segment from 30 to 35. */
     private static final List<SegmentExtent> SEGMENTS =
             List.of(segment(0, 10, 400), segment(10, 20, 300), segment(20, 30, 300), segment(30, 35, 900));
 
@@ -21,7 +21,7 @@ class CleanableRangeTest {
         return new CompactionRules(new CleanupPolicy(false, true), dirtyRatioMin, lagMsMin, lagMsMax, 0);
     }
 
-    /** Its newest record is of as many milliseconds before now as it has offsets to come to 100. */
+    /** A segment whose newest record is {@code 100 - next} ms old. */
     private static SegmentExtent segment(long base, long next, int bytes) {
         return new SegmentExtent(base, next, bytes, NOW_MS - 100 + next);
     }
@@ -31,14 +31,14 @@ class CleanableRangeTest {
     }
 
     @Test
-    void aLogThatWasNeverCleanedIsDirtyUpToItsOpenSegment() {
+    void uncleanedLogIsDirtyUpToItsActiveSegment() {
         var part = of(NEVER, 35, RULES);
         assertThat(part).isEqualTo(new CleanableRange(0, 30, 1, false));
         assertThat(part.isDue(RULES)).isTrue();
     }
 
     @Test
-    void nothingIsCleanedThatIsNotSettledWhole() {
+    void onlySegmentsEntirelyBelowTheLimitAreCleaned() {
         assertThat(of(NEVER, 29, RULES).end()).isEqualTo(20);
         assertThat(of(NEVER, 30, RULES).end()).isEqualTo(30);
         assertThat(of(NEVER, 9, RULES).isEmpty()).isTrue();
@@ -46,14 +46,14 @@ class CleanableRangeTest {
     }
 
     @Test
-    void theFirstSegmentWithAYoungRecordEndsIt() {
+    void rangeEndsAtTheFirstSegmentWithinTheMinCompactionLag() {
         assertThat(of(NEVER, 35, rules(0.5, 75, Long.MAX_VALUE)).end()).isEqualTo(20);
         assertThat(of(NEVER, 35, rules(0.5, 70, Long.MAX_VALUE)).end()).isEqualTo(30);
         assertThat(of(NEVER, 35, rules(0.5, 91, Long.MAX_VALUE)).isEmpty()).isTrue();
     }
 
     @Test
-    void theRatioIsOfWhatIsNewToAllThatWouldBeRead() {
+    void dirtyRatioIsDirtyBytesOverCleanableBytes() {
         assertThat(of(10, 35, RULES)).isEqualTo(new CleanableRange(10, 30, 0.6, false));
         assertThat(of(20, 35, RULES)).isEqualTo(new CleanableRange(20, 30, 0.3, false));
         assertThat(of(20, 29, RULES).isEmpty()).isTrue();
@@ -61,19 +61,19 @@ class CleanableRangeTest {
     }
 
     @Test
-    void itIsDueAboveTheRatioAndNotAtIt() {
+    void cleaningIsDueOnlyAboveTheMinDirtyRatio() {
         var part = of(20, 35, RULES);
         assertThat(part.isDue(rules(0.29, 0, Long.MAX_VALUE))).isTrue();
         assertThat(part.isDue(rules(0.3, 0, Long.MAX_VALUE))).isFalse();
     }
 
     @Test
-    void aSegmentOfWhichSomeIsCleanCountsAsNew() {
+    void partlyCleanSegmentCountsAsDirty() {
         assertThat(of(15, 35, RULES)).isEqualTo(new CleanableRange(15, 30, 0.6, false));
     }
 
     @Test
-    void aNoteAboveTheLogDoesNotMakeItNegative() {
+    void cleanerCheckpointBeyondTheLogGivesAnEmptyRange() {
         assertThat(of(1_000, 35, RULES).isEmpty()).isTrue();
     }
 
@@ -85,7 +85,7 @@ class CleanableRangeTest {
     }
 
     @Test
-    void whatWaitsForTooLongIsDueWhateverItsRatio() {
+    void maxCompactionLagOverridesTheDirtyRatio() {
         var rules = rules(1, 0, 1_000);
         var part = of(20, 35, rules);
         assertThat(part.isDue(rules)).isFalse();
@@ -94,13 +94,13 @@ class CleanableRangeTest {
     }
 
     @Test
-    void recordsWithoutATimeWaitForNothing() {
+    void recordsWithoutATimestampAreNeverOverdue() {
         var rules = rules(1, 0, 1_000);
         assertThat(of(20, 35, rules).withOldest(-1, rules, NOW_MS).isDue(rules)).isFalse();
     }
 
     @Test
-    void whatIsOverdueComesFirstAndThenWhatIsDirtier() {
+    void overdueRangesComeFirstAndThenDirtierOnes() {
         var overdue = new CleanableRange(0, 10, 0.1, true);
         var dirty = new CleanableRange(0, 10, 0.9, false);
         var cleaner = new CleanableRange(0, 10, 0.8, false);

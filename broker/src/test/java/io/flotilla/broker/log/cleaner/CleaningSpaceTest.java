@@ -30,7 +30,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A cleaning that has no space for its files, or loses it on the way: nothing happens, and later all is cleaned. */
+/** Compaction without enough disk space leaves the log unchanged, and succeeds later. */
 class CleaningSpaceTest {
     private static final PartitionId ID = new PartitionId(new TopicId(new UUID(5, 6)), 0);
     private static final int SEGMENT_BYTES = 1_500;
@@ -97,7 +97,7 @@ class CleaningSpaceTest {
     }
 
     @Test
-    void writesNothingWhereTheReserveLeavesNoRoom() {
+    void writesNothingIfThatWouldUseTheReserve() {
         logOn(10_000);
         var before = content();
         long syncs = disk.syncCount();
@@ -118,13 +118,13 @@ class CleaningSpaceTest {
     }
 
     @Test
-    void whatIsWrittenCountsUntilItIsGone() {
+    void cleanersOutputCountsAgainstFreeSpaceUntilItIsDeleted() {
         logOn(10_000);
         disk.limitFreeBytes(1_000_000);
         directory.space().refresh();
         var extents = log.view().extents();
         long open = extents.get(extents.size() - 1).sizeBytes();
-        long[] budget = {log.view().sizeBytes() - open + 500}; // to read all once, and some of the first file again
+        long[] budget = {log.view().sizeBytes() - open + 500}; // one full pass, and a little more
         var stopped = new LogCleaner(List.of(directory), 1 << 20, bytes -> (budget[0] -= bytes) > 0, new SystemClock());
         assertThat(stopped.cleanDirtyLogs()).isZero();
         assertThat(directory.space().hasRoomFor(990_000)).isTrue();
@@ -150,9 +150,9 @@ class CleaningSpaceTest {
         assertCleansWhole();
     }
 
-    /** A disk that is full after so many bytes, for every number of bytes that matters. */
+    /** Fills the disk after each possible number of bytes. */
     @Test
-    void givesUpWithoutHarmWhereverTheDiskIsFull() {
+    void abortsCleanlyWhereverTheDiskFills() {
         logOn(0);
         int refusals = 0;
         boolean cleaned = false;
@@ -177,7 +177,7 @@ class CleaningSpaceTest {
         assertThat(log.view().sizeBytes()).isLessThan(4L * SEGMENT_BYTES);
     }
 
-    /** What a failed sync has left behind is unknown, whoever asked for it. */
+    /** After a failed fsync the state of the disk is unknown, even if the cleaner issued it. */
     @Test
     void aFailedSyncTakesTheDirectoryOffline() {
         logOn(0);
@@ -192,7 +192,7 @@ class CleaningSpaceTest {
         assertThat(content()).isEqualTo(before);
     }
 
-    /** Where the last record of each key is. */
+    /** The offsets of the last record of each key. */
     private List<Long> lastOffsets() {
         var found = new ArrayList<Long>();
         for (var bytes : content()) {

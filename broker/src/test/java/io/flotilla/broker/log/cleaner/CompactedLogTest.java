@@ -33,10 +33,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A compacted log against {@linkplain ModelledCompactedLog everything that was ever appended to it}, with a cleaner on
- * another thread, which goes on, stops and begins anew between any two changes of a file; and with the power failing,
- * or the process ending, before any of them. Meanwhile the log is appended to, synced, cut, emptied, deleted, and given
- * up from its start on.
+ * Checks a compacted log against {@link ModelledCompactedLog} under random appends, fsyncs, truncations and deletions.
+ * The cleaner runs on another thread. A thread switch, a power loss or a kill may precede any file operation.
  */
 class CompactedLogTest {
     private static final int OPERATIONS = Integer.getInteger("flotilla.compaction.operations", 6_000);
@@ -66,13 +64,13 @@ class CompactedLogTest {
     private Random random;
     private Lockstep threads;
 
-    /** A sync of the log that is begun and not completed; a partition has one at a time. */
+    /** The fsync in flight; a partition has at most one. */
     private @Nullable FlushTask syncing;
 
     private long nowMs = 1_000_000;
     private int epoch;
     private boolean stopped;
-    /** What is cut may be committed, and of what stays, anything may have been cleaned away for it. */
+    /** The truncation removes committed records, so earlier records of their keys may already be compacted away. */
     private boolean committedCut;
 
     private int cleanings;
@@ -85,7 +83,7 @@ class CompactedLogTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void keepsWhatCountsThroughEveryCrash(long seed) throws Throwable {
+    void logMatchesItsModelAcrossCrashes(long seed) throws Throwable {
         random = new Random(seed);
         threads = new Lockstep(random);
         directory = open();
@@ -148,7 +146,7 @@ class CompactedLogTest {
             if (!stopped && dice % 5 == 0) {
                 check();
             }
-        } catch (PowerLostError | DiskException e) { // a process that is no more fails as it likes
+        } catch (PowerLostError | DiskException e) { // a killed process may fail in any way
             if (!stopped) {
                 throw e;
             }
@@ -184,7 +182,7 @@ class CompactedLogTest {
             epoch++;
         } else if (dice < 92) {
             if (!threads.isRunning() && random.nextBoolean()) {
-                beginCleaning(); // which finds the log in the middle of what follows
+                beginCleaning(); // runs concurrently with the change below
             }
             changesInCleanings += threads.isRunning() ? 1 : 0;
             changeOtherwise();
@@ -194,7 +192,7 @@ class CompactedLogTest {
         }
     }
 
-    /** What a cleaning must notice. */
+    /** Applies a change that a concurrent compaction must detect. */
     private void changeOtherwise() {
         int dice = random.nextInt(24);
         if (dice < 11) {
@@ -281,7 +279,7 @@ class CompactedLogTest {
         }
     }
 
-    /** What is not committed goes; now and then what was, too, as after an unclean election. */
+    /** Truncates uncommitted records and sometimes, as after an unclean election, committed ones. */
     private void truncate() {
         long committed = Math.max(log.logStart(), Math.min(log.highWatermark(), log.logEnd()));
         long target = between(random.nextInt(5) == 0 ? log.logStart() : committed, log.logEnd());
@@ -290,7 +288,7 @@ class CompactedLogTest {
         changed();
     }
 
-    /** The log is deleted, and another made in its place. */
+    /** Deletes the log and creates a new one. */
     private void replace() {
         completeSync();
         committedCut = true;

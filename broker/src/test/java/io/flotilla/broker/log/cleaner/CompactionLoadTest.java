@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A large compacted log on a real disk equals its model, within the memory for keys, while a producer goes on. Sizes:
- * {@code -Dflotilla.compaction.mib} and {@code -Dflotilla.compaction.keys}; it prints what it measured.
+ * Compacts a large log on a real disk during appends, compares it with its model, and prints the latencies. Sizes:
+ * {@code -Dflotilla.compaction.mib} and {@code -Dflotilla.compaction.keys}.
  */
 class CompactionLoadTest {
     private static final long BYTES = Integer.getInteger("flotilla.compaction.mib", 24) * (1L << 20);
@@ -88,7 +88,7 @@ class CompactionLoadTest {
         double[] after = latenciesWhile(count -> count < SAMPLES);
         roll(segmentBytes);
         sync();
-        cleaner.cleanDirtyLogs(); // by now the time of the tombstones is over
+        cleaner.cleanDirtyLogs(); // the tombstones have expired by now
         log.installCleanedSegments();
         check();
         assertThat(LogVerification.of(FileDisk.at(folder), log.folder()).findings())
@@ -127,7 +127,7 @@ class CompactionLoadTest {
         }
     }
 
-    /** How long the log's loop takes for each append, its sync, and what a cleaner wants of it. */
+    /** The partition loop's latencies for installing cleaned segments, an append and its fsync. */
     private double[] latenciesWhile(IntPredicate more) {
         var ms = DoubleStream.builder();
         for (int count = 0; more.test(count); count++) {
@@ -176,7 +176,7 @@ class CompactionLoadTest {
         log.updateHighWatermark(log.durableEnd());
     }
 
-    /** Every live key is at its last offset; below the open segment there is nothing else. */
+    /** Checks that every live key is at its last offset, and that closed segments hold nothing else. */
     private void check() {
         var extents = log.view().extents();
         long open = extents.get(extents.size() - 1).baseOffset();

@@ -37,7 +37,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Whoever writes to a log, or to another one of its file system, hardly notices that it is cleaned. */
+/** Compaction must not delay appends to its log, or to other logs on the file system. */
 @Timeout(60)
 class ConcurrentCleaningTest {
     private static final PartitionId ID = new PartitionId(new TopicId(new UUID(5, 6)), 0);
@@ -48,7 +48,7 @@ class ConcurrentCleaningTest {
     private final SimulatedDisk disk = new SimulatedDisk("/data");
     private PartitionLog log;
 
-    /** Of a log in which a tenth of the records has a later one. */
+    /** Creates a log in which a tenth of the records share a key, and a cleaner for it. */
     private LogCleaner cleanerOf(Disk seen, int segmentBytes, int batches) {
         var config = new LogConfig(
                 segmentBytes,
@@ -113,9 +113,9 @@ class ConcurrentCleaningTest {
         log.updateHighWatermark(log.durableEnd());
     }
 
-    /** Syncs of logs wait for what others have written on the file system; so do appends where that is much. */
+    /** Other logs' fsyncs, and even appends, may wait for the file system's dirty pages. */
     @Test
-    void littleOfWhatItWritesIsEverUnsynced() {
+    void cleanerLimitsItsUnsyncedBytes() {
         long[] unsynced = {0, 0};
         var cleaner = cleanerOf(
                 new ForwardingDisk(disk) {
@@ -132,7 +132,7 @@ class ConcurrentCleaningTest {
         assertThat(unsynced[1]).isBetween(UNSYNCED_BYTES_MAX / 2L, (long) UNSYNCED_BYTES_MAX);
     }
 
-    /** @param unsynced what is, and the most that ever was */
+    /** @param unsynced the current and the maximum number of unsynced bytes */
     private static DiskFile watched(DiskFile file, long[] unsynced) {
         return new ForwardingDisk.ForwardingFile(file) {
             @Override
@@ -153,7 +153,7 @@ class ConcurrentCleaningTest {
     }
 
     @Test
-    void theLoopTakesWhatIsCleanedWhileTheNextFileIsPutInItsPlace() throws Exception {
+    void loopInstallsCleanedSegmentsWhileTheCleanerRenamesTheNext() throws Exception {
         var placing = new CountDownLatch(2);
         var taken = new CountDownLatch(1);
         var cleaner = cleanerOf(
@@ -183,12 +183,12 @@ class ConcurrentCleaningTest {
         assertThat(cleaning.join()).isEqualTo(1);
     }
 
-    /** Else it would go by segments that are no longer there. */
+    /** Otherwise it would read segments that no longer exist. */
     @Test
-    void noCleaningBeginsBeforeTheLogShowsWhatTheLastOneLeft() {
+    void nextCleaningWaitsUntilThePreviousResultIsInstalled() {
         cleanerOf(disk, 12 * VALUE_BYTES, 60).cleanDirtyLogs();
         var compaction = log.compaction();
-        assertThat(compaction.claim()).as("the loop has yet to hear").isFalse();
+        assertThat(compaction.claim()).as("the result is not installed yet").isFalse();
 
         var segments = new ArrayList<>(log.view().segmentsBelow(Long.MAX_VALUE));
         segments.add(LogSegment.planned(disk, compaction.home().folder(), log.logEnd(), 4096));

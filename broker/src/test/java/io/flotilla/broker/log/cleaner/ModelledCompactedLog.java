@@ -24,9 +24,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a compacted log may and must hold: everything that was appended to it and not cut off again. Whatever is in the
- * log is as it was appended, at its offset; of each key the last record is there, and a tombstone until its time is
- * over; nothing is missing that no cleaning may read; what is known of producers is what it was.
+ * Models a compacted log as every record that was appended and not truncated. Remaining records are unchanged and keep
+ * their offsets. The last record of each key remains, and a tombstone until it expires. Nothing is missing above the
+ * cleanable range, and the producer state is preserved.
  */
 final class ModelledCompactedLog {
     private static final int KEYS = 12;
@@ -35,17 +35,15 @@ final class ModelledCompactedLog {
     private final ProducerLimits limits;
     private final TreeMap<Long, Appended> records = new TreeMap<>();
 
-    /** First offsets of the idempotent batches, and whose they are. */
+    /** The producer id of each idempotent batch, by base offset. */
     private final TreeMap<Long, Long> batches = new TreeMap<>();
 
     private final Map<Integer, Integer> nextSequences = new HashMap<>();
 
-    /**
-     * When a restart finds the log to start below, as one that gave records up may, what is there is to be believed.
-     */
+    /** If a restart brings back records below this offset, the model adopts the log's content. */
     private long unsureBelow;
 
-    /** Nothing from here on is missing, whatever its key: no cleaning was allowed to read it. */
+    /** No record at or above this may be missing: the cleaner was never allowed to read it. */
     private long cleanedBelow;
 
     private record Appended(String key, @Nullable String value, long timestampMs) {}
@@ -55,7 +53,7 @@ final class ModelledCompactedLog {
         this.limits = limits;
     }
 
-    /** Appends some random records, which may be in the log from now on. */
+    /** Appends a batch of random records. */
     void append(PartitionLog log, int epoch, long nowMs, Random random) {
         int producer = random.nextInt(6);
         var builder = new RecordBatchBuilder(Codec.values()[random.nextInt(Codec.values().length)], 0);
@@ -83,18 +81,18 @@ final class ModelledCompactedLog {
         log.appendAsFollower(region, epoch);
     }
 
-    /** What lies below is committed, and a cleaning may take what is superseded. */
+    /** Offsets below this are committed, so the cleaner may remove superseded records. */
     void mayBeCleanedBelow(long offset) {
         cleanedBelow = Math.max(cleanedBelow, offset);
     }
 
-    /** What lies below never comes back. */
+    /** Drops the records below a durable log start offset. */
     void forgetBelow(long start) {
         records.headMap(start).clear();
         batches.headMap(start).clear();
     }
 
-    /** The log ends here. */
+    /** Drops the records from this offset on. */
     void forgetFrom(long end) {
         records.tailMap(end, true).clear();
         batches.tailMap(end, true).clear();
@@ -102,8 +100,8 @@ final class ModelledCompactedLog {
     }
 
     /**
-     * Committed records are gone, or all were about to go: what was cleaned away for the sake of those that are gone
-     * now, nobody has any more. What is there now must stay.
+     * Adopts the log's content after a truncation of committed records: earlier records of their keys may have been
+     * compacted away.
      */
     void believe(PartitionLog log) {
         var offsets = new TreeSet<Long>();
@@ -123,7 +121,7 @@ final class ModelledCompactedLog {
         batches.tailMap(log.logStart(), true).keySet().retainAll(bases);
     }
 
-    /** The log was opened. */
+    /** Adjusts the model to a recovered log. */
     void found(PartitionLog log) {
         forgetFrom(log.logEnd());
         if (log.logStart() < unsureBelow) {
@@ -131,7 +129,7 @@ final class ModelledCompactedLog {
         }
     }
 
-    /** Throws where the log is not what it must be. */
+    /** Asserts that the log matches the model. */
     void check(PartitionLog log, long nowMs) {
         assertThat(log.corruption()).isNull();
         var last = new HashMap<String, Long>();
@@ -161,7 +159,7 @@ final class ModelledCompactedLog {
             var record = Objects.requireNonNull(records.get(offset));
             if (record.value() != null) {
                 assertThat(found).containsKey(offset);
-            } else if (!found.containsKey(offset)) { // a tombstone that went: nothing of its key may turn up again
+            } else if (!found.containsKey(offset)) { // a removed tombstone: its key must not reappear
                 assertThat(found.values()).noneMatch(other -> other.key().equals(key));
                 assertThat(record.timestampMs() + deleteRetentionMs).isLessThanOrEqualTo(nowMs);
             }
@@ -170,7 +168,7 @@ final class ModelledCompactedLog {
         checkProducers(producers, log);
     }
 
-    /** The last five batches of each producer that are still in the log are recognised, wherever they are. */
+    /** Checks that the producer state has each producer's last five batches that are still in the log. */
     private void checkProducers(ProducerState walked, PartitionLog log) {
         var expected = new TreeMap<Long, List<Long>>();
         batches.tailMap(log.logStart(), true)

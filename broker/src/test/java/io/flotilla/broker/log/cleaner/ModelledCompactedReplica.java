@@ -10,7 +10,7 @@ import io.flotilla.model.image.LogSettings;
 import java.util.Map;
 import java.util.Random;
 
-/** A compacted log of a directory: what it holds is judged as {@link ModelledCompactedLog} says. */
+/** Adapts {@link ModelledCompactedLog} to the tests of whole directories. */
 public final class ModelledCompactedReplica implements LogModel {
     private static final long DELETE_RETENTION_MS = 5_000;
 
@@ -20,16 +20,16 @@ public final class ModelledCompactedReplica implements LogModel {
 
     private PartitionLog log;
 
-    /** All below survives a power loss, by what the log said last; while it is cut, by what it says then. */
+    /** The durable end offset of the previously opened log; everything below must survive a power loss. */
     private long promised;
 
-    /** All below survives the end of the process. */
+    /** Offsets below this must survive a kill. */
     private long written;
 
-    /** All below was committed once, and is not cut off without losses. */
+    /** Offsets below this were committed. */
     private long committed;
 
-    /** What is being cut may be committed, and of what stays, anything may have been cleaned away for it. */
+    /** The truncation removes committed records, so earlier records of their keys may already be compacted away. */
     private boolean cutsCommitted;
 
     public ModelledCompactedReplica(PartitionId id, String policy, ProducerLimits limits) {

@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Keys of any bytes against a map, and what a full one does. */
+/** Compares the cleaner's key map with a HashMap, also when it is full. */
 class KeyOffsetsTest {
     @Test
     void knowsTheLastOffsetOfEachKey() {

@@ -42,7 +42,7 @@ class BallastTest {
     }
 
     @Test
-    void onAFullDiskLogsAreListedAndDeletedAllTheSame() {
+    void logsCanBeCreatedAndDeletedOnAFullDisk() {
         var directory = open();
         directory.create(Map.of(FIRST, "orders"));
         assertThat(ballastBytes()).isEqualTo(BYTES);
@@ -56,7 +56,7 @@ class BallastTest {
     }
 
     @Test
-    void itIsMadeAgainOfWhatIsLeftAndWholeWithTheNextChangeThatFindsSpace() {
+    void ballastShrinksOnAFullDiskAndIsRestoredByTheNextChange() {
         var directory = open();
         disk.limitFreeBytes(0);
         directory.create(Map.of(FIRST, "orders"));
@@ -67,9 +67,9 @@ class BallastTest {
         assertThat(ballastBytes()).isEqualTo(BYTES);
     }
 
-    /** The catalogue is replaced by then: whoever heard of want of space would take it for the old one. */
+    /** The catalogue is already replaced, and an exception would tell the caller that it is not. */
     @Test
-    void thatItCannotBeMadeAgainIsNoFailureOfTheChange() {
+    void failureToRecreateTheBallastDoesNotFailTheChange() {
         boolean[] full = {false};
         var refusing = new ForwardingDisk(disk) {
             @Override
@@ -89,7 +89,7 @@ class BallastTest {
     }
 
     @Test
-    void whatDoesNotFitInItsPlaceEitherFails() {
+    void changeFailsOnAFullDiskWithoutBallast() {
         var directory = open();
         disk.delete(Ballast.FILE);
         disk.limitFreeBytes(0);
@@ -99,7 +99,7 @@ class BallastTest {
     }
 
     @Test
-    void aDirectoryWhoseFormattingEndedAnywhereIsFormatted() {
+    void formattingRecoversFromAPowerLossAtAnyStep() {
         int operations = 0;
         for (boolean ended = false; !ended; operations++) {
             var random = new Random(operations);

@@ -158,7 +158,7 @@ class CommitJournalTest {
     }
 
     @Test
-    void aMissingJournalKeepsTheRecordsButNotTheTrust() {
+    void missingJournalKeepsTheRecordsButMakesTheDirectoryUntrusted() {
         commit(log);
         disk.delete(journal());
         restart();

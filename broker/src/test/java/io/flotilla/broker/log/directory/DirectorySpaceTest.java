@@ -20,7 +20,7 @@ class DirectorySpaceTest {
     }
 
     @Test
-    void aDiskThatNobodyHasLookedAtTakesAll() {
+    void appendsAreAcceptedBeforeTheFirstRefresh() {
         disk.limitFreeBytes(0);
         assertThat(space.acceptsLeaderAppends()).isTrue();
         assertThat(space.acceptsFollowerAppends()).isTrue();
@@ -38,7 +38,7 @@ class DirectorySpaceTest {
     }
 
     @Test
-    void thereHasToBeClearlyEnoughAgain() {
+    void appendsResumeOnlyWithAMarginAboveTheLimit() {
         find(0);
         find(MIN / 2 + MIN / 16 - 1);
         assertThat(space.acceptsFollowerAppends()).isFalse();
@@ -53,7 +53,7 @@ class DirectorySpaceTest {
     }
 
     @Test
-    void whatIsAppendedBetweenTwoLooksCountsAtOnce() {
+    void appendsBetweenRefreshesCountImmediately() {
         find(MIN + 100);
         space.onAppended(100);
         assertThat(space.acceptsLeaderAppends()).isTrue();
@@ -61,12 +61,12 @@ class DirectorySpaceTest {
         assertThat(space.acceptsLeaderAppends()).isFalse();
         space.onAppended((int) MIN / 2);
         assertThat(space.acceptsFollowerAppends()).isFalse();
-        find(MIN + 100); // something else went meanwhile
+        find(MIN + 100); // space was freed elsewhere
         assertThat(space.acceptsLeaderAppends()).isTrue();
     }
 
     @Test
-    void aDiskThatCannotBeAskedChangesNothing() {
+    void failedRefreshKeepsThePreviousState() {
         var broken = new ForwardingDisk(disk) {
             private boolean silent;
 
@@ -91,7 +91,7 @@ class DirectorySpaceTest {
     }
 
     @Test
-    void withoutAMinimumNobodyMinds() {
+    void minimumOfZeroDisablesTheCheck() {
         var careless = new DirectorySpace(disk, 0);
         disk.limitFreeBytes(0);
         careless.refresh();
@@ -101,14 +101,14 @@ class DirectorySpaceTest {
     }
 
     @Test
-    void aNegativeMinimumIsRefused() {
+    void negativeMinimumIsRejected() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new DirectorySpace(disk, -1))
                 .withMessageContaining("log.free.bytes.min is -1");
     }
 
     @Test
-    void theShortageSaysWhereHowMuchAndWhatHelps() {
+    void lowSpaceMessageNamesTheDirectoryTheLimitAndTheRemedies() {
         find(10);
         assertThat(space.lowSpaceMessage())
                 .contains("/data", "10 bytes free", "log.free.bytes.min 8000", "retention.bytes", "delete-records");

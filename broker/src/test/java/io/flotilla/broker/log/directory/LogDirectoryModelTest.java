@@ -33,10 +33,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A log directory with some logs, two of them compacted, against what must be in them: a hundred thousand random
- * operations, with the power failing, or the process ending, between them and before any single disk operation of any
- * of them, of a cleaning too. After each restart a log is a prefix of what was written, or what compaction may leave of
- * it, holds what anybody was told to be durable, and every file beside it is what its batches give.
+ * Runs random operations on a directory with four logs, two of them compacted. A power loss or a kill may precede any
+ * disk operation, including the cleaner's. After each restart, every log must be a prefix of what was written, allowing
+ * for compaction, must contain all records reported as durable, and must match its index files.
  */
 class LogDirectoryModelTest {
     private static final int OPERATIONS = Integer.getInteger("flotilla.log.operations", 12_500);
@@ -50,7 +49,7 @@ class LogDirectoryModelTest {
     private final List<DiskException> failures = new ArrayList<>();
     private final ArrayDeque<Runnable> flushes = new ArrayDeque<>();
 
-    /** Tickets whose logs have yet to hear that they are done. */
+    /** Finished flush tasks that have not been passed to their logs yet. */
     private final ArrayDeque<FlushTask> done = new ArrayDeque<>();
 
     private final List<LogModel> models = List.of(
@@ -77,7 +76,7 @@ class LogDirectoryModelTest {
     private int epoch;
     private long nowMs = 1_000_000;
     private boolean processEnded;
-    /** The process is no more, and its disk waits for the next one. */
+    /** The process has crashed, and must be restarted. */
     private boolean stopped;
 
     private boolean journaling;
@@ -101,7 +100,7 @@ class LogDirectoryModelTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void holdsWhatWasPromisedThroughEveryCrash(long seed) {
+    void durableRecordsSurviveEveryCrash(long seed) {
         run(seed);
     }
 
@@ -111,7 +110,7 @@ class LogDirectoryModelTest {
      */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void holdsWhatWasPromisedWithTheCommitJournal(long seed) {
+    void durableRecordsSurviveEveryCrashWithTheCommitJournal(long seed) {
         journaling = true;
         run(seed);
         assertThat(replays).isGreaterThan(OPERATIONS / 250);
@@ -156,7 +155,7 @@ class LogDirectoryModelTest {
                 .sum();
     }
 
-    /** What is there is opened; what a crash kept from coming into being, or from staying, is made again. */
+    /** Opens all logs, creating those that a crash lost. */
     private void createAndOpenAll() {
         for (var model : models) {
             directory.create(Map.of(model.id(), "orders"));
@@ -173,7 +172,7 @@ class LogDirectoryModelTest {
         return log;
     }
 
-    /** One operation; answers whether it ended in a crash. */
+    /** Runs one operation, and returns whether it crashed. */
     private boolean operation() {
         int dice = random.nextInt(100);
         boolean cleans = dice >= CLEANS_FROM && dice < CLEANS_BELOW;
@@ -198,7 +197,7 @@ class LogDirectoryModelTest {
         return crashed;
     }
 
-    /** The power fails; or the process ends, and the system writes on in its own time. */
+    /** Cuts the power, or kills the process and keeps the page cache. */
     private void stop() {
         stopped = true;
         processEnded = random.nextInt(3) == 0;
@@ -211,7 +210,7 @@ class LogDirectoryModelTest {
 
     private void restart() {
         stopped = false;
-        failures.clear(); // what the process that is no more still said of its disk
+        failures.clear(); // reported by the crashed process
         directory = open();
         createAndOpenAll();
         assertThat(failures).isEmpty();
@@ -313,7 +312,7 @@ class LogDirectoryModelTest {
         logs.set(models.indexOf(model), openLog(model));
     }
 
-    /** A log is deleted, and a directory closed, when nobody syncs it any more. */
+    /** Completes all fsyncs, as a broker does before it deletes a log or closes a directory. */
     private void settleSyncs() {
         while (!flushes.isEmpty()) {
             flush();

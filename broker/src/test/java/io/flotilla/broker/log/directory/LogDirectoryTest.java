@@ -56,7 +56,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void anEmptyDirectoryIsFormattedAndKnownAgain() {
+    void emptyDirectoryIsFormattedAndKeepsItsId() {
         var directory = open();
         assertThat(directory.id()).isEqualTo(DIRECTORY);
         assertThat(directory.hadCleanShutdown()).isFalse();
@@ -72,7 +72,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void aCrashWhileFormattingIsNoObstacle() {
+    void directoryReopensAfterACrashRightAfterFormatting() {
         for (long seed = 0; seed < 200; seed++) {
             var fresh = new SimulatedDisk("/data");
             var settings = new DirectorySettings("cluster", 3, DIRECTORY, LogOnDisk.SMALL);
@@ -84,7 +84,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void oneProcessAtATimeUsesIt() {
+    void openDirectoryIsLocked() {
         open();
         assertThatThrownBy(this::open)
                 .isInstanceOfSatisfying(
@@ -92,7 +92,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void anotherClusterAndAnotherNodeAreRefusedAndTheLockIsFreeAgain() {
+    void wrongClusterOrNodeIdIsRejectedAndReleasesTheLock() {
         open().close();
         assertThatThrownBy(() -> open("other", 3))
                 .isInstanceOf(InvalidLogDirectoryException.class)
@@ -104,7 +104,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void aDirectoryWithSomebodysFilesIsRefused() {
+    void unformattedDirectoryWithForeignFilesIsRejected() {
         disk.create("holiday.jpg").close();
         assertThatThrownBy(this::open)
                 .isInstanceOf(InvalidLogDirectoryException.class)
@@ -126,7 +126,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void theMarkListsTheRunsAndTheBrokerEpoch() {
+    void recentIncarnationsAndTheBrokerEpochAreStored() {
         var directory = open();
         var first = new IncarnationId(new UUID(1, 1));
         var second = new IncarnationId(new UUID(2, 2));
@@ -168,7 +168,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void afterACleanStopNothingIsReadAndTheWatermarkIsKnown() {
+    void cleanShutdownNeedsNoFsyncAndKeepsTheHighWatermark() {
         var directory = open();
         var log = logWithOneBatch(directory, FIRST);
         log.updateHighWatermark(2);
@@ -186,7 +186,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void aRunThatIsNotRegisteredVouchesForNoEarlierOne() {
+    void cleanStopWithoutRegistrationDoesNotHideAnEarlierCrash() {
         var directory = open();
         directory.recordBrokerEpoch(7);
         directory.create(Map.of(FIRST, "orders"));
@@ -202,9 +202,9 @@ class LogDirectoryTest {
         assertThat(open().hadCleanShutdown()).isTrue();
     }
 
-    /** The note of one is one sync with those of all others, and from then on damage of each shows. */
+    /** All recovery points share one fsync, after which corruption in any of the logs is detected. */
     @Test
-    void theTailsOfManyLogsAreNotedWithOneSync() {
+    void recoveryPointsOfManyLogsAreRecordedWithOneFsync() {
         int few = syncsToRecover(4);
         int many = syncsToRecover(40);
         assertThat(many - few).isEqualTo((40 - 4) * 2); // the tail of each, and its folder
@@ -219,7 +219,7 @@ class LogDirectoryTest {
         assertThat(directory.lost()).hasSize(40);
     }
 
-    /** Logs with a tail that nobody synced, a kill, and a start that opens them all. */
+    /** Kills a process with unsynced logs, and counts the fsyncs of their recovery. */
     private int syncsToRecover(int logs) {
         var directory = open();
         for (int partition = 0; partition < logs; partition++) {
@@ -241,7 +241,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void manySmallLogsAreMadeAndStoppedWithFewSyncs() {
+    void manyEmptyLogsAreCreatedAndClosedWithFewFsyncs() {
         var directory = open();
         Map<PartitionId, String> topics = new TreeMap<>();
         for (int number = 0; number < 100; number++) {
@@ -260,7 +260,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void aNewLogsFileIsMadeAndItsFolderSyncedByTheFirstAppend() {
+    void firstSegmentOfANewLogSurvivesAPowerLoss() {
         var directory = open();
         var log = logWithOneBatch(directory, FIRST);
         assertThat(log.durableEnd()).isEqualTo(3);
@@ -287,7 +287,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void aDamagedLogIsReadableBelowTheDamageAndKeptWhenItIsReplaced() {
+    void corruptLogIsReadableBelowTheCorruptionAndQuarantinedWhenReplaced() {
         var directory = open();
         var log = logWithOneBatch(directory, FIRST);
         log.appendAsLeader(Batches.at(4), 0, 10);
@@ -317,13 +317,13 @@ class LogDirectoryTest {
     }
 
     @Test
-    void aLogThatIsFoundDamagedWhileItIsUsedIsLostOverRestartsUntilItIsReplaced() {
+    void logMarkedCorruptStaysLostAcrossRestartsUntilItIsReplaced() {
         var directory = open();
         var log = logWithOneBatch(directory, FIRST);
         logWithOneBatch(directory, SECOND);
         assertThat(directory.isLost(FIRST)).isFalse();
         log.markCorrupt(new LogCorruption(0, "found by a reader"));
-        assertThat(directory.lost()).as("before a restart would know").isEmpty();
+        assertThat(directory.lost()).as("before the marker is written").isEmpty();
         log.writeCorruptionMarker();
         assertThat(directory.lost()).containsExactly(FIRST);
         assertThat(directory.isLost(FIRST)).isTrue();
@@ -344,7 +344,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void unknownFoldersAreSetAsideNotRemoved() {
+    void unknownFoldersAreRenamedNotDeleted() {
         open().close();
         disk.createDirectory(folderOf(FIRST));
         try (var file = disk.create(folderOf(FIRST) + "/00000000000000000000.log")) {

@@ -32,10 +32,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A log, compacted or not, that moves back and forth between two directories while it is written, cut, emptied, cleaned
- * and given up from the front, with the power failing, or the process ending, before any single operation of either
- * disk. After each restart one directory has the log, whole, with all that anybody was told to be durable, and the
- * other has none.
+ * Moves a log back and forth between two directories during appends, truncations, compaction and retention. A power
+ * loss or a kill may precede any operation on either disk. After each restart exactly one directory must hold the log,
+ * with all records that were reported as durable.
  */
 class LogMoveModelTest {
     private static final int OPERATIONS = Integer.getInteger("flotilla.log.operations", 12_500);
@@ -85,7 +84,7 @@ class LogMoveModelTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void oneDirectoryHasAllThatWasPromised(long seed) {
+    void exactlyOneDirectoryHoldsAllDurableRecords(long seed) {
         run(seed);
     }
 
@@ -162,7 +161,7 @@ class LogMoveModelTest {
         }
     }
 
-    /** All disks lose the power that one of them loses first; or the process ends, and the system writes on. */
+    /** Cuts the power of both disks, or kills the process and keeps the page cache. */
     private void stop() {
         stopped = true;
         processEnded = random.nextInt(3) == 0;
@@ -261,7 +260,7 @@ class LogMoveModelTest {
         }
     }
 
-    /** Now and then the new directory has no space once the old one has let the log go. */
+    /** Finishes the move. Sometimes the destination fills up just as the source commits it. */
     private boolean finishes(LogMove under) {
         var disk = disks.get(directories.indexOf(under.to()));
         boolean fills = random.nextInt(8) == 0;

@@ -20,7 +20,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Starts that find a log on its way between three directories, some of which fail, or were away for a while. */
+/** Startup recovery of log moves between three directories, some of which fail or are temporarily absent. */
 class LogMoveRecoveryTest {
     private static final PartitionId ID = new PartitionId(new TopicId(new UUID(5, 6)), 0);
     private final SimulatedDisk a = new SimulatedDisk("/data/a");
@@ -28,7 +28,7 @@ class LogMoveRecoveryTest {
     private final SimulatedDisk c = new SimulatedDisk("/data/c");
     private final Map<SimulatedDisk, LogDirectory> directories = new HashMap<>();
 
-    /** Another run, with these log.dirs; answers whether moves are to be begun again. */
+    /** Restarts with these log.dirs, and returns whether a move must be resumed. */
     private boolean start(SimulatedDisk... logDirs) {
         List.of(a, b, c).forEach(SimulatedDisk::kill);
         directories.clear();
@@ -36,7 +36,7 @@ class LogMoveRecoveryTest {
         return !LogMoveRecovery.recover(opened).isEmpty();
     }
 
-    /** The same, and one of them fails once all are open. */
+    /** Restarts with these log.dirs, one of which fails during recovery. */
     private void startWithout(SimulatedDisk broken, SimulatedDisk... logDirs) {
         List.of(a, b, c).forEach(SimulatedDisk::kill);
         directories.clear();
@@ -74,14 +74,14 @@ class LogMoveRecoveryTest {
         return LogMove.begin(in(from), in(to), new LogMove.NamedPartition(ID, "orders"), LogSettings.NONE);
     }
 
-    /** The log is in use where it went, and nothing is cleaned up where it was. */
+    /** Completes a move, but does not clean up the source. */
     private void move(SimulatedDisk from, SimulatedDisk to) {
         var log = PausedLog.of(in(from).openLogs().get(ID));
         assertThat(begin(from, to).finish(log, LogMove.PAUSED_BYTES_MAX, 0, () -> true))
                 .isTrue();
     }
 
-    /** The log has left, and its complete copy is not in use yet. */
+    /** Commits a move in the source, but fails before the complete copy takes over. */
     private void leave(SimulatedDisk from, SimulatedDisk to) {
         var log = PausedLog.of(in(from).openLogs().get(ID));
         var move = begin(from, to);
@@ -116,7 +116,7 @@ class LogMoveRecoveryTest {
     }
 
     @Test
-    void aLogIsNotHeldWhereItLeftThoughThatDirectoryFails() {
+    void failedSourceDoesNotReclaimAMovedLog() {
         start(a, b);
         create(a);
         move(a, b);
@@ -129,7 +129,7 @@ class LogMoveRecoveryTest {
     }
 
     @Test
-    void aLogIsLostWithTheDirectoryThatItWentToAndTheOtherRemembersThat() {
+    void movedLogIsLostWithItsDestinationAndTheSourceKeepsTheRecord() {
         start(a, b);
         create(a);
         move(a, b);
@@ -144,12 +144,12 @@ class LogMoveRecoveryTest {
     }
 
     @Test
-    void aCopyThatCannotTakeOverAtOneStartDoesAtTheNext() {
+    void moveThatCannotCompleteAtOneStartCompletesAtTheNext() {
         start(a, b, c);
         create(a);
         begin(a, c);
         leave(a, b);
-        startWithout(a, c, b, a); // so that the log may not have left after all
+        startWithout(a, c, b, a); // the source's commit may not be durable
         assertThat(in(a).logs()).as("lost with its directory").containsExactly(ID);
         assertThat(in(b).logs()).isEmpty();
 
@@ -157,9 +157,9 @@ class LogMoveRecoveryTest {
         assertOnlyIn(b, 10);
     }
 
-    /** One directory was away while the log went on from where it had gone. */
+    /** The first directory was absent during the second move. */
     @Test
-    void ofTwoDirectoriesThatALogLeftTheLaterOneSaysWhereItIs() {
+    void laterOfTwoCommittedMovesLocatesTheLog() {
         start(a, b);
         create(a);
         move(a, b);
@@ -171,7 +171,7 @@ class LogMoveRecoveryTest {
     }
 
     @Test
-    void whereAllThatIsKnownIsThatItLeftALogIsLostOnce() {
+    void logWhoseFinalDestinationIsAbsentIsReportedLostOnce() {
         start(a, b);
         create(a);
         move(a, b);
@@ -187,7 +187,7 @@ class LogMoveRecoveryTest {
     }
 
     @Test
-    void aCopyThatWasBegunIsNotTakenForTheLogThatOnceWentThere() {
+    void partialCopyIsNotMistakenForTheResultOfAnEarlierMove() {
         start(a, b);
         create(a);
         move(a, b);
@@ -197,7 +197,7 @@ class LogMoveRecoveryTest {
         start(b, c);
         in(c).openLog(ID);
         begin(c, b);
-        assertThat(start(a, b, c)).as("it goes on moving back").isTrue();
+        assertThat(start(a, b, c)).as("the last move is resumed").isTrue();
         assertThat(in(a).logs()).isEmpty();
         assertThat(in(b).logs()).isEmpty();
         assertThat(in(c).openLog(ID).logEnd()).isEqualTo(10);

@@ -23,7 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** A log that goes on in another directory, and what can come between. */
+/** Moving a log to another directory, with failures at each step. */
 class LogMoveTest {
     private static final PartitionId ID = new PartitionId(new TopicId(new UUID(5, 6)), 0);
 
@@ -71,7 +71,7 @@ class LogMoveTest {
     }
 
     @Test
-    void theCopyIsTheLogAndKnowsWhatTheLogKnew() {
+    void movedLogKeepsItsRecordsOffsetsAndProducerState() {
         log.appendAsLeader(Batches.from(7, 0, 0, 3), 0, 10);
         write(30);
         log.updateHighWatermark(20);
@@ -87,7 +87,7 @@ class LogMoveTest {
         assertThat(content(move.copy())).isEqualTo(before);
         assertThat(move.copy().offsets()).isEqualTo(new LogOffsets(12, 33, 20));
         assertThat(move.copy().producers().check(Batches.view(Batches.from(7, 0, 0, 3))))
-                .as("of records that were given up")
+                .as("producer state of deleted records")
                 .isEqualTo(new SequenceCheckResult.Duplicate(0, 2));
         assertThat(first.holds(ID)).isFalse();
         assertThat(second.holds(ID)).isTrue();
@@ -108,11 +108,11 @@ class LogMoveTest {
     }
 
     @Test
-    void muchIsCopiedWhileTheLogIsUsed() {
+    void bulkOfTheLogIsCopiedBeforeThePause() {
         write(30);
         var move = begin();
         assertThat(move.copyNext(log, 1_000))
-                .as("before they were found to agree")
+                .as("before the copy is matched with the log")
                 .isZero();
         assertThat(move.finish(PausedLog.of(log), 1_000, 0, () -> true)).isFalse();
         while (move.copyNext(log, 1_000) > 0) {
@@ -125,7 +125,7 @@ class LogMoveTest {
     }
 
     @Test
-    void withoutSpaceThereNothingChangesHere() {
+    void fullDestinationLeavesTheSourceUnchanged() {
         write(30);
         var move = begin();
         secondDisk.limitFreeBytes(2_000);
@@ -142,7 +142,7 @@ class LogMoveTest {
     }
 
     @Test
-    void withoutSpaceHereForTheDecisionNothingChanges() {
+    void fullSourceCannotCommitTheMove() {
         write(3);
         var move = begin();
         firstDisk.limitFreeBytes(10);
@@ -156,7 +156,7 @@ class LogMoveTest {
     }
 
     @Test
-    void withoutSpaceThereOnceItHasLeftTheLogComesBack() {
+    void moveIsRolledBackIfTheDestinationFillsAfterTheCommit() {
         for (int batches : List.of(0, 3)) { // without a folder, and with one
             write(batches);
             var move = begin();
@@ -182,9 +182,9 @@ class LogMoveTest {
         assertThat(finish(begin())).isTrue();
     }
 
-    /** As the deletion of a large log does, for as long as it takes. */
+    /** The deletion of a large log holds that lock for a long time. */
     @Test
-    void whoeverChangesADirectoryIsWaitedForBeforeTheDecision() throws InterruptedException {
+    void moveTakesBothDirectoryLocksBeforeItCommits() throws InterruptedException {
         write(3);
         var move = begin();
         for (var busy : List.of(first, second)) {
@@ -208,7 +208,7 @@ class LogMoveTest {
     }
 
     @Test
-    void aDiskThatFailsThereTakesNothingFromHere() {
+    void failedDestinationLeavesTheSourceOnline() {
         write(30);
         var move = begin();
         secondDisk.failSyncs(true);
@@ -219,9 +219,9 @@ class LogMoveTest {
         assertThat(move.isDone()).isFalse();
     }
 
-    /** The one moment in which neither directory has the log to itself. */
+    /** The failure comes between the source's commit and the destination's takeover. */
     @Test
-    void aLogThatLeftIsLostWithoutTheDirectoryItWentToAndIsBackWithIt() {
+    void committedMoveIsLostWithoutItsDestinationAndCompletesWithIt() {
         write(30);
         var move = begin();
         assertThatThrownBy(() -> move.finish(PausedLog.of(log), LogMove.PAUSED_BYTES_MAX, 0, () -> {
@@ -247,7 +247,7 @@ class LogMoveTest {
     }
 
     @Test
-    void aLostLogCanBeReplacedWhereItLeft() {
+    void logLostInAMoveCanBeReplacedInItsSource() {
         write(3);
         first.futureLogs.commitMove(ID, second.id());
         restart();
@@ -260,7 +260,7 @@ class LogMoveTest {
     }
 
     @Test
-    void aRestartFindsWhatWasCopied() {
+    void moveResumesFromItsPartialCopyAfterARestart() {
         write(30);
         var move = begin();
         move.finish(PausedLog.of(log), 1_000, 0, () -> true);

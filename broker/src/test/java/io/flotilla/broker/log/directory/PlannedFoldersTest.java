@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A log is listed before it has a folder; whether the folder is missed later depends on what was promised. */
+/** A log is in the catalogue before it has a folder. A missing folder is a loss only once it was made durable. */
 class PlannedFoldersTest {
     private static final TopicId TOPIC = new TopicId(new UUID(5, 6));
     private static final PartitionId LOG = new PartitionId(TOPIC, 0);
@@ -66,7 +66,7 @@ class PlannedFoldersTest {
     }
 
     @Test
-    void aLogHasNoFolderBeforeItsFirstAppendBeItStartedAnew() {
+    void logHasNoFolderBeforeItsFirstAppendEvenAfterARestart() {
         make(open(), LOG);
         assertThat(disk.exists(folder(LOG))).isFalse();
         disk.crash(new Random(1));
@@ -80,7 +80,7 @@ class PlannedFoldersTest {
     }
 
     @Test
-    void aThousandLogsAreMadeWithTheSyncsOfOne() {
+    void creatingAThousandLogsTakesAsManyFsyncsAsOne() {
         var directory = open();
         long before = disk.syncCount();
         directory.create(Map.of(LOG, "orders"));
@@ -94,7 +94,7 @@ class PlannedFoldersTest {
         assertThat(disk.syncCount() - before).isEqualTo(syncsOfOne);
     }
 
-    /** A file, its folder; and for all together the directory and the notes. */
+    /** Each log fsyncs its file and its folder; all share the fsyncs of the directory and the recovery points. */
     @Test
     void firstAppendsThatAreSyncedTogetherShareTheSyncOfTheDirectory() {
         var directory = open();
@@ -116,7 +116,7 @@ class PlannedFoldersTest {
     }
 
     @Test
-    void aSyncedLogIsMissedWithItsFolderBeforeAnyCheckpoint() {
+    void missingFolderOfAnFsyncedLogIsALossEvenBeforeACheckpoint() {
         var directory = open();
         var log = make(directory, LOG);
         append(log);
@@ -130,7 +130,7 @@ class PlannedFoldersTest {
     }
 
     @Test
-    void aLogThatWasNeverSyncedIsMissedFromTheNextCheckpointOn() {
+    void missingFolderOfAnUnsyncedLogIsALossAfterACheckpoint() {
         var directory = open();
         append(make(directory, LOG));
         directory.checkpoint();
@@ -141,7 +141,7 @@ class PlannedFoldersTest {
     }
 
     @Test
-    void aLogThatAKillLeftIsMissedAfterTheNextStart() {
+    void missingFolderOfARecoveredLogIsALoss() {
         append(make(open(), LOG));
         disk.kill();
         open().openLog(LOG);
@@ -198,7 +198,7 @@ class PlannedFoldersTest {
     }
 
     @Test
-    void aLogThatWasPutAsideUnusedStaysGone() {
+    void quarantinedLogWithoutAFolderStaysLost() {
         make(open(), LOG);
         disk.kill();
         var directory = open();
@@ -209,7 +209,7 @@ class PlannedFoldersTest {
     }
 
     @Test
-    void aLogWithoutAFolderStartsAnewAtAnyOffset() {
+    void logWithoutAFolderCanRestartAtAnyOffset() {
         var directory = open();
         var log = make(directory, LOG);
         log.truncateFullyAndStartAt(40);
@@ -227,7 +227,7 @@ class PlannedFoldersTest {
     }
 
     @Test
-    void aLogIsDeletedAndMadeAgainWithoutEverHavingHadAFolder() {
+    void logWithoutAFolderCanBeDeletedAndRecreated() {
         var directory = open();
         make(directory, LOG);
         directory.delete(List.of(LOG));

@@ -22,7 +22,7 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What a directory knows after a restart of how far its logs were synced, with no checkpoint in between. */
+/** Recovery points survive a restart without a checkpoint. */
 class RecoveryPointJournalTest {
     private static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(5, 6)), 0);
     private static final DirectorySettings SETTINGS =
@@ -32,7 +32,7 @@ class RecoveryPointJournalTest {
     private final List<DiskException> failures = new ArrayList<>();
     private final ArrayDeque<Runnable> flushes = new ArrayDeque<>();
 
-    /** Tickets that have run, and that the loop has not heard of yet. */
+    /** Finished flush tasks that have not been passed to the log yet. */
     private final ArrayDeque<FlushTask> done = new ArrayDeque<>();
 
     private LogDirectory directory = open();
@@ -103,7 +103,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void everyFlippedBitOfWhatWasSyncedIsDamageAndNotATornEnd() {
+    void flippedBitInFsyncedDataIsCorruptionNotATornTail() {
         int bytes = Batches.at(1).remaining();
         for (int bit = 0; bit < bytes * 8; bit++) {
             startAnew();
@@ -119,7 +119,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void whatWasNeverSyncedIsATornEnd() {
+    void flippedBitInUnsyncedDataIsATornTail() {
         appendSynced();
         append();
         disk.kill();
@@ -130,7 +130,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void whatARestartHasSyncedIsKnownToTheNextOne() {
+    void recoveryPointSetByARestartSurvivesTheNext() {
         append();
         disk.kill();
         restart();
@@ -142,7 +142,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void whatWasCutOffSinceIsNotMissed() {
+    void truncationLowersTheRecoveryPoint() {
         appendSynced();
         appendSynced();
         log.truncateTo(1);
@@ -152,7 +152,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void aSyncThatATruncationOvertakesNotesOnlyWhatIsLeft() {
+    void fsyncOvertakenByATruncationRecordsOnlyTheRemainingOffsets() {
         appendSynced();
         append();
         submit();
@@ -167,7 +167,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void aTruncationAboveASyncThatTheLoopHasNotHeardOfKeepsItsNote() {
+    void truncationAboveAFinishedFsyncKeepsItsRecoveryPoint() {
         appendSynced();
         append();
         submit();
@@ -183,7 +183,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void aSyncOfALogThatWasGivenUpNotesNothingOfTheNextOne() {
+    void fsyncOfAReplacedLogDoesNotAffectItsSuccessor() {
         append();
         submit();
         var given = log;
@@ -198,7 +198,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void noBitOfTheNotesMakesASoundLogDamaged() {
+    void flippedBitInTheJournalNeverMarksAnIntactLogCorrupt() {
         for (int bit = 0; bit < 3 * 40 * 8; bit++) {
             startAnew();
             appendSynced();
@@ -213,7 +213,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void aNoteThatIsSpoiledSilencesNoOther() {
+    void corruptEntryDoesNotHideLaterOnes() {
         appendSynced();
         appendSynced();
         disk.kill();
@@ -224,7 +224,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void theNotesEndWithEachCheckpoint() {
+    void checkpointEmptiesTheJournal() {
         appendSynced();
         appendSynced();
         assertThat(disk.contentOf(RecoveryPointJournal.FILE)).hasSize(80);
@@ -242,7 +242,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void aSyncThatFindsNoSpaceForItsNoteDoesNotCount() {
+    void fsyncWithoutSpaceForItsEntryDoesNotAdvanceTheDurableEnd() {
         appendSynced();
         append();
         submit();
@@ -265,7 +265,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void norDoTheSyncsThatItStoodFor() {
+    void mergedFsyncsWithoutSpaceForTheirEntryDoNotAdvanceTheDurableEnd() {
         append();
         submit();
         append();
@@ -280,7 +280,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void whatARestartFindsCountsOnlyOnceThatCanBeNoted() {
+    void recoveredTailIsDurableOnlyOnceItsEntryIsWritten() {
         appendSynced();
         append();
         disk.kill();
@@ -300,7 +300,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void aCheckpointThatCannotBeWrittenForgetsNothing() {
+    void failedCheckpointKeepsTheJournal() {
         appendSynced();
         append();
         submit();
@@ -316,7 +316,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void noCrashLosesWhatWasSyncedAndNoFlippedBitOfItGoesUnseen() {
+    void fsyncedRecordsSurviveEveryCrashAndTheirCorruptionIsDetected() {
         for (int seed = 0; seed < 400; seed++) {
             startAnew();
             var random = new Random(seed);
@@ -338,7 +338,7 @@ class RecoveryPointJournalTest {
         }
     }
 
-    /** Now and then from here on there is hardly any space. */
+    /** Appends, after making the disk nearly full one time in four. */
     private void appendWithLuck(Random random) {
         disk.limitFreeBytes(random.nextInt(4) == 0 ? random.nextInt(400) : 1 << 20);
         ifSpace(this::append);
@@ -360,7 +360,7 @@ class RecoveryPointJournalTest {
         }
     }
 
-    /** One thing that a loop, the flusher, the checkpoint or the power does. Few records: they stay in one segment. */
+    /** One random step of the loop or the flusher, a checkpoint or a crash. All records fit in one segment. */
     private void step(Random random) {
         switch (random.nextInt(10)) {
             case 0, 1 -> appendWithLuck(random);

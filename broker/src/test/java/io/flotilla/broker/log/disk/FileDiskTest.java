@@ -94,7 +94,7 @@ class FileDiskTest {
     }
 
     @Test
-    void failuresAreToldApart() throws Exception {
+    void failuresAreClassifiedByKind() throws Exception {
         disk.create("f").close();
         assertFails(Kind.ALREADY_EXISTS, () -> disk.create("f"));
         assertFails(Kind.NOT_FOUND, () -> disk.open("g"));

@@ -89,7 +89,7 @@ class OpenFileCacheTest {
     }
 
     @Test
-    void whatAKilledProcessWroteIsFsyncedEvenAfterEviction() throws IOException {
+    void writesOfAKilledProcessAreFsyncedEvenAfterEviction() throws IOException {
         Files.writeString(temp.resolve("a/f"), "x");
         var file = disk.open("f");
         evictAll();

@@ -34,7 +34,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What is shown of the files of a log directory, and what is found wrong in them. */
+/** Dumping and verifying the files of a log directory. */
 class LogDumpTest {
     private static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(5, 6)), 3);
     private static final String FOLDER = LogFolder.name(PARTITION, "orders");
@@ -72,9 +72,7 @@ class LogDumpTest {
                 .toList();
     }
 
-    /**
-     * Some segments of two producers and two epochs, all that a clean stop writes beside them, and the log open anew.
-     */
+    /** Writes several segments with two producers and two epochs, shuts down cleanly, and reopens the log. */
     private void fillAndRestart() {
         for (int i = 0; i < 60; i++) {
             log.appendAsLeader(Batches.from(70 + i % 2, 0, i / 2 * 2, 2), i < 30 ? 4 : 6, 5000);
@@ -114,7 +112,7 @@ class LogDumpTest {
     }
 
     @Test
-    void aSpoiledSegmentIsShownUpToTheDamageAndTheDamageIsPlaced() {
+    void corruptSegmentIsDumpedUpToTheCorruptionWhichIsLocated() {
         log.appendAsLeader(Batches.at(1), 0, 10);
         log.appendAsLeader(Batches.at(2), 0, 10);
         int bytes = Batches.at(1).remaining();
@@ -126,7 +124,7 @@ class LogDumpTest {
     }
 
     @Test
-    void companionsAndTheFilesOfTheDirectoryAreShown() {
+    void indexFilesAndDirectoryFilesAreDumped() {
         fillAndRestart();
         long second = log.view().logEnd(); // every file is named by an offset that the batches have
         assertThat(second).isEqualTo(120);
@@ -160,7 +158,7 @@ class LogDumpTest {
     }
 
     @Test
-    void whatABrokerWroteIsSound() {
+    void intactLogHasNoFindings() {
         fillAndRestart();
         var result = verified();
         assertThat(result.findings()).isEmpty();
@@ -170,7 +168,7 @@ class LogDumpTest {
     }
 
     @Test
-    void everyFlippedBitOfACompanionIsFound() {
+    void everyFlippedBitInAnIndexFileIsFound() {
         fillAndRestart();
         for (var name : disk.list(FOLDER)) {
             if (!name.endsWith(LogFileNames.SEGMENT)) {
@@ -193,7 +191,7 @@ class LogDumpTest {
     }
 
     @Test
-    void aCompanionThatSaysSomethingElseIsFoundAlthoughItsChecksumIsRight() {
+    void indexFileThatContradictsTheBatchesIsFoundDespiteItsValidChecksum() {
         fillAndRestart();
         var other = new LeaderEpochCache();
         other.assign(4, 0);

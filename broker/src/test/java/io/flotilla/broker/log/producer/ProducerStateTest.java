@@ -48,7 +48,7 @@ class ProducerStateTest {
     }
 
     @Test
-    void aProducerThatIsNotIdempotentIsNeverRefused() {
+    void nonIdempotentBatchIsAlwaysAccepted() {
         assertThat(check(Batches.at(1), Batches.at(1))).isEqualTo(SequenceCheckResult.ACCEPT);
     }
 
@@ -114,7 +114,7 @@ class ProducerStateTest {
     }
 
     @Test
-    void theProducerThatWroteLongestAgoIsForgottenFirst() {
+    void leastRecentlyActiveProducerIsEvictedFirst() {
         for (int id = 0; id < 3; id++) {
             stored(id, Batches.from(id, 0, 0, 1));
         }
@@ -126,7 +126,7 @@ class ProducerStateTest {
     }
 
     @Test
-    void aProducerThatWroteLatelyIsNotForgottenForANewOne() {
+    void activeProducerIsNotEvictedForANewOne() {
         storedAt(0, 0, Batches.from(1, 0, 0, 1));
         storedAt(500, 1, Batches.from(2, 0, 0, 1));
         storedAt(600, 2, Batches.from(3, 0, 0, 1));
@@ -138,7 +138,7 @@ class ProducerStateTest {
     }
 
     @Test
-    void eachNewProducerOfARequestNeedsRoomOfItsOwn() {
+    void eachNewProducerOfARequestCountsTowardsTheLimit() {
         storedAt(0, 0, Batches.from(1, 0, 0, 1));
         storedAt(500, 1, Batches.from(2, 0, 0, 1));
         var both = new ByteBuffer[] {Batches.from(8, 0, 0, 1), Batches.from(9, 0, 0, 1)};
@@ -148,7 +148,7 @@ class ProducerStateTest {
     }
 
     @Test
-    void aClockThatWasSetBackForgetsNobody() {
+    void clockThatMovedBackExpiresNoProducer() {
         for (int id = 0; id < 3; id++) {
             storedAt(5_000, id, Batches.from(id, 0, 0, 1));
         }
@@ -156,7 +156,7 @@ class ProducerStateTest {
     }
 
     @Test
-    void aSnapshotGivesTheSameStateBackAndGarbageNone() {
+    void snapshotRoundTripsAndAnInvalidOneDecodesToNull() {
         stored(0, Batches.from(1, 2, 0, 1));
         stored(1, Batches.from(2, 0, 0, 4));
         stored(5, Batches.from(1, 2, 1, 1));

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Stored bytes are read again, and what went bad is found. */
+/** The background scrub rereads stored bytes to detect corruption. */
 class LogScrubberTest {
     private static final long SECOND = 1_000_000_000L;
     private static final PartitionId FIRST = new PartitionId(new TopicId(new UUID(1, 2)), 0);
@@ -83,7 +83,7 @@ class LogScrubberTest {
     }
 
     @Test
-    void whatIsNotDurableYetIsLeftOut() {
+    void unsyncedBatchesAreSkipped() {
         var log = log(FIRST);
         long bytes = log.view().sizeBytes();
         log.appendAsLeader(Batches.ofBytes(300), 0, 10);
@@ -107,7 +107,7 @@ class LogScrubberTest {
     }
 
     @Test
-    void theOffsetIsThatOfTheBatchWhoseBytesAreBad() {
+    void reportedOffsetIsThatOfTheCorruptBatch() {
         var log = log(FIRST);
         int batch = (int) (log.view().sizeBytes() / BATCHES);
         disk.flipBit(segment(FIRST, 0), 3L * batch - 5, 2);
@@ -116,7 +116,7 @@ class LogScrubberTest {
     }
 
     @Test
-    void aDamagedLogIsNotReadAgainAndTheOthersAre() {
+    void logAlreadyMarkedCorruptIsSkipped() {
         var damaged = log(FIRST);
         long bytes = log(SECOND_LOG).view().sizeBytes();
         damaged.markCorrupt(new LogCorruption(1, "known"));
@@ -125,7 +125,7 @@ class LogScrubberTest {
     }
 
     @Test
-    void itKeepsToItsRateAndBeginsAgainAfterThePause() {
+    void scrubKeepsToItsRateAndRestartsAfterTheInterval() {
         long bytes = log(FIRST).view().sizeBytes();
         var pace = new ScrubScheduler(scrub, new ScrubScheduler.Settings(1_000, 10 * SECOND), 0);
         pace.tick(9 * SECOND, 0);

@@ -22,7 +22,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What a scrub found sound is compared with other replicas' copies, within the same rate. */
+/** The scrub compares intact logs with other replicas, within the same rate limit. */
 class ScrubComparisonTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long NOW_MS = 1_700_000_000_000L;
@@ -60,10 +60,10 @@ class ScrubComparisonTest {
     }
 
     @Test
-    void aPassWaitsForTheCopiesOfEachLogAndSaysWhatItIsAt() {
+    void passWaitsForEachComparisonAndReportsItsProgress() {
         long bytes = log(FIRST, BATCHES, 300) + log(SECOND_LOG, BATCHES, 300);
         directory.create(Map.of(new PartitionId(FIRST.topic(), 2), "orders"));
-        directory.openLog(new PartitionId(FIRST.topic(), 2)); // holds nothing, and nobody is asked about it
+        directory.openLog(new PartitionId(FIRST.topic(), 2)); // empty, so it is not compared
         pace.tick(10 * SECOND, NOW_MS);
         pace.tick(11 * SECOND, NOW_MS);
         pace.tick(12 * SECOND, NOW_MS);
@@ -108,12 +108,12 @@ class ScrubComparisonTest {
         pace.tick(atNanos + 10 * SECOND, NOW_MS);
         pace.tick(atNanos + 20 * SECOND, NOW_MS);
         assertThat(directory.health().scrub().total().different())
-                .as("counters go on")
+                .as("totals span passes")
                 .isOne();
     }
 
     @Test
-    void whatOthersReadIsPaidForToo() {
+    void bytesReadByOtherReplicasCountTowardsTheRate() {
         log(FIRST, BATCHES, 300);
         log(SECOND_LOG, BATCHES, 300);
         pace.tick(10 * SECOND, NOW_MS);
@@ -127,7 +127,7 @@ class ScrubComparisonTest {
     }
 
     @Test
-    void aDamagedLogIsNotCompared() {
+    void corruptLogIsNotCompared() {
         log(FIRST, BATCHES, 300);
         disk.flipBit(LogFolder.name(FIRST, "orders") + "/" + LogFileNames.name(0, LogFileNames.SEGMENT), 100, 1);
         pace.tick(10 * SECOND, NOW_MS);

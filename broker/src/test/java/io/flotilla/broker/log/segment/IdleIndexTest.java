@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** However much a log holds, only what is written or read at present has its index in memory. */
+/** Only recently used segments keep their index in memory. */
 class IdleIndexTest {
     private final LogOnDisk world = new LogOnDisk(LogOnDisk.SMALL);
     private List<ByteBuffer> content;
@@ -35,14 +35,14 @@ class IdleIndexTest {
                 .toList();
     }
 
-    /** Lets time pass. */
+    /** Advances by the idle timeout, and drops idle indexes. */
     private void pass() {
         nowNanos += LogSegment.IDLE_NANOS;
         world.log.view().dropIdleIndexes(nowNanos);
     }
 
     @Test
-    void whatNobodyReadsGoesAndComesBackWhenItIsRead() {
+    void idleIndexIsDroppedAndReloadedOnTheNextRead() {
         world.sync();
         pass();
         assertThat(inMemory()).as("all were just used").hasSizeGreaterThan(3);
@@ -61,7 +61,7 @@ class IdleIndexTest {
     }
 
     @Test
-    void whatIsReadNowAndThenStays() {
+    void indexIsKeptUntilTheIdleTimeout() {
         world.sync();
         for (int second = 0; second < 59; second++) {
             nowNanos += LogSegment.IDLE_NANOS / 60;
@@ -70,9 +70,9 @@ class IdleIndexTest {
         assertThat(inMemory()).hasSizeGreaterThan(3);
     }
 
-    /** An index is worth no partition: what its file cannot tell, the segment does, once. */
+    /** An unreadable index must not take the partition offline: it is rebuilt from the segment, once. */
     @Test
-    void aFileThatCannotBeReadIsNoLossAndNotAskedAgain() {
+    void unreadableIndexFileIsRebuiltAndNotReadAgain() {
         world.sync();
         world.log.close();
         int[] asked = {0};
@@ -86,7 +86,7 @@ class IdleIndexTest {
                 return super.open(path);
             }
         });
-        pass(); // what the start has learnt by reading goes, for there is a file
+        pass(); // drops the indexes that recovery built
         pass();
         assertThat(world.content()).isEqualTo(content);
         int before = asked[0];
@@ -99,14 +99,14 @@ class IdleIndexTest {
     }
 
     @Test
-    void whatNoFileHasYetStays() {
+    void indexWithoutAFileIsKeptInMemory() {
         pass();
         pass();
         assertThat(inMemory()).hasSizeGreaterThan(3);
     }
 
     @Test
-    void aLogThatIsCutGoesOnFromASegmentWhoseIndexHadGone() {
+    void truncationIntoASegmentReloadsItsDroppedIndex() {
         world.sync();
         pass();
         pass();

@@ -20,11 +20,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Records are found by time as a walk over all of them would, without one. */
+/** The indexed timestamp search returns the same records as a full scan. */
 class TimestampSearchTest {
     private final LogOnDisk world = new LogOnDisk(LogOnDisk.SMALL);
 
-    /** Counts what is read of segments. */
+    /** Counts the opens and reads of segment files. */
     private static final class CountingDisk extends ForwardingDisk {
         private int opened;
         private int reads;
@@ -51,7 +51,7 @@ class TimestampSearchTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void findsWhatAWalkOverAllRecordsFinds(long seed) {
+    void searchMatchesAFullScan(long seed) {
         var random = new Random(seed);
         var records = new ArrayList<TimestampedOffset>();
         for (int i = 0; i < 150; i++) {
@@ -80,7 +80,7 @@ class TimestampSearchTest {
         }
     }
 
-    /** High watermarks lie between batches. */
+    /** Rounds up to a batch boundary, where high watermarks lie. */
     private static long batchEnd(LogView view, long offset) {
         if (offset >= view.logEnd()) {
             return view.logEnd();
@@ -91,7 +91,7 @@ class TimestampSearchTest {
     }
 
     @Test
-    void aQuestionCostsTheSameHoweverMuchTheLogHolds() {
+    void searchCostDoesNotGrowWithTheLog() {
         for (int i = 0; i < 1_000; i++) {
             world.append(0, Batches.at(i, i));
         }
@@ -110,9 +110,9 @@ class TimestampSearchTest {
         assertThat(disk.reads).isLessThan(10);
     }
 
-    /** The broker takes what it cannot decompress: that is between the producer and its consumers. */
+    /** A log may hold a batch that the broker cannot decompress. */
     @Test
-    void aBatchThatNobodyCanReadIsPassedOver() {
+    void undecodableBatchIsSkipped() {
         var unreadable = unreadable(9_000);
         world.append(0, Batches.at(10), unreadable, Batches.at(20, 30));
         var view = world.log.view();
@@ -129,7 +129,7 @@ class TimestampSearchTest {
                 .add(timestampMs, null, new byte[500])
                 .build();
         batch.put(batch.limit() - 10, (byte) ~batch.get(batch.limit() - 10));
-        BatchPatch.producer(BatchView.at(batch, batch.position()), -1, -1, -1); // signs it
+        BatchPatch.producer(BatchView.at(batch, batch.position()), -1, -1, -1); // recomputes the CRC
         return batch;
     }
 }

@@ -101,7 +101,7 @@ public class AdminServiceTest {
             loop));
     private final AdminServiceGrpc.AdminServiceFutureStub admin = AdminServiceGrpc.newFutureStub(broker.channel());
 
-    /** Creates and deletes as asked, or holds its answers back. */
+    /** Records requests and responds with success, unless it is set to fail or stay silent. */
     private static final class Script extends ControllerServiceGrpc.ControllerServiceImplBase {
         final List<ControllerServiceCreateTopicsRequest> creations = new ArrayList<>();
         final List<ControllerServiceDeleteTopicsRequest> deletions = new ArrayList<>();
@@ -164,7 +164,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void aCreationGoesToTheActiveControllerWithItsCaller() throws Exception {
+    void createTopicsIsForwardedWithTheCallersIdentity() throws Exception {
         script.revision = 3;
         stage.show(threeBrokers());
         ListenableFuture<CreateTopicsResponse> answer = admin.createTopics(ORDERS);
@@ -180,7 +180,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void aCreationIsAnsweredWhenThisBrokerKnowsTheTopic() throws Exception {
+    void createTopicsRespondsOnceThisBrokerHasAppliedIt() throws Exception {
         stage.show(threeBrokers());
         script.revision = 4;
         ListenableFuture<CreateTopicsResponse> answer = admin.createTopics(ORDERS);
@@ -194,7 +194,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void aDeletionIsAnsweredWhenThisBrokerKnowsNothingOfTheTopicAnyMore() throws Exception {
+    void deleteTopicsRespondsOnceThisBrokerHasAppliedIt() throws Exception {
         MetadataImage created = change(threeBrokers(), orders(led(1, 4, 9))).after();
         stage.show(created);
         script.revision = 5;
@@ -210,7 +210,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void aCreationThatThisBrokerDoesNotHearOfIsAnsweredAllTheSame() throws Exception {
+    void createTopicsRespondsAfterTwoSecondsIfTheMetadataLags() throws Exception {
         stage.show(threeBrokers());
         script.revision = 4;
         ListenableFuture<CreateTopicsResponse> answer =
@@ -224,7 +224,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void aDeletionThatThisBrokerDoesNotHearOfIsAnsweredAllTheSame() throws Exception {
+    void deleteTopicsRespondsAfterTwoSecondsIfTheMetadataLags() throws Exception {
         stage.show(threeBrokers());
         script.revision = 4;
         ListenableFuture<DeleteTopicsResponse> answer = admin.deleteTopics(DeleteTopicsRequest.newBuilder()
@@ -237,7 +237,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void theAnswerToACreationComesBeforeTheCallersDeadline() throws Exception {
+    void createTopicsRespondsBeforeTheCallersDeadline() throws Exception {
         stage.show(threeBrokers());
         script.revision = 4;
         ListenableFuture<CreateTopicsResponse> answer =
@@ -278,7 +278,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void whenEveryNodeRefusedUntilTheDeadlineTheOutcomeIsCertain() {
+    void timeoutIsNotAppliedIfEveryAttemptWasRejected() {
         quorum.withoutHints();
         quorum.activate(0);
         ListenableFuture<CreateTopicsResponse> answer =
@@ -308,7 +308,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void aRefusalComesBackAsItIs() {
+    void controllersErrorIsReturnedUnchanged() {
         script.refusal = FlotillaError.notApplied(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "not you");
 
         ListenableFuture<CreateTopicsResponse> answer = admin.createTopics(ORDERS);
@@ -319,7 +319,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void aDeletionIsPassedOn() throws Exception {
+    void deleteTopicsIsForwardedWithARequestId() throws Exception {
         ListenableFuture<DeleteTopicsResponse> answer = admin.deleteTopics(DeleteTopicsRequest.newBuilder()
                 .addTopics(TopicToDelete.newBuilder().setName("orders"))
                 .build());
@@ -330,7 +330,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void anOperationGoesToTheActiveControllerAndIsAnsweredWhenThisBrokerKnowsIt() throws Exception {
+    void operationIsForwardedAndRespondsOnceThisBrokerHasAppliedIt() throws Exception {
         stage.show(threeBrokers());
         script.revision = 4;
 
@@ -351,7 +351,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void aTopicWithLagsThatContradictEachOtherIsNotAskedFor() {
+    void topicWithConflictingCompactionLagsIsRejectedLocally() {
         ListenableFuture<CreateTopicsResponse> answer = admin.createTopics(CreateTopicsRequest.newBuilder()
                 .addTopics(NewTopic.newBuilder().setName("orders"))
                 .addTopics(NewTopic.newBuilder()
@@ -366,7 +366,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void lagsThatAreEqualOrDoNotReadAreTheControllersAffair() throws Exception {
+    void equalOrUnparsableCompactionLagsAreForwarded() throws Exception {
         admin.createTopics(CreateTopicsRequest.newBuilder()
                 .addTopics(NewTopic.newBuilder()
                         .setName("profiles")
@@ -383,7 +383,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void aLagThatContradictsWhatTheTopicHasIsNotPassedOn() throws Exception {
+    void compactionLagThatConflictsWithTheTopicsConfigIsRejectedLocally() throws Exception {
         stage.show(change(
                         change(threeBrokers(), orders(led(1, 4, 9))).after(),
                         new TopicConfigSet(Cluster.ORDERS, "max.compaction.lag.ms", Optional.of("1000")))
@@ -447,7 +447,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void configsAreDescribedWithWhereTheyComeFrom() throws Exception {
+    void configsAreDescribedWithTheirSources() throws Exception {
         stage.show(change(
                         change(threeBrokers(), orders(led(1, 4, 9))).after(),
                         new TopicConfigSet(Cluster.ORDERS, "max.message.bytes", Optional.of("2048")),
@@ -491,7 +491,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void onlyPartitionsOnTheMoveAreListed() throws Exception {
+    void onlyPartitionsBeingReassignedAreListed() throws Exception {
         PartitionState still = led(1, 4, 9);
         PartitionState moving = new PartitionState(
                 still.replicas(),

@@ -113,7 +113,7 @@ class MetadataServiceTest {
     }
 
     @Test
-    void topicsAreFoundByNameOrIdAndTheOthersNamed() throws Exception {
+    void topicsAreFoundByNameOrIdAndUnknownOnesAreListed() throws Exception {
         stage.show(change(threeBrokers(), orders(led(1, 4, 9))).after());
         TopicRef byName = TopicRef.newBuilder().setName("orders").build();
         TopicRef byId = TopicRef.newBuilder().setId(Ids.bytes(ORDERS)).build();
@@ -136,7 +136,7 @@ class MetadataServiceTest {
     }
 
     @Test
-    void aMalformedIdIsRefused() {
+    void malformedTopicIdIsRejected() {
         stage.show(threeBrokers());
 
         ListenableFuture<?> answer = metadata.describe(MetadataServiceDescribeRequest.newBuilder()
@@ -147,7 +147,7 @@ class MetadataServiceTest {
     }
 
     @Test
-    void oneReadsOnesOwnWritesByTheirRevision() throws Exception {
+    void describeWaitsForMinRevision() throws Exception {
         stage.show(threeBrokers());
         ListenableFuture<MetadataServiceDescribeResponse> answer = metadata.describe(
                 MetadataServiceDescribeRequest.newBuilder().setMinRevision(4).build());
@@ -160,7 +160,7 @@ class MetadataServiceTest {
     }
 
     @Test
-    void aRevisionThatDoesNotComeInTimeIsRefusedWithTheReason() {
+    void waitForMinRevisionTimesOutAndNamesBothRevisions() {
         stage.show(threeBrokers());
         ListenableFuture<MetadataServiceDescribeResponse> answer = metadata.withDeadlineAfter(60, TimeUnit.SECONDS)
                 .describe(MetadataServiceDescribeRequest.newBuilder()
@@ -184,7 +184,7 @@ class MetadataServiceTest {
     }
 
     @Test
-    void aWatchStartsWithASnapshotAndGoesOnWithEveryChange() {
+    void watchSendsASnapshotAndThenEveryChange() {
         MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
         stage.show(created);
         WatchingClient client = watching();
@@ -230,7 +230,7 @@ class MetadataServiceTest {
     }
 
     @Test
-    void aPointThatIsNoLongerHeldStartsOver() {
+    void watchFromAnUnknownRevisionGetsASnapshot() {
         stage.show(threeBrokers().withRevision(40));
 
         assertThat(watchingFrom("h1", 39).next().getSnapshot()).isTrue();
@@ -281,7 +281,7 @@ class MetadataServiceTest {
     }
 
     @Test
-    void aBigClusterComesInSeveralMessagesThatBelongTogether() {
+    void largeSnapshotIsSplitIntoSeveralMessages() {
         MetadataImage image = threeBrokers();
         for (int i = 0; i < 2_500; i++) {
             image = change(image, new TopicCreated("topic-" + i, new TopicId(new UUID(2, i))))
@@ -297,7 +297,7 @@ class MetadataServiceTest {
     }
 
     @Test
-    void aSlowClientCostsNoMemoryAndStartsOver() {
+    void slowWatcherGetsANewSnapshotInsteadOfABacklog() {
         MetadataImage image = threeBrokers();
         stage.show(image);
         WatchingClient client = watching();
@@ -316,7 +316,7 @@ class MetadataServiceTest {
     }
 
     @Test
-    void anIdleWatchHearsThatItIsUpToDate() {
+    void idleWatchGetsProgressMessages() {
         stage.show(threeBrokers());
         WatchingClient client = watching();
         client.next();
@@ -332,7 +332,7 @@ class MetadataServiceTest {
     }
 
     @Test
-    void aClientThatLeftIsForgotten() {
+    void cancelledWatchGetsNoMessages() {
         stage.show(threeBrokers());
         WatchingClient client = watching();
         client.next();

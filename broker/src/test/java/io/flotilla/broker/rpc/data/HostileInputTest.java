@@ -60,7 +60,7 @@ class HostileInputTest {
     }
 
     @Test
-    void whatIsNoMessageEndsItsStreamOnly() {
+    void malformedMessageClosesOnlyItsOwnStream() {
         StubStream<byte[], ProduceResponse> sound = rawProduce();
         for (String hostile : List.of("0affffffff07", "0a05", "0c", "00", "07", "0affffffffffffffffff01")) {
             StubStream<byte[], ProduceResponse> stream = rawProduce();
@@ -91,7 +91,7 @@ class HostileInputTest {
     }
 
     @Test
-    void repeatedFieldsCountOnceTheLastOneWins() {
+    void lastOccurrenceOfAScalarFieldWins() {
         byte[] twice = concat(
                 request().toBuilder().setCorrelationId(1).build().toByteArray(),
                 HexFormat.of().parseHex("1009"));
@@ -101,7 +101,7 @@ class HostileInputTest {
     }
 
     @Test
-    void hostileBatchesInsideASoundMessageAreRefusedByThemselves() {
+    void malformedBatchesFailOnlyTheirOwnRequest() {
         StubStream<byte[], ProduceResponse> stream = rawProduce();
         byte[] rest = request().toBuilder().clearBatches().build().toByteArray();
         for (String hostile : List.of("0a00", "0a01ff", "0a03080801", "0a0a7affffffff0f00000000")) {
@@ -113,8 +113,8 @@ class HostileInputTest {
     }
 
     /**
-     * The stream ends, and maybe its connection: the server resets the stream for each frame that is still on its way,
-     * and Netty ends a connection after some hundred resets.
+     * The connection may close too: the server resets the stream for each frame still in flight, and Netty closes a
+     * connection after a few hundred resets.
      */
     @Test
     void messagesAboveTheLimitHarmNoOtherClient() throws Exception {
@@ -132,7 +132,7 @@ class HostileInputTest {
     }
 
     @Test
-    void aCancelledLongPollMakesRoomAtOnce() {
+    void cancelledLongPollsFreeTheirSlots() {
         LogServiceGrpc.LogServiceStub stub = LogServiceGrpc.newStub(channel);
         FetchRequest poll = FetchRequest.newBuilder()
                 .setTopic(TopicRef.newBuilder().setName(TwoBrokers.TOPIC))
@@ -144,13 +144,13 @@ class HostileInputTest {
         }
         StubStream<FetchRequest, FetchResponse> other = StubStream.open(stub::fetch);
         FetchRequest brief = poll.toBuilder().setMaxWaitMs(60).build();
-        Await.until("all places are taken", () -> {
-            patient.send(poll); // one more, for the brief one may have had the place of another
+        Await.until("the pending fetch limit is reached", () -> {
+            patient.send(poll); // refills a slot that a brief fetch may have taken
             other.send(brief);
             return other.next().getError().getReason().equals("OVERLOADED");
         });
         patient.cancel();
-        Await.until("the places are free again", () -> {
+        Await.until("fetches are accepted again", () -> {
             other.send(brief);
             return !other.next().hasError();
         });

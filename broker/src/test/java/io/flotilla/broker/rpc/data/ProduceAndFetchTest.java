@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A client with nothing but the generated stub, and a broker with files and sockets. */
+/** Produce and fetch with the generated stub, against a broker with real files and sockets. */
 class ProduceAndFetchTest {
     private static final TopicRef ORDERS =
             TopicRef.newBuilder().setName("orders").build();
@@ -63,7 +63,7 @@ class ProduceAndFetchTest {
     }
 
     @Test
-    void whatAStubProducesAStubFetches() throws Exception {
+    void producedRecordsAreFetched() throws Exception {
         produce.send(request(1, StubBatches.of("a", "b"), StubBatches.complete("c")));
         ProduceResponse produced = produce.next();
         assertThat(produced.hasError()).isFalse();
@@ -96,14 +96,14 @@ class ProduceAndFetchTest {
     }
 
     @Test
-    void aLongPollIsAnsweredWhenRecordsCome() throws Exception {
+    void longPollCompletesWhenRecordsArrive() throws Exception {
         fetch.send(fetchFrom(0).setMaxWaitMs(60_000).build());
         produce.send(request(1, StubBatches.of("late")));
         assertThat(StubBatches.payloads(fetch.next().getBatchesList())).containsExactly("late");
     }
 
     @Test
-    void aPollThatFindsNothingIsAnsweredEmpty() {
+    void fetchAtTheLogEndReturnsNoBatches() {
         fetch.send(fetchFrom(0).build());
         FetchResponse empty = fetch.next();
         assertThat(empty.getBatchesCount()).isZero();
@@ -111,7 +111,7 @@ class ProduceAndFetchTest {
     }
 
     @Test
-    void moreFetchesThanMayBeOpenAreAllAnswered() {
+    void fetchesBeyondTheInFlightLimitAllComplete() {
         produce.send(request(1, StubBatches.of("for all")));
         produce.next();
         for (int i = 0; i < 200; i++) {
@@ -125,7 +125,7 @@ class ProduceAndFetchTest {
     }
 
     @Test
-    void requestsWithoutAcksAreNeverAnswered() throws Exception {
+    void acksNoneGetsNoResponse() throws Exception {
         produce.send(request(1, StubBatches.of("silent")).toBuilder()
                 .setAcks(Acks.ACKS_NONE)
                 .build());
@@ -136,7 +136,7 @@ class ProduceAndFetchTest {
     }
 
     @Test
-    void aClientThatSaysItIsDoneGetsAllAnswersFirst() {
+    void halfClosedStreamGetsAllResponsesBeforeItEnds() {
         produce.send(request(1, StubBatches.of("last words")));
         produce.finish();
         assertThat(produce.next().getCorrelationId()).isEqualTo(1);
@@ -146,7 +146,7 @@ class ProduceAndFetchTest {
     }
 
     @Test
-    void whatCannotBeAppendedIsRefusedAndHarmsNothing() {
+    void invalidRequestsAreRejectedAndLeaveTheLogUnchanged() {
         RecordBatch sound = StubBatches.complete("x");
         assertThat(refusal(request(1, sound.toBuilder().setCrc(1).build()))).isEqualTo("CORRUPT_MESSAGE");
         assertThat(refusal(request(1))).isEqualTo("INVALID_RECORD");
@@ -192,7 +192,7 @@ class ProduceAndFetchTest {
     }
 
     @Test
-    void aFollowerNamesTheLeader() {
+    void followerReturnsALeaderHint() {
         cluster.lead(2, 6, 1, 2);
         Await.until("broker 1 follows", () -> {
             produce.send(request(1, StubBatches.of("x")));
@@ -224,9 +224,9 @@ class ProduceAndFetchTest {
         assertThat(produce.next().getBaseOffset()).isZero();
     }
 
-    /** The call's own deadline: the client has its error, and what the broker still holds of it is never appended. */
+    /** The client has already seen DEADLINE_EXCEEDED, so requests that are still queued must not be appended. */
     @Test
-    void whatACallLeftBehindWhenItsDeadlinePassedIsNotAppendedLater() throws Exception {
+    void queuedRequestsAreNotAppendedAfterTheCallsDeadline() throws Exception {
         CountDownLatch free = new CountDownLatch(1);
         cluster.node(1).loop.execute(() -> awaitUninterruptibly(free));
         StubStream<ProduceRequest, ProduceResponse> hasty =
@@ -257,7 +257,7 @@ class ProduceAndFetchTest {
     }
 
     @Test
-    void fetchesAreRefusedOneByOne() {
+    void invalidFetchFailsOnlyItsOwnRequest() {
         assertThat(fetchRefusal(fetchFrom(7).build())).isEqualTo("OFFSET_OUT_OF_RANGE");
         assertThat(fetchRefusal(fetchFrom(-1).build())).isEqualTo("INVALID_REQUEST");
         assertThat(fetchRefusal(fetchFrom(0).setMaxWaitMs(-1).build())).isEqualTo("INVALID_REQUEST");
@@ -271,7 +271,7 @@ class ProduceAndFetchTest {
     }
 
     @Test
-    void anAnswerEndsAtTheBytesAskedForButHoldsAWholeBatch() {
+    void responseRespectsMaxBytesButHasAtLeastOneBatch() {
         for (int i = 0; i < 10; i++) {
             produce.send(request(i, StubBatches.of("v".repeat(200))));
             produce.next();

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What one stream may have under way; the partition's loop is held until the test frees it. */
+/** The flow control limits of a produce stream. The partition loop is blocked until the test releases it. */
 class ProduceStreamTest {
     private static final int REQUEST_BYTES = 1_000;
 
@@ -56,7 +56,7 @@ class ProduceStreamTest {
     }
 
     @Test
-    void requestsStopWhenTooManyBytesWaitForTheirAppend() {
+    void readingPausesAtTheBufferedBytesLimit() {
         ProduceStream stream = stream(3 * REQUEST_BYTES, 100);
         stream.onMessage(request(Acks.ACKS_NONE));
         stream.onMessage(request(Acks.ACKS_NONE));
@@ -69,7 +69,7 @@ class ProduceStreamTest {
     }
 
     @Test
-    void requestsStopWhenTooManyWaitForTheirAnswerToGoOut() {
+    void readingPausesAtTheInFlightRequestLimit() {
         ProduceStream stream = stream(1 << 20, 2);
         call.ready = false;
         stream.onMessage(request(Acks.ACKS_LEADER));
@@ -87,7 +87,7 @@ class ProduceStreamTest {
     }
 
     @Test
-    void aRefusedRequestGivesItsRoomBack() {
+    void rejectedRequestReleasesItsShareOfTheLimits() {
         ProduceStream stream = stream(REQUEST_BYTES, 1);
         for (int i = 1; i <= 10; i++) {
             stream.onMessage(new RawProduceRequest(

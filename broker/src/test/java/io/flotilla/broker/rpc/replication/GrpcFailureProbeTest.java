@@ -44,7 +44,7 @@ class GrpcFailureProbeTest {
     private MetadataImage image = MetadataImage.EMPTY;
 
     @Test
-    void twoRefusalsProveDeath() throws IOException {
+    void twoRefusedConnectionsConfirmTheFailure() throws IOException {
         suspectAt(closedPort());
         probe(EPOCH, PATIENT_MS);
         probesEnd(1);
@@ -55,7 +55,7 @@ class GrpcFailureProbeTest {
     }
 
     @Test
-    void answersOfTheSameRunProveNothing() throws IOException {
+    void responsesFromTheSameIncarnationAreInconclusive() throws IOException {
         Server server = answering(Cluster.run(EPOCH));
         suspectAt(server.getPort());
         probe(EPOCH, PATIENT_MS);
@@ -69,7 +69,7 @@ class GrpcFailureProbeTest {
     }
 
     @Test
-    void aProcessThatEndsAfterItsStreamIsProvenDead() throws IOException {
+    void processThatExitsDuringTheProbesIsConfirmedDead() throws IOException {
         Server server = answering(Cluster.run(EPOCH));
         suspectAt(server.getPort());
         probe(EPOCH, PATIENT_MS);
@@ -84,7 +84,7 @@ class GrpcFailureProbeTest {
     }
 
     @Test
-    void answersOfAnotherRunProveDeath() throws IOException {
+    void responsesFromAnotherIncarnationConfirmTheFailure() throws IOException {
         Server server = answering(Cluster.run(EPOCH + 1));
         suspectAt(server.getPort());
         probe(EPOCH, PATIENT_MS);
@@ -96,7 +96,7 @@ class GrpcFailureProbeTest {
     }
 
     @Test
-    void silenceProvesNothing() throws IOException {
+    void timeoutsAreInconclusive() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             suspectAt(silent.getLocalPort());
             probe(EPOCH, IMPATIENT_MS);
@@ -108,7 +108,7 @@ class GrpcFailureProbeTest {
     }
 
     @Test
-    void aRunThatIsNoLongerRegisteredIsNotProbed() throws IOException {
+    void replacedIncarnationIsNotProbed() throws IOException {
         suspectAt(closedPort());
         probe(EPOCH - 1, PATIENT_MS);
         assertThat(opened).isEmpty();
@@ -119,7 +119,7 @@ class GrpcFailureProbeTest {
                 .probe(SUSPECT, epoch, proofs::incrementAndGet);
     }
 
-    /** Each probe shuts its channel down when it has its answer. */
+    /** Each probe shuts down its channel when it completes. */
     private void probesEnd(int count) {
         Await.until(
                 "probe " + count,

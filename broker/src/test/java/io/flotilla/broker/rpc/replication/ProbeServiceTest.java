@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class ProbeServiceTest {
     @Test
-    void aProcessSaysWhichRunOfWhichBrokerItIs() {
+    void responseHasTheBrokerIdIncarnationAndTime() {
         long beforeMs = System.currentTimeMillis();
         try (InProcessBroker broker =
                 new InProcessBroker(new ProbeService(7, run(4), new SystemClock()).bindService())) {

@@ -11,7 +11,7 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Whom a broker lets ask about its replicas. */
+/** The cluster id check of the replication service. */
 class ReplicaAdmissionTest {
     private MetadataImage image = MetadataImage.EMPTY;
     private final ReplicaAdmission admission = new ReplicaAdmission(() -> image, () -> -1);
@@ -24,7 +24,7 @@ class ReplicaAdmissionTest {
     }
 
     @Test
-    void aBrokerThatStartsTellsNobodyThatHeIsOfAnotherCluster() {
+    void startingBrokerReturnsARetriableErrorInsteadOfAClusterIdMismatch() {
         assertThat(refusalOf("c1")).isEqualTo(ErrorCode.LEADER_NOT_AVAILABLE);
 
         image = Replay.all(image, List.of(new ClusterNamed("c1", "h1")));

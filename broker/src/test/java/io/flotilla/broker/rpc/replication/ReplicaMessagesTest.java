@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What followers ask, on the wire. */
+/** The wire format of followers' requests. */
 class ReplicaMessagesTest {
     private static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(1, 2)), 3);
 
@@ -20,7 +20,7 @@ class ReplicaMessagesTest {
     }
 
     @Test
-    void everyWishArrivesAsItWasSent() {
+    void everyRequestTypeSurvivesARoundTrip() {
         for (ReplicaRequestType wish : List.of(
                 new ReplicaRequestType.Fetch(9, 8, 7, 6, 5),
                 new ReplicaRequestType.Fetch(9, 8, 7, 6, 5, 4),
@@ -36,7 +36,7 @@ class ReplicaMessagesTest {
     }
 
     @Test
-    void aLeaderThatKnowsNoSuspicionTakesAReport() {
+    void olderLeaderReadsACorruptionReportAsAnOffsetReport() {
         ReplicaPosition sent =
                 ReplicaMessages.position(PARTITION, question(new ReplicaRequestType.CorruptionReport(11, 12)));
         assertThat(sent.getWishCase()).isEqualTo(ReplicaPosition.WishCase.REPORT);

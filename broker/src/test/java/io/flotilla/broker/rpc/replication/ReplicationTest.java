@@ -58,7 +58,7 @@ class ReplicationTest {
         start(durability);
         produce(1, 0, 50);
         assertThat(cluster.node(1).partition.status().highWatermark()).isEqualTo(50);
-        Await.until("the follower hears of it", () -> highWatermark(2) == 50);
+        Await.until("the follower has the high watermark", () -> highWatermark(2) == 50);
         assertReplicasEqual(50);
         assertThat(cluster.node(2).events).isEmpty();
     }
@@ -74,7 +74,7 @@ class ReplicationTest {
         cluster.restart(2);
         Await.until("the follower is in sync again", () -> cluster.isr().equals(List.of(1, 2)));
         produce(1, 40, 20);
-        Await.until("the follower hears of it", () -> highWatermark(2) == 60);
+        Await.until("the follower has the high watermark", () -> highWatermark(2) == 60);
         assertReplicasEqual(60);
     }
 
@@ -84,7 +84,7 @@ class ReplicationTest {
         produce(1, 0, 10);
         cluster.node(2).loseConnectionTo(cluster.node(1).endpoint());
         produce(1, 10, 10);
-        Await.until("the follower hears of it", () -> highWatermark(2) == 20);
+        Await.until("the follower has the high watermark", () -> highWatermark(2) == 20);
         assertThat(cluster.isr()).containsExactly(1, 2);
         assertThat(cluster.node(1).suspected).containsOnly(2);
         assertReplicasEqual(20);
@@ -98,15 +98,15 @@ class ReplicationTest {
         produce(2, 10, 10);
         cluster.lead(1, 7, 1, 2);
         produce(1, 20, 10);
-        Await.until("the follower hears of it", () -> highWatermark(2) == 30);
+        Await.until("the follower has the high watermark", () -> highWatermark(2) == 30);
         assertReplicasEqual(30);
     }
 
     @Test
-    void theCopiesAreAlikeUntilOneHoldsOtherRecordsInGoodBatches() throws Exception {
+    void comparisonDetectsDifferentRecordsWithValidCrcs() throws Exception {
         start(Durability.SYNCED);
         produce(1, 0, 50);
-        Await.until("the follower hears of it", () -> highWatermark(2) == 50);
+        Await.until("the follower has the high watermark", () -> highWatermark(2) == 50);
         assertThat(cluster.node(1).copies.compare(TwoBrokers.PARTITION, 0, 60).join())
                 .matches(found -> found.outcome() == ReplicaComparator.Outcome.ALIKE && found.bytesRead() > 50);
         exchangeLastRecord(directory.resolve("2").resolve("p").resolve("00000000000000000000.log"));
@@ -116,7 +116,7 @@ class ReplicationTest {
                         .join()
                         .outcome())
                 .isEqualTo(ReplicaComparator.Outcome.DIFFERENT);
-        assertThat(cluster.node(2).events).as("one against one proves nothing").isEmpty();
+        assertThat(cluster.node(2).events).as("two replicas have no majority").isEmpty();
     }
 
     private static void exchangeLastRecord(Path file) throws IOException {
@@ -140,7 +140,7 @@ class ReplicationTest {
     }
 
     @Test
-    void anIdleStreamIsHeardOf() throws Exception {
+    void idleStreamCarriesHeartbeats() throws Exception {
         start(Durability.SYNCED);
         Await.until("the stream is open", () -> cluster.node(1).replicaHeardAtNanos(2) != Long.MIN_VALUE);
         long heardAtNanos = cluster.node(1).replicaHeardAtNanos(2);
@@ -149,7 +149,7 @@ class ReplicationTest {
     }
 
     @Test
-    void onlyRegisteredRunsMayOpenAStream() throws Exception {
+    void onlyTheRegisteredIncarnationMayOpenAStream() throws Exception {
         start(Durability.SYNCED);
         OpenReplicaStream sound = OpenReplicaStream.newBuilder()
                 .setClusterId("c1")
