@@ -70,7 +70,7 @@ final class ConfigReference {
 
     private static List<String> brokerRow(BrokerConfigKey key) {
         boolean perBrokerOnly =
-                BrokerConfigKey.defectOfKey(BrokerConfigsImage.ALL, key.key()).isPresent();
+                BrokerConfigKey.validateKey(BrokerConfigsImage.ALL, key.key()).isPresent();
         String scope = key.isClusterWide() ? "all brokers" : perBrokerOnly ? "one broker" : "one or all";
         String description = switch (key) {
             case CORDONED_LOG_DIRS -> "`*` keeps new replicas off the broker";

@@ -123,7 +123,7 @@ public final class Producer implements AutoCloseable {
     }
 
     private CompletableFuture<RecordMetadata> handOver(ProducerRecord record, Callback callback) {
-        TopicName.defect(record.topic()).ifPresent(defect -> {
+        TopicName.validate(record.topic()).ifPresent(defect -> {
             throw FlotillaError.notApplied(ErrorCode.INVALID_TOPIC_EXCEPTION, defect)
                     .exception();
         });

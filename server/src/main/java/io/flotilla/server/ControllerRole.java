@@ -12,7 +12,7 @@ import io.flotilla.quorum.feed.DecisionLog;
 import io.flotilla.quorum.feed.FeedConfig;
 import io.flotilla.quorum.feed.MetadataFeed;
 import io.flotilla.quorum.liveness.LivenessConfig;
-import io.flotilla.quorum.raft.Clearance;
+import io.flotilla.quorum.raft.JoinGate;
 import io.flotilla.quorum.raft.LeadershipListener;
 import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.quorum.raft.NodeIdentity;
@@ -29,11 +29,11 @@ import io.flotilla.quorum.rpc.ControllerHints;
 import io.flotilla.quorum.rpc.ControllerService;
 import io.flotilla.quorum.rpc.ControllerSettings;
 import io.flotilla.quorum.rpc.ExplanationService;
-import io.flotilla.quorum.rpc.GrpcNewcomers;
+import io.flotilla.quorum.rpc.GrpcIntroduceClient;
 import io.flotilla.quorum.rpc.GrpcProber;
-import io.flotilla.quorum.rpc.Introduction;
+import io.flotilla.quorum.rpc.IntroduceHandler;
 import io.flotilla.quorum.rpc.LeaderBalancing;
-import io.flotilla.quorum.rpc.LeaderWatch;
+import io.flotilla.quorum.rpc.LeaderFailureDetector;
 import io.flotilla.quorum.rpc.MetadataFeedService;
 import io.flotilla.quorum.rpc.QuorumChanges;
 import io.flotilla.quorum.rpc.QuorumDescription;
@@ -82,7 +82,7 @@ final class ControllerRole implements AutoCloseable {
     private final int nodeId;
     private final MetadataRaft raft;
     private final ActiveController active;
-    private final LeaderWatch watch;
+    private final LeaderFailureDetector leaderDetector;
     private final List<BindableService> services;
     private final List<MetricGroup> metrics;
     private final CommittedMetadata metadata;
@@ -103,13 +103,13 @@ final class ControllerRole implements AutoCloseable {
     private ControllerRole(
             MetadataRaft raft,
             ActiveController active,
-            LeaderWatch watch,
+            LeaderFailureDetector leaderDetector,
             List<BindableService> services,
             MetricSources watched) {
         this.nodeId = raft.nodeId();
         this.raft = raft;
         this.active = active;
-        this.watch = watch;
+        this.leaderDetector = leaderDetector;
         this.services = services;
         this.metadata = watched.metadata();
         this.metrics = watched.metrics(raft, active);
@@ -118,7 +118,7 @@ final class ControllerRole implements AutoCloseable {
     /**
      * Loads this node's stored metadata and joins the quorum.
      *
-     * @param clearance blocks until the node may join
+     * @param joinGate blocks until the node may join
      * @throws IOException if the storage or the Raft port is unusable
      */
     static ControllerRole start(
@@ -128,7 +128,7 @@ final class ControllerRole implements AutoCloseable {
             FatalFaultHandler faultHandler,
             NodeSecurity security,
             StaleMetadataCheck staleCheck,
-            Clearance clearance)
+            JoinGate joinGate)
             throws IOException {
         CommittedMetadata metadata = new CommittedMetadata();
         AtomicReference<MetadataRaft> raft = new AtomicReference<>();
@@ -154,7 +154,7 @@ final class ControllerRole implements AutoCloseable {
                 raftConfig(config, discovery.quorum()),
                 new ControllerState(metadata),
                 new RaftRuntime(pool, timer, faultHandler, leadership).withTls(security.raft()),
-                clearance);
+                joinGate);
         raft.set(member);
         active.whenBrokerIsAhead((broker, revision) -> staleCheck.onBrokerAhead(member, metadata, broker, revision));
         logIfWaiting(config, member);
@@ -163,15 +163,16 @@ final class ControllerRole implements AutoCloseable {
                 () -> pool.execute(look), ENTRANCE_CHECK_MS, ENTRANCE_CHECK_MS, TimeUnit.MILLISECONDS);
         commands.attach(member);
         controllerLoop.scheduleWithFixedDelay(active::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
-        LeaderWatch watch = new LeaderWatch(clock, hints, new LocalCandidate(member), prober, security::openChannel);
-        schedule(watch, threads);
+        LeaderFailureDetector leaderDetector =
+                new LeaderFailureDetector(clock, hints, new LocalCandidate(member), prober, security::openChannel);
+        schedule(leaderDetector, threads);
         feedLoop.scheduleWithFixedDelay(feed::tick, FEED_TICK_MS, FEED_TICK_MS, TimeUnit.MILLISECONDS);
         QuorumDescription description = new QuorumDescription(config.nodeId(), metadata, member::status, hints);
         var origin = new ControllerService.Origin(clock, UUID::randomUUID);
         return new ControllerRole(
                 member,
                 active,
-                watch,
+                leaderDetector,
                 List.of(
                         new ControllerService(commands, active, description, topicDefaults(config), origin),
                         quorumService(config, member, metadata, hints, security),
@@ -189,21 +190,21 @@ final class ControllerRole implements AutoCloseable {
     }
 
     /** Uses a dedicated thread, because starting an election blocks on the disk. */
-    private static void schedule(LeaderWatch watch, NodeThreads threads) {
+    private static void schedule(LeaderFailureDetector leaderDetector, NodeThreads threads) {
         threads.single("leader-watch")
-                .scheduleWithFixedDelay(() -> checkLeader(watch), TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
+                .scheduleWithFixedDelay(() -> checkLeader(leaderDetector), TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
     }
 
-    /** The watch only speeds up failover. If it fails, the election timeout still triggers an election. */
-    private static void checkLeader(LeaderWatch watch) {
+    /** The detector only speeds up failover. If it fails, the election timeout still triggers an election. */
+    private static void checkLeader(LeaderFailureDetector leaderDetector) {
         try {
-            watch.tick();
+            leaderDetector.tick();
         } catch (RuntimeException e) {
             LOG.error(
                     "the active controller watch failed, which is a bug; failover now relies on the"
                             + " election timeout. Please report the stack trace below",
                     e);
-            watch.close();
+            leaderDetector.close();
         }
     }
 
@@ -235,14 +236,16 @@ final class ControllerRole implements AutoCloseable {
             ControllerHints hints,
             NodeSecurity security) {
         return new QuorumService(
-                new Introduction(
-                        new Introduction.Self(
+                new IntroduceHandler(
+                        new IntroduceHandler.Self(
                                 config.clusterId(), config.nodeId(), config.raftEndpoint(), member.quorumId()),
                         metadata,
                         member::status,
                         member::hasLog),
                 new QuorumChanges(
-                        member, hints, new GrpcNewcomers(security::openChannel, config.clusterId(), config.nodeId())));
+                        member,
+                        hints,
+                        new GrpcIntroduceClient(security::openChannel, config.clusterId(), config.nodeId())));
     }
 
     private static void stopIfSuperseded(
@@ -259,21 +262,21 @@ final class ControllerRole implements AutoCloseable {
         }
     }
 
-    /** Lets the leader watch start an election on this node. */
-    private record LocalCandidate(MetadataRaft member) implements LeaderWatch.Candidate {
+    /** Lets the failure detector start an election on this node. */
+    private record LocalCandidate(MetadataRaft member) implements LeaderFailureDetector.Candidate {
         @Override
         public boolean isFollower() {
             return member.isVoter() && !member.isLeader();
         }
 
         @Override
-        public int rankWithout(int leader) {
-            return member.rankWithout(leader);
+        public int electionRank(int leader) {
+            return member.electionRank(leader);
         }
 
         @Override
-        public boolean standWithout(int leader) {
-            return member.standWithout(leader);
+        public boolean startElection(int leader) {
+            return member.startElection(leader);
         }
     }
 
@@ -420,7 +423,7 @@ final class ControllerRole implements AutoCloseable {
         try {
             QuorumChange change =
                     raft.transferLeadership(next, TRANSFER_TIMEOUT).join();
-            if (change.holds()) {
+            if (change.succeeded()) {
                 LOG.info("node {} is the active controller now", next);
             } else {
                 LOG.info("controller leadership transfer failed: {}", change.detail());
@@ -440,7 +443,7 @@ final class ControllerRole implements AutoCloseable {
 
     @Override
     public void close() {
-        watch.close();
+        leaderDetector.close();
         raft.close();
     }
 }

@@ -4,8 +4,8 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.quorum.command.AppliedDelta;
 import io.flotilla.quorum.command.ControllerState;
 import io.flotilla.quorum.command.DeltaListener;
-import io.flotilla.quorum.raft.LostMajority;
-import io.flotilla.quorum.raft.LostMajority.Survivor;
+import io.flotilla.quorum.raft.LostMajorityRecovery;
+import io.flotilla.quorum.raft.LostMajorityRecovery.Survivor;
 import io.flotilla.quorum.raft.Voter;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -50,7 +50,7 @@ public final class MetadataRecovery {
      * @throws IOException if the directory is locked, corrupt or not a voter's; the message says what to do
      */
     public static Report inspect(Path directory) throws IOException {
-        try (LostMajority lost = LostMajority.open(directory)) {
+        try (LostMajorityRecovery lost = LostMajorityRecovery.open(directory)) {
             ControllerState state = new ControllerState(new NoOpListener());
             return report(lost.replay(state), state.image(), Optional.empty());
         }
@@ -58,7 +58,7 @@ public final class MetadataRecovery {
 
     /** Makes the survivor the only voter of a new quorum with a new history, or completes an interrupted recovery. */
     public static Report recover(Path directory) throws IOException {
-        try (LostMajority lost = LostMajority.open(directory)) {
+        try (LostMajorityRecovery lost = LostMajorityRecovery.open(directory)) {
             Optional<Path> finished = lost.finishInterrupted();
             ControllerState state = new ControllerState(new NoOpListener());
             Survivor survivor = lost.replay(state);
@@ -67,7 +67,7 @@ public final class MetadataRecovery {
             }
             UUID quorum = UUID.randomUUID();
             state.beginHistory(quorum.toString());
-            Path backup = lost.found(quorum, state.capture());
+            Path backup = lost.createQuorum(quorum, state.capture());
             return report(survivor, state.image(), Optional.of(backup));
         }
     }

@@ -60,8 +60,8 @@ final class QuorumDiscovery {
      * @throws IOException if this node must not start with its configuration; the message says why and what to do
      */
     UUID quorum() throws IOException {
-        UUID founding = NodeIdentity.foundingQuorum(config.clusterId());
-        if (MetadataRaft.hasPast(config.quorum().metadataDir())) {
+        UUID founding = NodeIdentity.initialQuorumId(config.clusterId());
+        if (MetadataRaft.isFormatted(config.quorum().metadataDir())) {
             return founding;
         }
         if (config.joinsQuorum()) {
@@ -255,6 +255,6 @@ final class QuorumDiscovery {
             throw new IOException(error.message(), failure);
         }
         LOG.debug("a controller did not respond: {}", error);
-        return ConnectionRefusal.isBehind(failure);
+        return ConnectionRefusal.caused(failure);
     }
 }

@@ -48,7 +48,7 @@ final class QuorumStartup {
 
     private static boolean hasStoredState(NodeConfig config) {
         try {
-            return MetadataRaft.hasPast(config.quorum().metadataDir());
+            return MetadataRaft.isFormatted(config.quorum().metadataDir());
         } catch (IOException e) {
             return false; // ControllerRole.start reports the failure
         }

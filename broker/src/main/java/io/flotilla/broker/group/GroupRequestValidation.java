@@ -64,7 +64,7 @@ public final class GroupRequestValidation {
         }
         return size(subscription)
                 .or(() -> subscription.topics().stream()
-                        .flatMap(topic -> TopicName.defect(topic).stream())
+                        .flatMap(topic -> TopicName.validate(topic).stream())
                         .findFirst()
                         .map(defect -> error(INVALID_TOPIC_EXCEPTION, defect)));
     }

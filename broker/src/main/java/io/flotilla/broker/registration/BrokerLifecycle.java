@@ -288,7 +288,7 @@ public final class BrokerLifecycle {
         return ports.logs().lostLogs().stream()
                 .filter(log -> image.topics()
                         .partition(log.partition())
-                        .filter(state -> state.countsOnLog(registration.brokerId(), log.logRevision()))
+                        .filter(state -> state.isCurrentLog(registration.brokerId(), log.logRevision()))
                         .isPresent())
                 .toList();
     }

@@ -3,7 +3,7 @@ package io.flotilla.broker.metadata;
 import io.flotilla.model.delta.MetadataDelta;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
-import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
+import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
@@ -35,7 +35,7 @@ public final class Cluster {
     public static MetadataImage threeBrokers() {
         return image(
                 3,
-                new ClusterNamed("c1", "h1"),
+                new ClusterIdSet("c1", "h1"),
                 new FeatureLevelSet(1),
                 new BrokerSet(broker(1, 1)),
                 new BrokerSet(broker(2, 2)),

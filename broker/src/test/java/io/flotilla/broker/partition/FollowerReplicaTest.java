@@ -159,7 +159,7 @@ class FollowerReplicaTest {
 
     /** Offsets 0 and 1 are from before the recovery, offset 2 from after it. */
     private static PartitionFixture followerAcrossARecovery() {
-        int recovered = MetadataImage.EPOCHS_OF_A_RECOVERY + 3;
+        int recovered = MetadataImage.EPOCHS_PER_RECOVERY + 3;
         return PartitionFixture.synced()
                 .follows(2, 3)
                 .answered(2, 0, TestBatches.stored(0, 3, 1))

@@ -789,7 +789,7 @@ class ReplicaManagerTest {
                 broker.listeners(),
                 broker.features(),
                 broker.logDirs(),
-                broker.earlierRuns(),
+                broker.previousIncarnations(),
                 true,
                 false,
                 true);

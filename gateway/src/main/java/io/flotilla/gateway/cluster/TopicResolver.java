@@ -57,7 +57,7 @@ public final class TopicResolver {
         if (known.isPresent()) {
             return CompletableFuture.completedFuture(known.get());
         }
-        Optional<String> defect = TopicName.defect(name);
+        Optional<String> defect = TopicName.validate(name);
         if (defect.isPresent()) {
             return CompletableFuture.failedFuture(error(ErrorCode.INVALID_TOPIC_EXCEPTION, defect.get()));
         }

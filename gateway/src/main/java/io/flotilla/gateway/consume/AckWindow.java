@@ -87,7 +87,7 @@ final class AckWindow {
         long offset = ack.getOffset();
         if (delivered == null || offset < 0 || offset > delivered.highestOffset) {
             throw Limits.invalid("ack_record is invalid: "
-                    + TopicName.defect(ack.getTopic())
+                    + TopicName.validate(ack.getTopic())
                             .orElse("this stream has not delivered offset " + offset + " of " + name)
                     + "; send the topic, partition and offset of a delivered record");
         }

@@ -65,7 +65,7 @@ final class FakeLeader {
         BatchView whole = view(batch(Codec.NONE, 5, 100));
         return kept.length == 0
                 ? BatchRewrite.emptied(whole)
-                : Objects.requireNonNull(BatchRewrite.keeping(whole, bits, BatchRewrite.NO_HORIZON));
+                : Objects.requireNonNull(BatchRewrite.retainRecords(whole, bits, BatchRewrite.NO_HORIZON));
     }
 
     static BatchView view(ByteBuffer batch) {

@@ -84,7 +84,7 @@ record MetadataHandler(KafkaContext context) {
             topics.stream()
                     .filter(topic -> !isById(topic) && find(topic, image).isEmpty())
                     .map(MetadataRequestTopic::name)
-                    .filter(name -> TopicName.defect(name).isEmpty() && !InternalTopics.contains(name))
+                    .filter(name -> TopicName.validate(name).isEmpty() && !InternalTopics.contains(name))
                     .filter(name -> context.authorizer().mayDescribeTopic(caller, name))
                     .limit(AUTO_CREATED_MAX)
                     .forEach(name -> request.addTopicsBuilder().setName(name));
@@ -191,7 +191,7 @@ record MetadataHandler(KafkaContext context) {
                     .setTopicId(topic.topicId())
                     .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code());
         }
-        Errors error = TopicName.defect(topic.name()).isPresent()
+        Errors error = TopicName.validate(topic.name()).isPresent()
                 ? Errors.INVALID_TOPIC_EXCEPTION
                 : creationErrors.getOrDefault(topic.name(), Errors.UNKNOWN_TOPIC_OR_PARTITION);
         return new MetadataResponseTopic().setName(topic.name()).setErrorCode(error.code());

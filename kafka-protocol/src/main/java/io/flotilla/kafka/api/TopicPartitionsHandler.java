@@ -70,7 +70,7 @@ record TopicPartitionsHandler(KafkaContext context, KafkaRequest request, CallCo
             } else if (remaining == 0) {
                 return response.setNextCursor(new Cursor().setTopicName(name));
             } else if (topic.isEmpty()) {
-                Errors error = TopicName.defect(name).isPresent()
+                Errors error = TopicName.validate(name).isPresent()
                         ? Errors.INVALID_TOPIC_EXCEPTION
                         : Errors.UNKNOWN_TOPIC_OR_PARTITION;
                 response.topics().add(described.setErrorCode(error.code()));

@@ -70,7 +70,8 @@ class KafkaEncodingTest {
     void compactionKeepsOffsetsAndTimestamps(CompressionType codec) {
         BatchView batch = stored(codec);
 
-        BatchView cleaned = BatchView.at(BatchRewrite.keeping(batch, BitSet.valueOf(new long[] {0b1100}), 99_000), 0);
+        BatchView cleaned =
+                BatchView.at(BatchRewrite.retainRecords(batch, BitSet.valueOf(new long[] {0b1100}), 99_000), 0);
 
         assertValid(cleaned);
         assertValid(BatchView.at(BatchRewrite.emptied(batch), 0));

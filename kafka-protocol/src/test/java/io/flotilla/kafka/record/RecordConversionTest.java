@@ -89,7 +89,8 @@ class RecordConversionTest {
     @Test
     void compactedBatchesKeepTheirOffsetsAndTimestamps() {
         BatchView stored = store(batch(CompressionType.NONE, RECORDS));
-        BatchView kept = BatchView.at(BatchRewrite.keeping(stored, BitSet.valueOf(new long[] {0b0010}), 77_000), 0);
+        BatchView kept =
+                BatchView.at(BatchRewrite.retainRecords(stored, BitSet.valueOf(new long[] {0b0010}), 77_000), 0);
 
         assertThat(fetch(kept, false, true))
                 .extracting(Record::offset, Record::timestamp)

@@ -55,7 +55,7 @@ final class AddReplicasOnUncordon {
         if (missing <= 0) {
             return true;
         }
-        if (state.plan().reassigns() || started == NewTopic.PARTITIONS_AT_ONCE_MAX) {
+        if (state.plan().reassigns() || started == NewTopic.PARTITIONS_PER_REQUEST_MAX) {
             return false;
         }
         // A broker that is down is used if necessary; its reassignment completes when it returns.

@@ -15,69 +15,69 @@ import java.util.Optional;
  */
 final class Administration {
     /** Larger results are not cached for retries, so a non-idempotent operation is limited to this many items. */
-    private static final int RESULTS_KEPT_MAX = 1000;
+    private static final int CACHED_RESULTS_MAX = 1000;
 
     private Administration() {}
 
     /** An operation's result and the number of items in it. */
-    record Answer(AdministrativeResult.Builder result, int results) {}
+    record Result(AdministrativeResult.Builder result, int itemCount) {}
 
     /** @param seed randomizes replica placement */
     static Decision decide(MetadataImage image, AdministrativeOperation operation, long seed) {
-        AnsweredRequests requests = new AnsweredRequests(operation.getRequestId());
-        Optional<byte[]> answered = requests.answer(image);
-        if (answered.isPresent()) {
-            AdministrativeResult first = AnsweredRequests.read(AdministrativeResult.parser(), answered.get());
+        ResponseCache cache = new ResponseCache(operation.getRequestId());
+        Optional<byte[]> cached = cache.response(image);
+        if (cached.isPresent()) {
+            AdministrativeResult first = ResponseCache.read(AdministrativeResult.parser(), cached.get());
             if (first.getResultCase().getNumber()
                     != operation.getOperationCase().getNumber()) {
                 throw new IllegalArgumentException("the request id was already used for a different request type");
             }
-            return Decision.answer(result(first));
+            return Decision.response(result(first));
         }
-        Optional<Decision> refusal = refusal(image, operation);
-        if (refusal.isPresent()) {
-            return refusal.get();
+        Optional<Decision> rejection = rejection(image, operation);
+        if (rejection.isPresent()) {
+            return rejection.get();
         }
         Draft draft = new Draft(image);
-        Answer answer;
+        Result outcome;
         switch (operation.getOperationCase()) {
-            case ELECT_LEADERS -> answer = ElectLeaders.decide(draft, operation.getElectLeaders());
+            case ELECT_LEADERS -> outcome = ElectLeaders.decide(draft, operation.getElectLeaders());
             case ALTER_CONFIGS -> {
-                answer = AlterConfigs.decide(draft, operation.getAlterConfigs());
+                outcome = AlterConfigs.decide(draft, operation.getAlterConfigs());
                 if (operation.getAlterConfigs().getValidateOnly()) {
-                    return unchanged(image, answer);
+                    return unchanged(image, outcome);
                 }
             }
             case CREATE_PARTITIONS -> {
-                answer = CreatePartitions.decide(draft, operation.getCreatePartitions(), seed);
+                outcome = CreatePartitions.decide(draft, operation.getCreatePartitions(), seed);
                 if (operation.getCreatePartitions().getValidateOnly()) {
-                    return unchanged(image, answer);
+                    return unchanged(image, outcome);
                 }
             }
             case ALTER_PARTITION_REASSIGNMENTS ->
-                answer = ReassignPartitions.decide(draft, operation.getAlterPartitionReassignments());
+                outcome = ReassignPartitions.decide(draft, operation.getAlterPartitionReassignments());
             case UPDATE_FEATURES -> {
-                answer = UpdateFeatures.decide(draft, operation.getUpdateFeatures());
+                outcome = UpdateFeatures.decide(draft, operation.getUpdateFeatures());
                 if (operation.getUpdateFeatures().getValidateOnly()) {
-                    return unchanged(image, answer);
+                    return unchanged(image, outcome);
                 }
             }
-            case ALTER_SECURITY -> answer = AlterSecurity.decide(draft, operation.getAlterSecurity());
-            case GROW_OFFSETS_TOPIC -> answer = GrowOffsetsTopic.decide(draft);
+            case ALTER_SECURITY -> outcome = AlterSecurity.decide(draft, operation.getAlterSecurity());
+            case GROW_OFFSETS_TOPIC -> outcome = GrowOffsetsTopic.decide(draft);
             default -> {
                 return Decision.reject(ErrorCode.INVALID_REQUEST, "this version does not support the operation type");
             }
         }
-        AdministrativeResult kept =
-                answer.result().setRevision(draft.revision()).build();
-        if (answer.results() <= RESULTS_KEPT_MAX) {
-            requests.remember(draft, kept);
+        AdministrativeResult result =
+                outcome.result().setRevision(draft.revision()).build();
+        if (outcome.itemCount() <= CACHED_RESULTS_MAX) {
+            cache.put(draft, result);
         }
-        return draft.accept(result(kept));
+        return draft.accept(result(result));
     }
 
     /** Returns a rejection of the whole operation, or empty if it may proceed. */
-    private static Optional<Decision> refusal(MetadataImage image, AdministrativeOperation operation) {
+    private static Optional<Decision> rejection(MetadataImage image, AdministrativeOperation operation) {
         int level = switch (operation.getOperationCase()) {
             case ALTER_SECURITY -> FeatureRange.SECURITY;
             case GROW_OFFSETS_TOPIC -> FeatureRange.KAFKA_PARITY;
@@ -90,20 +90,20 @@ final class Administration {
                             + level + "; raise it with 'flotilla features --upgrade' once every node"
                             + " runs this version"));
         }
-        int wishes = operation.getCreatePartitions().getTopicsCount()
+        int changeCount = operation.getCreatePartitions().getTopicsCount()
                 + operation.getAlterPartitionReassignments().getReassignmentsCount()
                 + AlterSecurity.entries(operation.getAlterSecurity());
-        return wishes <= RESULTS_KEPT_MAX
+        return changeCount <= CACHED_RESULTS_MAX
                 ? Optional.empty()
                 : Optional.of(Decision.reject(
                         ErrorCode.INVALID_REQUEST,
-                        wishes + " changes were requested, but " + RESULTS_KEPT_MAX
+                        changeCount + " changes were requested, but " + CACHED_RESULTS_MAX
                                 + " is the limit; send the rest in another request"));
     }
 
-    private static Decision unchanged(MetadataImage image, Answer answer) {
-        return Decision.answer(
-                result(answer.result().setRevision(image.revision()).build()));
+    private static Decision unchanged(MetadataImage image, Result outcome) {
+        return Decision.response(
+                result(outcome.result().setRevision(image.revision()).build()));
     }
 
     private static CommandResult result(AdministrativeResult result) {

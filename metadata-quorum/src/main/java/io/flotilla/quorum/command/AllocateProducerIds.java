@@ -17,7 +17,7 @@ final class AllocateProducerIds {
 
     static Decision decide(MetadataImage image, AllocateProducerIdsRequest request) {
         Optional<FlotillaError> stale =
-                BrokerEpochs.defect(image.brokers(), request.getBrokerId(), request.getBrokerEpoch());
+                BrokerEpochs.validate(image.brokers(), request.getBrokerId(), request.getBrokerEpoch());
         if (stale.isPresent()) {
             return Decision.reject(stale.get());
         }

@@ -19,7 +19,7 @@ import java.util.TreeSet;
 final class AlterConfigs {
     private AlterConfigs() {}
 
-    static Administration.Answer decide(Draft draft, AlterConfigsRequest request) {
+    static Administration.Result decide(Draft draft, AlterConfigsRequest request) {
         RequestBounds.check(request.getAlterationsCount());
         RequestBounds.checkDistinct(request.getAlterationsList().stream()
                 .map(ConfigAlteration::getResource)
@@ -31,7 +31,7 @@ final class AlterConfigs {
             alter(draft, alteration).map(Errors::toMessage).ifPresent(result::setError);
             response.addResults(result);
         }
-        return new Administration.Answer(
+        return new Administration.Result(
                 AdministrativeResult.newBuilder()
                         .setAlterConfigs(response.setRevision(
                                 request.getValidateOnly() ? draft.nextRevision() - 1 : draft.revision())),

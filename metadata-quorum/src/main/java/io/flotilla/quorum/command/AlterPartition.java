@@ -30,7 +30,7 @@ final class AlterPartition {
 
     static Decision decide(MetadataImage image, AlterPartitionRequest request) {
         Optional<FlotillaError> stale =
-                BrokerEpochs.defect(image.brokers(), request.getBrokerId(), request.getBrokerEpoch());
+                BrokerEpochs.validate(image.brokers(), request.getBrokerId(), request.getBrokerEpoch());
         if (stale.isPresent()) {
             return Decision.reject(stale.get());
         }
@@ -49,23 +49,23 @@ final class AlterPartition {
         TopicId id = Ids.topic(proposal.getTopicId());
         Optional<TopicImage> topic = draft.image().topics().withId(id);
         if (topic.isEmpty()) {
-            return refusal(ErrorCode.UNKNOWN_TOPIC_ID, "there is no topic with id " + id);
+            return rejection(ErrorCode.UNKNOWN_TOPIC_ID, "there is no topic with id " + id);
         }
         Optional<PartitionState> state = topic.get().partition(proposal.getPartition());
         if (state.isEmpty()) {
-            return refusal(
+            return rejection(
                     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
                     "topic " + topic.get().name() + " has no partition " + proposal.getPartition());
         }
-        Optional<FlotillaError> defect = defectOfAuthority(draft.brokers(), state.get(), request, proposal)
-                .or(() -> defectOfMembers(draft.brokers(), state.get(), request, proposal));
-        if (defect.isPresent()) {
-            return refusal(defect.get());
+        Optional<FlotillaError> invalid = validateLeaderAndEpochs(draft.brokers(), state.get(), request, proposal)
+                .or(() -> validateIsr(draft.brokers(), state.get(), request, proposal));
+        if (invalid.isPresent()) {
+            return rejection(invalid.get());
         }
         PartitionChange change = draft.changeOf(topic.get().settings(), state.get())
                 .isr(members(proposal))
-                .evenIfSame();
-        draft.apply(topic.get(), proposal.getPartition(), proposal.getResign() ? change.leaderGivesWay() : change);
+                .forceEpochBump();
+        draft.apply(topic.get(), proposal.getPartition(), proposal.getResign() ? change.resignLeader() : change);
         PartitionState changed = draft.image()
                 .topics()
                 .withId(id)
@@ -77,7 +77,7 @@ final class AlterPartition {
                 .build();
     }
 
-    private static Optional<FlotillaError> defectOfAuthority(
+    private static Optional<FlotillaError> validateLeaderAndEpochs(
             BrokersImage brokers, PartitionState state, AlterPartitionRequest request, PartitionProposal proposal) {
         if (proposal.getLeaderEpoch() < state.leaderEpoch()) {
             return Optional.of(hinted(
@@ -110,7 +110,7 @@ final class AlterPartition {
         return Optional.empty();
     }
 
-    private static Optional<FlotillaError> defectOfMembers(
+    private static Optional<FlotillaError> validateIsr(
             BrokersImage brokers, PartitionState state, AlterPartitionRequest request, PartitionProposal proposal) {
         List<Integer> isr = members(proposal);
         List<Integer> replicas = state.replicaIds();
@@ -124,9 +124,9 @@ final class AlterPartition {
                     "the ISR " + isr + " does not contain the leader, broker " + request.getBrokerId());
         }
         for (IsrMember member : proposal.getIsrList()) {
-            Optional<String> defect = ineligible(brokers, state, member);
-            if (defect.isPresent()) {
-                return refused(ErrorCode.INELIGIBLE_REPLICA, defect.get());
+            Optional<String> invalid = ineligible(brokers, state, member);
+            if (invalid.isPresent()) {
+                return refused(ErrorCode.INELIGIBLE_REPLICA, invalid.get());
             }
         }
         boolean successor =
@@ -183,11 +183,11 @@ final class AlterPartition {
         return Optional.of(FlotillaError.notApplied(code, message));
     }
 
-    private static PartitionProposalResult refusal(ErrorCode code, String message) {
-        return refusal(FlotillaError.notApplied(code, message));
+    private static PartitionProposalResult rejection(ErrorCode code, String message) {
+        return rejection(FlotillaError.notApplied(code, message));
     }
 
-    private static PartitionProposalResult refusal(FlotillaError error) {
+    private static PartitionProposalResult rejection(FlotillaError error) {
         return PartitionProposalResult.newBuilder()
                 .setError(Errors.toMessage(error))
                 .build();

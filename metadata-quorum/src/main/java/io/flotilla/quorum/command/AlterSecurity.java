@@ -28,7 +28,7 @@ final class AlterSecurity {
                 + operation.getQuotasCount();
     }
 
-    static Administration.Answer decide(Draft draft, SecurityOperation operation) {
+    static Administration.Result decide(Draft draft, SecurityOperation operation) {
         if (draft.image().featureLevel() < FeatureRange.KAFKA_PARITY) {
             checkKnownToOlderVoters(operation);
         }
@@ -40,9 +40,9 @@ final class AlterSecurity {
                 : security(draft).acls().stream()
                         .filter(acl -> filters.stream().anyMatch(filter -> filter.matches(acl)))
                         .toList();
-        if (deleted.size() > RequestBounds.NAMED_MAX) {
+        if (deleted.size() > RequestBounds.ITEMS_MAX) {
             throw new IllegalArgumentException("the filters match " + deleted.size() + " ACLs, over the limit of "
-                    + RequestBounds.NAMED_MAX + "; narrow them");
+                    + RequestBounds.ITEMS_MAX + "; narrow them");
         }
         deleted.forEach(acl -> draft.add(new AclSet(acl, false)));
         for (AclBinding message : operation.getCreateAclsList()) {
@@ -58,7 +58,7 @@ final class AlterSecurity {
         checkCount("quotas", security(draft).quotas().size(), QUOTAS_MAX);
         SecurityResult.Builder result = SecurityResult.newBuilder();
         deleted.forEach(acl -> result.addDeletedAcls(SecurityMessages.toMessage(acl)));
-        return new Administration.Answer(AdministrativeResult.newBuilder().setAlterSecurity(result), deleted.size());
+        return new Administration.Result(AdministrativeResult.newBuilder().setAlterSecurity(result), deleted.size());
     }
 
     private static void checkKnownToOlderVoters(SecurityOperation operation) {

@@ -26,11 +26,11 @@ final class AlterTopicConfigs {
             return Decision.reject(ErrorCode.UNKNOWN_TOPIC_ID, "there is no topic with id " + id);
         }
         Draft draft = new Draft(image);
-        Optional<FlotillaError> defect = alter(
+        Optional<FlotillaError> invalid = alter(
                 draft,
                 topic.get(),
                 command.getChangesList().stream().map(AlterTopicConfigs::change).toList());
-        return defect.isPresent() ? Decision.reject(defect.get()) : draft.accept();
+        return invalid.isPresent() ? Decision.reject(invalid.get()) : draft.accept();
     }
 
     private static ConfigChange change(TopicConfigChange change) {
@@ -41,9 +41,9 @@ final class AlterTopicConfigs {
     /** Applies all changes to the draft, or none and returns the error. */
     static Optional<FlotillaError> alter(Draft draft, TopicImage topic, List<ConfigChange> changes) {
         for (ConfigChange change : changes) {
-            Optional<String> defect = defect(draft.image().featureLevel(), topic, change);
-            if (defect.isPresent()) {
-                return Optional.of(FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, defect.get()));
+            Optional<String> invalid = validate(draft.image().featureLevel(), topic, change);
+            if (invalid.isPresent()) {
+                return Optional.of(FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, invalid.get()));
             }
         }
         boolean changed = false;
@@ -70,24 +70,24 @@ final class AlterTopicConfigs {
             boolean newMinimum = before.settings().minInsyncReplicas(cap) != settings.minInsyncReplicas(cap);
             PartitionChange change = draft.changeOf(settings, state);
             return newMinimum
-                    ? Optional.of(change.clearsElr())
+                    ? Optional.of(change.clearElr())
                     : Optional.of(change).filter(any -> !state.hasLeader());
         });
     }
 
-    private static Optional<String> defect(int featureLevel, TopicImage topic, ConfigChange change) {
+    private static Optional<String> validate(int featureLevel, TopicImage topic, ConfigChange change) {
         String key = change.getKey();
         Optional<TopicConfigKey> known = TopicConfigKey.named(key);
         if (known.isPresent() && known.get() == TopicConfigKey.DURABILITY) {
             String now = TopicConfigKey.DURABILITY.valueIn(topic.configs());
-            String asked = change.hasValue() ? change.getValue() : TopicConfigKey.DURABILITY.defaultValue();
-            return now.equals(asked)
+            String requested = change.hasValue() ? change.getValue() : TopicConfigKey.DURABILITY.defaultValue();
+            return now.equals(requested)
                     ? Optional.empty()
                     : Optional.of("durability of topic " + topic.name() + " is " + now
                             + " and fixed at creation; create another topic to change it");
         }
         return change.hasValue()
-                ? TopicConfigKey.defect(featureLevel, key, change.getValue(), topic.configs())
-                : TopicConfigKey.defectOfKey(featureLevel, key);
+                ? TopicConfigKey.validate(featureLevel, key, change.getValue(), topic.configs())
+                : TopicConfigKey.validateKey(featureLevel, key);
     }
 }

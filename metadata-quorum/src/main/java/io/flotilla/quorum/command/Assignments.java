@@ -9,10 +9,10 @@ final class Assignments {
     private Assignments() {}
 
     /** Returns why a new partition cannot have these replicas, or empty if it can. */
-    static Optional<String> defectOfNew(MetadataImage image, List<Integer> replicas) {
-        Optional<String> defect = defect(image, replicas, List.of());
-        if (defect.isPresent()) {
-            return defect;
+    static Optional<String> validateNew(MetadataImage image, List<Integer> replicas) {
+        Optional<String> invalid = validate(image, replicas, List.of());
+        if (invalid.isPresent()) {
+            return invalid;
         }
         return replicas.stream().anyMatch(image.brokers()::eligible)
                 ? Optional.empty()
@@ -24,7 +24,7 @@ final class Assignments {
      *
      * @param present brokers that already host a replica, and so may be cordoned
      */
-    static Optional<String> defect(MetadataImage image, List<Integer> replicas, List<Integer> present) {
+    static Optional<String> validate(MetadataImage image, List<Integer> replicas, List<Integer> present) {
         if (replicas.isEmpty()) {
             return Optional.of("has no replicas; at least one broker is needed");
         }

@@ -30,7 +30,7 @@ public final class BalanceLeaders {
         }
         Map<Integer, Share> shares = shares(image);
         Draft draft = new Draft(image);
-        int[] left = {limits.getMovesMax() - movesUnderWay(image)};
+        int[] left = {limits.getMovesMax() - movesInProgress(image)};
         draft.changePartitions((settings, state) -> {
             int preferred = ElectLeaders.preferred(state);
             Share share = shares.get(preferred);
@@ -41,7 +41,7 @@ public final class BalanceLeaders {
                 return Optional.empty();
             }
             left[0]--;
-            return Optional.of(draft.changeOf(settings, state).plansLeader(preferred));
+            return Optional.of(draft.changeOf(settings, state).planNextLeader(preferred));
         });
         return draft.accept();
     }
@@ -76,7 +76,7 @@ public final class BalanceLeaders {
         return shares;
     }
 
-    private static int movesUnderWay(MetadataImage image) {
+    private static int movesInProgress(MetadataImage image) {
         int moves = 0;
         for (TopicImage topic : image.topics().byName().values()) {
             for (PartitionState state : topic.partitions()) {

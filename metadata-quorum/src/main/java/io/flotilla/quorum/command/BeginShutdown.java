@@ -21,7 +21,7 @@ final class BeginShutdown {
 
     static Decision decide(MetadataImage image, BeginShutdownCommand command) {
         int id = command.getBrokerId();
-        Optional<FlotillaError> stale = BrokerEpochs.defect(image.brokers(), id, command.getBrokerEpoch());
+        Optional<FlotillaError> stale = BrokerEpochs.validate(image.brokers(), id, command.getBrokerEpoch());
         if (stale.isPresent()) {
             return Decision.reject(stale.get());
         }
@@ -37,17 +37,19 @@ final class BeginShutdown {
             }
             PartitionChange change = draft.changeOf(settings, state);
             return Optional.of(
-                    enoughWithoutOne(settings, state) || isAlone(settings, state) ? change.leaves(id) : change);
+                    keepsMinIsr(settings, state) || isSoleCleanMember(settings, state)
+                            ? change.removeFromIsr(id)
+                            : change);
         });
         return draft.accept();
     }
 
-    private static boolean enoughWithoutOne(TopicSettings settings, PartitionState state) {
+    private static boolean keepsMinIsr(TopicSettings settings, PartitionState state) {
         return state.isr().size() - 1 >= settings.minInsyncReplicas(state.replicationFactor());
     }
 
     /** With unclean election enabled, an empty ISR would elect an incomplete replica before this broker returns. */
-    private static boolean isAlone(TopicSettings settings, PartitionState state) {
+    private static boolean isSoleCleanMember(TopicSettings settings, PartitionState state) {
         return state.isr().size() == 1 && !settings.uncleanLeaderElection();
     }
 }

@@ -1,6 +1,6 @@
 package io.flotilla.quorum.command;
 
-import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
+import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.FeatureRange;
@@ -31,7 +31,7 @@ final class Bootstrap {
                             + FeatureRange.CURRENT.min() + " to " + FeatureRange.CURRENT.max());
         }
         return Decision.accept(List.of(
-                new ClusterNamed(command.getClusterId(), command.getHistoryId()),
+                new ClusterIdSet(command.getClusterId(), command.getHistoryId()),
                 new FeatureLevelSet(command.getFeatureLevel())));
     }
 }

@@ -36,13 +36,13 @@ final class BrokerConfigs {
             return refused(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker " + id + " is not registered");
         }
         for (ConfigChange change : changes) {
-            Optional<String> defect = BrokerConfigKey.defectOfKey(id, change.getKey())
+            Optional<String> invalid = BrokerConfigKey.validateKey(id, change.getKey())
                     .or(() -> unsupported(draft.image(), change.getKey()))
                     .or(() -> change.hasValue()
-                            ? BrokerConfigKey.defectOfValue(change.getKey(), change.getValue())
+                            ? BrokerConfigKey.validateValue(change.getKey(), change.getValue())
                             : Optional.empty());
-            if (defect.isPresent()) {
-                return refused(ErrorCode.INVALID_CONFIG, defect.get());
+            if (invalid.isPresent()) {
+                return refused(ErrorCode.INVALID_CONFIG, invalid.get());
             }
         }
         TopicsImage before = draft.image().topics();

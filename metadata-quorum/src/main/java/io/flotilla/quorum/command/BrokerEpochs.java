@@ -10,7 +10,7 @@ final class BrokerEpochs {
     private BrokerEpochs() {}
 
     /** Returns STALE_BROKER_EPOCH unless the broker is registered with this epoch. */
-    static Optional<FlotillaError> defect(BrokersImage brokers, int brokerId, long epoch) {
+    static Optional<FlotillaError> validate(BrokersImage brokers, int brokerId, long epoch) {
         return brokers.broker(brokerId)
                 .map(broker -> broker.epoch() == epoch
                         ? Optional.<FlotillaError>empty()

@@ -23,13 +23,13 @@ final class Causes {
                 "broker " + command.getBeginShutdown().getBrokerId() + " began a controlled shutdown";
             case ALTER_PARTITION ->
                 "its leader, broker " + command.getAlterPartition().getBrokerId() + ", proposed it";
-            case CREATE_TOPICS -> who(command) + " created the topic";
+            case CREATE_TOPICS -> principal(command) + " created the topic";
             case REPORT_LOST_REPLICAS ->
                 "broker " + command.getReportLostReplicas().getBrokerId() + " reported its log corrupt or missing";
-            case ALTER_TOPIC_CONFIGS -> who(command) + " changed the topic's configs";
+            case ALTER_TOPIC_CONFIGS -> principal(command) + " changed the topic's configs";
             case SET_STATIC_CONFIGS -> "the active controller applied the defaults of its server.properties";
             case ADMINISTER ->
-                who(command) + " " + asked(command.getAdminister().getOperationCase());
+                principal(command) + " " + describe(command.getAdminister().getOperationCase());
             case BALANCE_LEADERS -> "the active controller ran a preferred leader election";
             case REPLACE_LEADERS -> command.getReplaceLeaders().getReason();
             default -> "a command of type " + command.getCommandCase();
@@ -41,12 +41,12 @@ final class Causes {
                 + (broker.getReason().isEmpty() ? "" : ": " + broker.getReason());
     }
 
-    private static String who(Command command) {
+    private static String principal(Command command) {
         String principal = command.getContext().getPrincipal();
         return principal.isEmpty() ? "a client" : "'" + principal + "'";
     }
 
-    private static String asked(OperationCase operation) {
+    private static String describe(OperationCase operation) {
         return switch (operation) {
             case ELECT_LEADERS -> "requested a leader election";
             case ALTER_CONFIGS -> "changed configs";

@@ -91,7 +91,7 @@ public final class ControllerState implements ReplicatedCore {
 
     private static CommandResult.Builder result(Decision decision) {
         return decision instanceof Decision.Accepted accepted
-                ? accepted.answer().get().toBuilder()
+                ? accepted.response().get().toBuilder()
                 : CommandResult.newBuilder().setError(Errors.toMessage(((Decision.Rejected) decision).error()));
     }
 }

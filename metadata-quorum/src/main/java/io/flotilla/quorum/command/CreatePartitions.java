@@ -23,40 +23,40 @@ final class CreatePartitions {
     private CreatePartitions() {}
 
     /** @param seed randomizes replica placement */
-    static Administration.Answer decide(Draft draft, CreatePartitionsRequest request, long seed) {
+    static Administration.Result decide(Draft draft, CreatePartitionsRequest request, long seed) {
         CreatePartitionsResponse.Builder response = CreatePartitionsResponse.newBuilder();
         Set<String> names = new TreeSet<>();
         PartitionLimit limit = new PartitionLimit(draft.image());
         int created = 0;
         for (int i = 0; i < request.getTopicsCount(); i++) {
-            NewPartitions wish = request.getTopics(i);
-            Optional<FlotillaError> defect = names.add(wish.getTopic())
-                    ? defect(draft, wish, created)
-                    : Optional.of(NewTopic.namedTwice(wish.getTopic()));
-            List<List<Integer>> placed = defect.isEmpty() ? place(draft, wish, seed + i) : List.of();
-            defect = defect.or(() -> limit.reserve(wish.getTopic(), placed));
+            NewPartitions requested = request.getTopics(i);
+            Optional<FlotillaError> invalid = names.add(requested.getTopic())
+                    ? validate(draft, requested, created)
+                    : Optional.of(NewTopic.duplicateName(requested.getTopic()));
+            List<List<Integer>> placed = invalid.isEmpty() ? place(draft, requested, seed + i) : List.of();
+            invalid = invalid.or(() -> limit.reserve(requested.getTopic(), placed));
             CreatePartitionsResult.Builder result =
-                    CreatePartitionsResult.newBuilder().setTopic(wish.getTopic());
-            if (defect.isPresent()) {
-                result.setError(Errors.toMessage(defect.get()));
+                    CreatePartitionsResult.newBuilder().setTopic(requested.getTopic());
+            if (invalid.isPresent()) {
+                result.setError(Errors.toMessage(invalid.get()));
             } else {
-                create(draft, wish.getTopic(), placed);
+                create(draft, requested.getTopic(), placed);
                 created += placed.size();
             }
             response.addResults(result);
         }
-        return new Administration.Answer(
+        return new Administration.Result(
                 AdministrativeResult.newBuilder()
                         .setCreatePartitions(response.setRevision(
                                 request.getValidateOnly() ? draft.nextRevision() - 1 : draft.revision())),
                 response.getResultsCount());
     }
 
-    private static List<List<Integer>> place(Draft draft, NewPartitions wish, long seed) {
-        TopicImage topic = draft.image().topics().named(wish.getTopic()).orElseThrow();
-        int added = wish.getCount() - topic.partitions().size();
-        return wish.getAssignmentsCount() > 0
-                ? wish.getAssignmentsList().stream()
+    private static List<List<Integer>> place(Draft draft, NewPartitions requested, long seed) {
+        TopicImage topic = draft.image().topics().named(requested.getTopic()).orElseThrow();
+        int added = requested.getCount() - topic.partitions().size();
+        return requested.getAssignmentsCount() > 0
+                ? requested.getAssignmentsList().stream()
                         .sorted((a, b) -> Integer.compare(a.getPartition(), b.getPartition()))
                         .map(AddedPartition::getBrokerIdsList)
                         .toList()
@@ -76,13 +76,14 @@ final class CreatePartitions {
         return topic.partitions().get(0).replicationFactor();
     }
 
-    private static Optional<FlotillaError> defect(Draft draft, NewPartitions wish, int createdSoFar) {
-        Optional<TopicImage> found = draft.image().topics().named(wish.getTopic());
+    private static Optional<FlotillaError> validate(Draft draft, NewPartitions requested, int createdSoFar) {
+        Optional<TopicImage> found = draft.image().topics().named(requested.getTopic());
         if (found.isEmpty()) {
-            return refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic named '" + wish.getTopic() + "'");
+            return refused(
+                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic named '" + requested.getTopic() + "'");
         }
         TopicImage topic = found.get();
-        if (InternalTopics.contains(topic.name())) { // Groups are mapped to its partitions by a hash of the group id.
+        if (InternalTopics.contains(topic.name())) { // groups map to its partitions by a hash of the group id
             return refused(
                     ErrorCode.POLICY_VIOLATION,
                     "topic '" + topic.name() + "' is internal; its partition count is fixed");
@@ -94,30 +95,31 @@ final class CreatePartitions {
                             + "' are being moved; wait for the reassignment or cancel it");
         }
         int present = topic.partitions().size();
-        if (wish.getCount() <= present || wish.getCount() > NewTopic.PARTITIONS_MAX) {
+        if (requested.getCount() <= present || requested.getCount() > NewTopic.PARTITIONS_MAX) {
             return refused(
                     ErrorCode.INVALID_PARTITIONS,
-                    "topic '" + topic.name() + "' has " + present + " partitions and cannot have " + wish.getCount()
-                            + "; ask for more than " + present + " and at most " + NewTopic.PARTITIONS_MAX);
+                    "topic '" + topic.name() + "' has " + present + " partitions and cannot have "
+                            + requested.getCount() + "; ask for more than " + present + " and at most "
+                            + NewTopic.PARTITIONS_MAX);
         }
-        if (createdSoFar + wish.getCount() - present > NewTopic.PARTITIONS_AT_ONCE_MAX) {
-            return Optional.of(NewTopic.tooMuchAtOnce());
+        if (createdSoFar + requested.getCount() - present > NewTopic.PARTITIONS_PER_REQUEST_MAX) {
+            return Optional.of(NewTopic.tooManyPartitions());
         }
-        return wish.getAssignmentsCount() > 0
-                ? defectOfAssignments(draft, topic, wish)
+        return requested.getAssignmentsCount() > 0
+                ? validateAssignments(draft, topic, requested)
                 : AutomaticAssignment.check(draft.image(), replicationFactor(topic));
     }
 
-    private static Optional<FlotillaError> defectOfAssignments(Draft draft, TopicImage topic, NewPartitions wish) {
+    private static Optional<FlotillaError> validateAssignments(Draft draft, TopicImage topic, NewPartitions requested) {
         int first = topic.partitions().size();
         TreeSet<Integer> seen = new TreeSet<>();
-        for (AddedPartition added : wish.getAssignmentsList()) {
+        for (AddedPartition added : requested.getAssignmentsList()) {
             int number = added.getPartition();
-            if (number < first || number >= wish.getCount() || !seen.add(number)) {
+            if (number < first || number >= requested.getCount() || !seen.add(number)) {
                 return assignmentRefused(
                         topic,
-                        "must name the partitions " + first + " to " + (wish.getCount() - 1) + " once each; partition "
-                                + number + " does not fit");
+                        "must name the partitions " + first + " to " + (requested.getCount() - 1)
+                                + " once each; partition " + number + " does not fit");
             }
             if (added.getBrokerIdsCount() != replicationFactor(topic)) {
                 return assignmentRefused(
@@ -125,16 +127,16 @@ final class CreatePartitions {
                         "must give every partition " + replicationFactor(topic) + " replicas, as the topic has;"
                                 + " partition " + number + " gets " + added.getBrokerIdsCount());
             }
-            Optional<String> defect = Assignments.defectOfNew(draft.image(), added.getBrokerIdsList());
-            if (defect.isPresent()) {
-                return assignmentRefused(topic, "do not fit: partition " + number + ": " + defect.get());
+            Optional<String> invalid = Assignments.validateNew(draft.image(), added.getBrokerIdsList());
+            if (invalid.isPresent()) {
+                return assignmentRefused(topic, "do not fit: partition " + number + ": " + invalid.get());
             }
         }
-        return seen.size() == wish.getCount() - first
+        return seen.size() == requested.getCount() - first
                 ? Optional.empty()
                 : assignmentRefused(
                         topic,
-                        "must name the partitions " + first + " to " + (wish.getCount() - 1) + "; only " + seen
+                        "must name the partitions " + first + " to " + (requested.getCount() - 1) + "; only " + seen
                                 + " are there");
     }
 

@@ -36,11 +36,11 @@ final class CreateTopics {
 
     /** @param seed randomizes replica placement */
     static Decision decide(MetadataImage image, CreateTopicsCommand command, long seed) {
-        AnsweredRequests requests = new AnsweredRequests(command.getRequestId());
-        Optional<byte[]> answered = command.getValidateOnly() ? Optional.empty() : requests.answer(image);
-        if (answered.isPresent()) {
-            return Decision.answer(
-                    result(complete(AnsweredRequests.read(CreateTopicsResponse.parser(), answered.get()), image)));
+        ResponseCache cache = new ResponseCache(command.getRequestId());
+        Optional<byte[]> cached = command.getValidateOnly() ? Optional.empty() : cache.response(image);
+        if (cached.isPresent()) {
+            return Decision.response(
+                    result(complete(ResponseCache.read(CreateTopicsResponse.parser(), cached.get()), image)));
         }
         RequestBounds.check(command.getTopicsCount());
         Draft draft = new Draft(image);
@@ -52,21 +52,21 @@ final class CreateTopics {
         for (int i = 0; i < command.getTopicsCount(); i++) {
             TopicToCreate topic = command.getTopics(i);
             NewTopic plan = new NewTopic(draft.image(), topic, defaults);
-            Optional<FlotillaError> defect =
-                    names.add(topic.getName()) ? plan.defect() : Optional.of(NewTopic.namedTwice(topic.getName()));
-            if (defect.isEmpty()) {
+            Optional<FlotillaError> invalid =
+                    names.add(topic.getName()) ? plan.validate() : Optional.of(NewTopic.duplicateName(topic.getName()));
+            if (invalid.isEmpty()) {
                 partitions += plan.partitionCount();
-                defect = partitions > NewTopic.PARTITIONS_AT_ONCE_MAX
-                        ? Optional.of(NewTopic.tooMuchAtOnce())
+                invalid = partitions > NewTopic.PARTITIONS_PER_REQUEST_MAX
+                        ? Optional.of(NewTopic.tooManyPartitions())
                         : Optional.empty();
             }
-            List<List<Integer>> assignments = defect.isEmpty() ? plan.assignments(seed + i) : List.of();
-            if (defect.isEmpty() && !InternalTopics.contains(plan.name())) { // a full cluster still serves groups
-                defect = limit.reserve(plan.name(), assignments);
+            List<List<Integer>> assignments = invalid.isEmpty() ? plan.assignments(seed + i) : List.of();
+            if (invalid.isEmpty() && !InternalTopics.contains(plan.name())) { // a full cluster still serves groups
+                invalid = limit.reserve(plan.name(), assignments);
             }
             CreateTopicResult.Builder result = CreateTopicResult.newBuilder().setName(topic.getName());
-            if (defect.isPresent()) {
-                result.setError(Errors.toMessage(defect.get()));
+            if (invalid.isPresent()) {
+                result.setError(Errors.toMessage(invalid.get()));
             } else {
                 create(draft, plan, assignments);
                 result.setTopic(Topic.newBuilder().setName(topic.getName()).setId(topic.getId()));
@@ -74,12 +74,12 @@ final class CreateTopics {
             response.addResults(result);
         }
         if (command.getValidateOnly()) {
-            return Decision.answer(
+            return Decision.response(
                     result(complete(response.setRevision(image.revision()).build(), draft.image())));
         }
         response.setRevision(draft.revision());
         CreateTopicsResponse named = response.build();
-        requests.remember(draft, named);
+        cache.put(draft, named);
         MetadataImage created = draft.image();
         return draft.accept(() -> result(complete(named, created)));
     }

@@ -15,13 +15,13 @@ public sealed interface Decision {
      * The command is accepted.
      *
      * @param records the changes, in order; empty for a no-op
-     * @param answer builds the response, only on the node that received the request; the revision is set later
+     * @param response builds the response, only on the node that received the request; the revision is set later
      * @param riskyElections elections that may have lost committed records
      * @param next the image with the records applied but the old revision; null if it was not computed
      */
     record Accepted(
             List<MetadataRecord> records,
-            Supplier<CommandResult> answer,
+            Supplier<CommandResult> response,
             List<RiskyElection> riskyElections,
             @Nullable MetadataImage next)
             implements Decision {
@@ -44,12 +44,12 @@ public sealed interface Decision {
 
     /** Accepts the command as a no-op. */
     static Decision nothing() {
-        return answer(CommandResult.getDefaultInstance());
+        return response(CommandResult.getDefaultInstance());
     }
 
     /** Accepts the command as a no-op with this response. */
-    static Decision answer(CommandResult answer) {
-        return new Accepted(List.of(), () -> answer, List.of(), null);
+    static Decision response(CommandResult response) {
+        return new Accepted(List.of(), () -> response, List.of(), null);
     }
 
     static Decision accept(List<MetadataRecord> records) {

@@ -22,10 +22,10 @@ final class DeleteTopics {
     private DeleteTopics() {}
 
     static Decision decide(MetadataImage image, DeleteTopicsCommand command) {
-        AnsweredRequests requests = new AnsweredRequests(command.getRequestId());
-        Optional<byte[]> answered = requests.answer(image);
-        if (answered.isPresent()) {
-            return Decision.answer(result(AnsweredRequests.read(DeleteTopicsResponse.parser(), answered.get())));
+        ResponseCache cache = new ResponseCache(command.getRequestId());
+        Optional<byte[]> cached = cache.response(image);
+        if (cached.isPresent()) {
+            return Decision.response(result(ResponseCache.read(DeleteTopicsResponse.parser(), cached.get())));
         }
         RequestBounds.check(command.getTopicsCount());
         Draft draft = new Draft(image);
@@ -34,33 +34,34 @@ final class DeleteTopics {
             response.addResults(decideOne(draft, topic));
         }
         response.setRevision(draft.revision());
-        requests.remember(draft, response.build());
+        cache.put(draft, response.build());
         return draft.accept(result(response.build()));
     }
 
-    private static DeleteTopicResult decideOne(Draft draft, TopicToRemove meant) {
-        DeleteTopicResult.Builder result = DeleteTopicResult.newBuilder().setName(meant.getName());
-        if (!meant.getId().isEmpty()) {
-            TopicId id = Ids.topic(meant.getId());
+    private static DeleteTopicResult decideOne(Draft draft, TopicToRemove requested) {
+        DeleteTopicResult.Builder result = DeleteTopicResult.newBuilder().setName(requested.getName());
+        if (!requested.getId().isEmpty()) {
+            TopicId id = Ids.topic(requested.getId());
             Optional<TopicImage> topic = draft.image()
                     .topics()
                     .withId(id)
-                    .filter(known -> meant.getName().isEmpty() || known.name().equals(meant.getName()));
+                    .filter(known ->
+                            requested.getName().isEmpty() || known.name().equals(requested.getName()));
             return topic.isPresent()
                     ? removed(draft, topic.get())
                     : refused(
-                            result.setId(meant.getId()),
+                            result.setId(requested.getId()),
                             ErrorCode.UNKNOWN_TOPIC_ID,
                             "there is no topic with id " + id
-                                    + (meant.getName().isEmpty() ? "" : " and name " + meant.getName()));
+                                    + (requested.getName().isEmpty() ? "" : " and name " + requested.getName()));
         }
-        Optional<TopicImage> topic = draft.image().topics().named(meant.getName());
+        Optional<TopicImage> topic = draft.image().topics().named(requested.getName());
         return topic.isPresent()
                 ? removed(draft, topic.get())
                 : refused(
                         result,
                         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-                        "there is no topic named '" + meant.getName() + "'");
+                        "there is no topic named '" + requested.getName() + "'");
     }
 
     private static DeleteTopicResult removed(Draft draft, TopicImage topic) {

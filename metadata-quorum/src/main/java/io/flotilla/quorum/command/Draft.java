@@ -119,12 +119,12 @@ final class Draft {
         return accept(CommandResult.getDefaultInstance());
     }
 
-    Decision accept(CommandResult answer) {
-        return accept(() -> answer);
+    Decision accept(CommandResult response) {
+        return accept(() -> response);
     }
 
-    /** @param answer called only on the node that received the request */
-    Decision accept(Supplier<CommandResult> answer) {
-        return new Decision.Accepted(records, answer, riskyElections, image);
+    /** @param response called only on the node that received the request */
+    Decision accept(Supplier<CommandResult> response) {
+        return new Decision.Accepted(records, response, riskyElections, image);
     }
 }

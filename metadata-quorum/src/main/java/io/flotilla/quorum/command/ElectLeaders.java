@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 final class ElectLeaders {
     private ElectLeaders() {}
 
-    static Administration.Answer decide(Draft draft, ElectLeadersRequest request) {
+    static Administration.Result decide(Draft draft, ElectLeadersRequest request) {
         ElectionType type = request.getType();
         if (type != ElectionType.ELECTION_TYPE_PREFERRED && type != ElectionType.ELECTION_TYPE_UNCLEAN) {
             throw new IllegalArgumentException("the election type " + type + " is neither preferred nor unclean");
@@ -47,7 +47,7 @@ final class ElectLeaders {
         for (TopicPartitions named : request.getTopicsList()) {
             numbers(draft, named).forEach(number -> response.addResults(elect(draft, named.getTopic(), number, type)));
         }
-        return new Administration.Answer(
+        return new Administration.Result(
                 AdministrativeResult.newBuilder().setElectLeaders(response.setRevision(draft.revision())),
                 response.getResultsCount());
     }
@@ -81,11 +81,11 @@ final class ElectLeaders {
         TopicImage topic = draft.image().topics().named(topicName).orElseThrow();
         PartitionState state = found.get();
         if (!state.hasLeader()) {
-            return fill(draft, topic, number, type);
+            return electLeaderless(draft, topic, number, type);
         }
         result.setLeader(state.leader());
         return type == ElectionType.ELECTION_TYPE_PREFERRED
-                ? prefer(draft, topic, number, result)
+                ? electPreferred(draft, topic, number, result)
                 : refused(
                                 result,
                                 ErrorCode.ELECTION_NOT_NEEDED,
@@ -95,11 +95,11 @@ final class ElectLeaders {
     }
 
     /** Elects any replica that the election type allows for a leaderless partition. */
-    private static ElectionResult fill(Draft draft, TopicImage topic, int number, ElectionType type) {
+    private static ElectionResult electLeaderless(Draft draft, TopicImage topic, int number, ElectionType type) {
         PartitionState state = topic.partitions().get(number);
         PartitionChange change = draft.changeOf(topic.settings(), state);
         boolean unclean = type == ElectionType.ELECTION_TYPE_UNCLEAN;
-        draft.apply(topic, number, unclean ? change.electsUnclean() : change);
+        draft.apply(topic, number, unclean ? change.allowUncleanElection() : change);
         PartitionState now =
                 NamedPartitions.find(draft.image(), topic.name(), number).orElseThrow();
         ElectionResult.Builder result = ElectionResult.newBuilder()
@@ -125,14 +125,15 @@ final class ElectLeaders {
                         .build();
     }
 
-    private static ElectionResult prefer(Draft draft, TopicImage topic, int number, ElectionResult.Builder result) {
+    private static ElectionResult electPreferred(
+            Draft draft, TopicImage topic, int number, ElectionResult.Builder result) {
         PartitionState state = topic.partitions().get(number);
         int preferred = preferred(state);
-        Optional<FlotillaError> defect = defectOfMove(draft, topic, number);
-        if (defect.isPresent()) {
-            return result.setError(Errors.toMessage(defect.get())).build();
+        Optional<FlotillaError> invalid = validatePreferredElection(draft, topic, number);
+        if (invalid.isPresent()) {
+            return result.setError(Errors.toMessage(invalid.get())).build();
         }
-        draft.apply(topic, number, draft.changeOf(topic.settings(), state).plansLeader(preferred));
+        draft.apply(topic, number, draft.changeOf(topic.settings(), state).planNextLeader(preferred));
         return result.setLeader(preferred).setMoving(true).build();
     }
 
@@ -143,7 +144,7 @@ final class ElectLeaders {
                 : state.replicas().get(0).brokerId();
     }
 
-    private static Optional<FlotillaError> defectOfMove(Draft draft, TopicImage topic, int number) {
+    private static Optional<FlotillaError> validatePreferredElection(Draft draft, TopicImage topic, int number) {
         PartitionState state = topic.partitions().get(number);
         int preferred = preferred(state);
         String which = "partition " + number + " of topic '" + topic.name() + "'";

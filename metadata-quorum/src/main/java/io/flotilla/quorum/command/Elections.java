@@ -37,57 +37,57 @@ public final class Elections {
      * @param replicas in order of preference
      * @param lastKnownLeader the last leader, or {@link PartitionState#NO_LEADER} when its log is gone
      * @param lost replicas whose logs were lost and that have not been in sync since
-     * @param evenLost which of the lost replicas may lead as a last resort
+     * @param allowLostLog which of the lost replicas may lead as a last resort
      * @param eligible whether a broker may lead now
      */
-    record Ballot(
+    record Input(
             List<Integer> replicas,
             List<Integer> isr,
             List<Integer> elr,
             int lastKnownLeader,
             TopicSettings settings,
             List<Integer> lost,
-            IntPredicate evenLost,
+            IntPredicate allowLostLog,
             IntPredicate eligible) {}
 
     /** A leader, and the ISR and ELR with which it starts. */
     record Elected(int leader, List<Integer> isr, List<Integer> elr, Kind kind) {}
 
     /** Returns the next leader, if any. While a complete replica exists, only an unclean election picks another. */
-    static Optional<Elected> elect(Ballot ballot) {
-        for (int id : ballot.replicas) {
-            if (ballot.isr.contains(id) && ballot.eligible.test(id)) {
-                return Optional.of(new Elected(id, ballot.isr, ballot.elr, Kind.IN_SYNC));
+    static Optional<Elected> elect(Input input) {
+        for (int id : input.replicas) {
+            if (input.isr.contains(id) && input.eligible.test(id)) {
+                return Optional.of(new Elected(id, input.isr, input.elr, Kind.IN_SYNC));
             }
         }
-        if (ballot.isr.isEmpty()) {
-            for (int id : ballot.replicas) {
-                if (ballot.elr.contains(id) && ballot.eligible.test(id)) {
+        if (input.isr.isEmpty()) {
+            for (int id : input.replicas) {
+                if (input.elr.contains(id) && input.eligible.test(id)) {
                     List<Integer> rest =
-                            ballot.elr.stream().filter(other -> other != id).toList();
+                            input.elr.stream().filter(other -> other != id).toList();
                     return Optional.of(new Elected(id, List.of(id), rest, Kind.ELIGIBLE));
                 }
             }
         }
-        return risky(ballot);
+        return risky(input);
     }
 
-    private static Optional<Elected> risky(Ballot ballot) {
-        if (!ballot.isr.isEmpty()) {
+    private static Optional<Elected> risky(Input input) {
+        if (!input.isr.isEmpty()) {
             return Optional.empty(); // its members are shutting down but not fenced yet
         }
-        if (ballot.elr.isEmpty()
-                && ballot.settings.durability() == Durability.REPLICATED
-                && ballot.replicas.contains(ballot.lastKnownLeader)
-                && ballot.eligible.test(ballot.lastKnownLeader)) {
-            return Optional.of(alone(ballot.lastKnownLeader, Kind.LAST_KNOWN));
+        if (input.elr.isEmpty()
+                && input.settings.durability() == Durability.REPLICATED
+                && input.replicas.contains(input.lastKnownLeader)
+                && input.eligible.test(input.lastKnownLeader)) {
+            return Optional.of(alone(input.lastKnownLeader, Kind.LAST_KNOWN));
         }
-        if (ballot.settings.uncleanLeaderElection()) {
-            Optional<Integer> first = ballot.replicas.stream()
-                    .filter(id -> ballot.eligible.test(id) && !ballot.lost.contains(id))
+        if (input.settings.uncleanLeaderElection()) {
+            Optional<Integer> first = input.replicas.stream()
+                    .filter(id -> input.eligible.test(id) && !input.lost.contains(id))
                     .findFirst();
-            return first.or(() -> ballot.lost.stream()
-                            .filter(id -> ballot.evenLost.test(id) && ballot.eligible.test(id))
+            return first.or(() -> input.lost.stream()
+                            .filter(id -> input.allowLostLog.test(id) && input.eligible.test(id))
                             .findFirst())
                     .map(id -> alone(id, Kind.UNCLEAN));
         }

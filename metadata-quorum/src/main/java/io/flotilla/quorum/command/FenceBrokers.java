@@ -16,10 +16,10 @@ final class FenceBrokers {
     static Decision decide(MetadataImage image, FenceBrokersCommand command) {
         Draft draft = new Draft(image);
         Set<Integer> fenced = new TreeSet<>();
-        for (BrokerToFence meant : command.getBrokersList()) {
+        for (BrokerToFence requested : command.getBrokersList()) {
             draft.brokers()
-                    .broker(meant.getBrokerId())
-                    .filter(broker -> broker.epoch() == meant.getBrokerEpoch() && !broker.fenced())
+                    .broker(requested.getBrokerId())
+                    .filter(broker -> broker.epoch() == requested.getBrokerEpoch() && !broker.fenced())
                     .ifPresent(broker -> {
                         draft.add(new BrokerSet(broker.withFenced(true)));
                         fenced.add(broker.brokerId());
@@ -33,7 +33,7 @@ final class FenceBrokers {
                 return Optional.empty();
             }
             PartitionChange change = draft.changeOf(settings, state);
-            fenced.forEach(change::leaves);
+            fenced.forEach(change::removeFromIsr);
             return Optional.of(change);
         });
         return draft.accept();

@@ -22,13 +22,13 @@ import java.util.TreeMap;
 final class GrowOffsetsTopic {
     private GrowOffsetsTopic() {}
 
-    static Administration.Answer decide(Draft draft) {
+    static Administration.Result decide(Draft draft) {
         int started = draft.image()
                 .topics()
                 .named(InternalTopics.CONSUMER_OFFSETS)
                 .map(topic -> grow(draft, topic))
                 .orElse(0);
-        return new Administration.Answer(
+        return new Administration.Result(
                 AdministrativeResult.newBuilder()
                         .setGrowOffsetsTopic(GrowOffsetsTopicResult.newBuilder().setPartitions(started)),
                 1);

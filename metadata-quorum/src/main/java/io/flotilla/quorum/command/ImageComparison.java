@@ -23,18 +23,18 @@ final class ImageComparison {
                     + " cannot be identified: back up all metadata directories first. Please keep this log"
                     + " and report the problem.";
 
-    private @Nullable MetadataImage held;
+    private @Nullable MetadataImage retained;
 
     /** Keeps the image if its revision is due for comparison; the digest is computed only when needed. */
     void reached(MetadataImage image) {
         if (ImageDigest.isDue(image.revision())) {
-            held = image;
+            retained = image;
         }
     }
 
     /** Called when a snapshot or a recovery replaces the state. */
     void replacedBy(MetadataImage image) {
-        held = null;
+        retained = null;
         reached(image);
     }
 
@@ -44,7 +44,7 @@ final class ImageComparison {
      * @param term of the log entry that carries the comparison, {@code index} its index
      */
     Optional<String> difference(CompareImagesCommand theirs, long term, long index) {
-        MetadataImage ours = held;
+        MetadataImage ours = retained;
         if (ours == null
                 || ours.revision() != theirs.getRevision()
                 || theirs.getDigestVersion() != ImageDigest.VERSION) {

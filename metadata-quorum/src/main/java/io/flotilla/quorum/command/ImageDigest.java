@@ -2,7 +2,7 @@ package io.flotilla.quorum.command;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.model.delta.MetadataRecord;
-import io.flotilla.model.delta.MetadataRecord.RequestAnswered;
+import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.Snapshot;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.MetadataRecords;
@@ -61,9 +61,7 @@ public final class ImageDigest {
 
     /** Drops the body of a cached response, because its error messages vary between versions. */
     private static MetadataRecord comparable(MetadataRecord record) {
-        return record instanceof RequestAnswered answered
-                ? new RequestAnswered(answered.requestId(), new byte[0])
-                : record;
+        return record instanceof ResponseCached cached ? new ResponseCached(cached.requestId(), new byte[0]) : record;
     }
 
     private static void update(Checksum one, Checksum other, byte[] bytes) {

@@ -1,6 +1,6 @@
 package io.flotilla.quorum.command;
 
-import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
+import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.Replay;
@@ -16,19 +16,19 @@ import io.flotilla.model.image.TopicImage;
  */
 final class NewHistory {
     /** Exceeds the number of revisions, and of producer ids, that the lost voters can have used. */
-    static final long REVISIONS_SKIPPED = MetadataImage.REVISIONS_OF_A_RECOVERY;
+    static final long REVISIONS_SKIPPED = MetadataImage.REVISIONS_PER_RECOVERY;
 
     /** Exceeds the number of leader and partition epochs that the lost voters can have used for one partition. */
-    static final int EPOCHS_SKIPPED = MetadataImage.EPOCHS_OF_A_RECOVERY;
+    static final int EPOCHS_SKIPPED = MetadataImage.EPOCHS_PER_RECOVERY;
 
     private NewHistory() {}
 
     static MetadataImage of(MetadataImage image, String historyId) {
-        MetadataImage next = Replay.one(image, new ClusterNamed(image.clusterId(), historyId));
+        MetadataImage next = Replay.one(image, new ClusterIdSet(image.clusterId(), historyId));
         for (TopicImage topic : image.topics().byName().values()) {
             for (int number = 0; number < topic.partitions().size(); number++) {
-                PartitionState later = later(topic.partitions().get(number), EPOCHS_SKIPPED);
-                next = Replay.one(next, new PartitionSet(topic.id(), number, later));
+                PartitionState advanced = advanced(topic.partitions().get(number), EPOCHS_SKIPPED);
+                next = Replay.one(next, new PartitionSet(topic.id(), number, advanced));
             }
         }
         next = Replay.one(next, new ProducerIdsReserved(image.nextProducerId() + REVISIONS_SKIPPED));
@@ -42,11 +42,11 @@ final class NewHistory {
     static PartitionState ofAddedPartition(MetadataImage image, PartitionState state) {
         return image.featureLevel() < FeatureRange.KAFKA_PARITY
                 ? state
-                : later(state, Math.toIntExact(MetadataImage.recoveriesBefore(image.revision()) * EPOCHS_SKIPPED));
+                : advanced(state, Math.toIntExact(MetadataImage.recoveriesBefore(image.revision()) * EPOCHS_SKIPPED));
     }
 
     /** Returns the same state with both epochs advanced. */
-    private static PartitionState later(PartitionState state, int epochs) {
+    private static PartitionState advanced(PartitionState state, int epochs) {
         return new PartitionState(
                 state.replicas(),
                 state.isr(),

@@ -24,39 +24,40 @@ final class NewTopic {
     static final int PARTITIONS_MAX = 10_000;
 
     /** The maximum per request; keeps a revision and its response to a few megabytes. */
-    static final int PARTITIONS_AT_ONCE_MAX = 20_000;
+    static final int PARTITIONS_PER_REQUEST_MAX = 20_000;
 
     private final MetadataImage image;
-    private final TopicToCreate wish;
+    private final TopicToCreate requested;
     private final TopicDefaults defaults;
 
-    NewTopic(MetadataImage image, TopicToCreate wish, TopicDefaults defaults) {
+    NewTopic(MetadataImage image, TopicToCreate requested, TopicDefaults defaults) {
         this.image = image;
-        this.wish = wish;
+        this.requested = requested;
         this.defaults = defaults;
     }
 
-    static FlotillaError tooMuchAtOnce() {
+    static FlotillaError tooManyPartitions() {
         return error(
                 ErrorCode.INVALID_PARTITIONS,
-                "one request can create at most " + PARTITIONS_AT_ONCE_MAX + " partitions; create the rest in another");
+                "one request can create at most " + PARTITIONS_PER_REQUEST_MAX
+                        + " partitions; create the rest in another");
     }
 
-    static FlotillaError namedTwice(String name) {
+    static FlotillaError duplicateName(String name) {
         return error(ErrorCode.INVALID_REQUEST, "the request names topic '" + name + "' twice");
     }
 
     String name() {
-        return wish.getName();
+        return requested.getName();
     }
 
     TopicId id() {
-        return Ids.topic(wish.getId());
+        return Ids.topic(requested.getId());
     }
 
     /** Why the topic cannot be created; empty when it can. */
-    Optional<FlotillaError> defect() {
-        Optional<String> badName = TopicName.defect(name());
+    Optional<FlotillaError> validate() {
+        Optional<String> badName = TopicName.validate(name());
         if (badName.isPresent()) {
             return refused(ErrorCode.INVALID_TOPIC_EXCEPTION, badName.get());
         }
@@ -69,12 +70,12 @@ final class NewTopic {
         Map<String, String> configs = configs();
         for (Map.Entry<String, String> config : configs.entrySet()) {
             Optional<String> badConfig =
-                    TopicConfigKey.defect(image.featureLevel(), config.getKey(), config.getValue(), configs);
+                    TopicConfigKey.validate(image.featureLevel(), config.getKey(), config.getValue(), configs);
             if (badConfig.isPresent()) {
                 return refused(ErrorCode.INVALID_CONFIG, badConfig.get());
             }
         }
-        return wish.getAssignmentsCount() > 0 ? defectOfAssignments() : defectOfCounts();
+        return requested.getAssignmentsCount() > 0 ? validateAssignments() : validateCounts();
     }
 
     /** The configs that the topic is created with: its own, and a copy of each default that it cannot inherit. */
@@ -88,14 +89,14 @@ final class NewTopic {
         if (usesAutomaticReplicationFactor() && image.cordonLowersDefaultReplicationFactor()) {
             configs.put(TopicConfigKey.ADD_REPLICAS_ON_UNCORDON.key(), "true");
         }
-        configs.putAll(wish.getConfigsMap());
+        configs.putAll(requested.getConfigsMap());
         return configs;
     }
 
-    /** Replicas by partition, in order of preference. {@link #defect} must have returned empty. */
+    /** Replicas by partition, in order of preference. {@link #validate} must have returned empty. */
     List<List<Integer>> assignments(long seed) {
-        return wish.getAssignmentsCount() > 0
-                ? wish.getAssignmentsList().stream()
+        return requested.getAssignmentsCount() > 0
+                ? requested.getAssignmentsList().stream()
                         .sorted((a, b) -> Integer.compare(a.getPartition(), b.getPartition()))
                         .map(AssignedReplicas::getBrokerIdsList)
                         .toList()
@@ -103,31 +104,31 @@ final class NewTopic {
     }
 
     int partitionCount() {
-        return wish.getAssignmentsCount() > 0 ? wish.getAssignmentsCount() : partitions();
+        return requested.getAssignmentsCount() > 0 ? requested.getAssignmentsCount() : partitions();
     }
 
     private int partitions() {
-        return wish.getPartitions() != 0 ? wish.getPartitions() : Math.max(1, defaults.getPartitions());
+        return requested.getPartitions() != 0 ? requested.getPartitions() : Math.max(1, defaults.getPartitions());
     }
 
     /** The offsets topic grows by {@link GrowOffsetsTopic} instead. */
     private boolean usesAutomaticReplicationFactor() {
-        return wish.getAssignmentsCount() == 0
-                && wish.getReplicationFactor() == 0
+        return requested.getAssignmentsCount() == 0
+                && requested.getReplicationFactor() == 0
                 && defaults.getReplicationFactor() == 0
                 && !InternalTopics.contains(name());
     }
 
     private int replicationFactor() {
-        if (wish.getReplicationFactor() != 0) {
-            return wish.getReplicationFactor();
+        if (requested.getReplicationFactor() != 0) {
+            return requested.getReplicationFactor();
         }
         return defaults.getReplicationFactor() != 0
                 ? defaults.getReplicationFactor()
                 : image.defaultReplicationFactor();
     }
 
-    private Optional<FlotillaError> defectOfCounts() {
+    private Optional<FlotillaError> validateCounts() {
         if (partitions() < 1 || partitions() > PARTITIONS_MAX) {
             return refused(
                     ErrorCode.INVALID_PARTITIONS,
@@ -141,13 +142,13 @@ final class NewTopic {
         return AutomaticAssignment.check(image, replicationFactor());
     }
 
-    private Optional<FlotillaError> defectOfAssignments() {
-        if (wish.getPartitions() != 0 || wish.getReplicationFactor() != 0) {
+    private Optional<FlotillaError> validateAssignments() {
+        if (requested.getPartitions() != 0 || requested.getReplicationFactor() != 0) {
             return refused(
                     ErrorCode.INVALID_REQUEST,
                     "topic '" + name() + "' has replica assignments; leave out partitions and replication factor");
         }
-        int count = wish.getAssignmentsCount();
+        int count = requested.getAssignmentsCount();
         if (count > PARTITIONS_MAX) {
             return refused(
                     ErrorCode.INVALID_PARTITIONS,
@@ -155,7 +156,7 @@ final class NewTopic {
                             + " are allowed");
         }
         TreeSet<Integer> seen = new TreeSet<>();
-        for (AssignedReplicas assigned : wish.getAssignmentsList()) {
+        for (AssignedReplicas assigned : requested.getAssignmentsList()) {
             int partition = assigned.getPartition();
             if (partition < 0 || partition >= count || !seen.add(partition)) {
                 return refused(
@@ -163,21 +164,21 @@ final class NewTopic {
                         "assignments of topic '" + name() + "' must name the partitions 0 to " + (count - 1)
                                 + " once each; partition " + partition + " does not fit");
             }
-            Optional<String> defect = defectOfReplicas(assigned.getBrokerIdsList());
-            if (defect.isPresent()) {
+            Optional<String> invalid = validateReplicas(assigned.getBrokerIdsList());
+            if (invalid.isPresent()) {
                 return refused(
                         ErrorCode.INVALID_REPLICA_ASSIGNMENT,
-                        "partition " + partition + " of topic '" + name() + "': " + defect.get());
+                        "partition " + partition + " of topic '" + name() + "': " + invalid.get());
             }
         }
         return Optional.empty();
     }
 
-    private Optional<String> defectOfReplicas(List<Integer> replicas) {
-        int expected = wish.getAssignments(0).getBrokerIdsCount();
+    private Optional<String> validateReplicas(List<Integer> replicas) {
+        int expected = requested.getAssignments(0).getBrokerIdsCount();
         return replicas.size() != expected
                 ? Optional.of("has " + replicas.size() + " replicas; every partition must have the same number, from 1")
-                : Assignments.defectOfNew(image, replicas);
+                : Assignments.validateNew(image, replicas);
     }
 
     private static Optional<FlotillaError> refused(ErrorCode code, String message) {

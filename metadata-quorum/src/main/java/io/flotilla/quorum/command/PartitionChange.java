@@ -4,8 +4,8 @@ import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicSettings;
-import io.flotilla.quorum.command.Elections.Ballot;
 import io.flotilla.quorum.command.Elections.Elected;
+import io.flotilla.quorum.command.Elections.Input;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -27,10 +27,10 @@ final class PartitionChange {
     private List<Integer> isr;
     private int lastKnownLeader;
     private boolean newLeadership;
-    private int notLeader = PartitionState.NO_LEADER;
+    private int excludedLeader = PartitionState.NO_LEADER;
     private boolean clearElr;
-    private boolean evenIfSame;
-    private IntPredicate evenLost = broker -> false;
+    private boolean forceEpochBump;
+    private IntPredicate allowLostLog = broker -> false;
 
     /** @param eligible whether a broker may lead once the change is made */
     PartitionChange(PartitionState old, TopicSettings settings, IntPredicate eligible) {
@@ -52,7 +52,7 @@ final class PartitionChange {
     }
 
     /** Removes the broker from the ISR. Its log is complete, so it may enter the ELR. */
-    PartitionChange leaves(int broker) {
+    PartitionChange removeFromIsr(int broker) {
         if (isr.contains(broker)) {
             isr = isr.stream().filter(id -> id != broker).toList();
         }
@@ -60,21 +60,21 @@ final class PartitionChange {
     }
 
     /** Removes the broker from the ISR and the ELR, because its log may lack records that it acknowledged. */
-    PartitionChange distrusted(int broker) {
+    PartitionChange removeFromIsrAndElr(int broker) {
         distrusted.add(broker);
-        return leaves(broker);
+        return removeFromIsr(broker);
     }
 
-    /** As {@link #distrusted}, for a lost log: the broker is not the last known leader either. */
-    PartitionChange gone(int broker) {
+    /** As {@link #removeFromIsrAndElr}, for a lost log: the broker is not the last known leader either. */
+    PartitionChange removeLostReplica(int broker) {
         if (lastKnownLeader == broker) {
             lastKnownLeader = PartitionState.NO_LEADER;
         }
-        return distrusted(broker);
+        return removeFromIsrAndElr(broker);
     }
 
     /** Marks the broker's log as lost at this revision; the broker must fetch a new one from the leader. */
-    PartitionChange losesLog(int broker, long revision) {
+    PartitionChange markLogLost(int broker, long revision) {
         replicas = replicas.stream()
                 .map(replica -> replica.brokerId() == broker ? replica.withLostLog(revision) : replica)
                 .toList();
@@ -82,45 +82,45 @@ final class PartitionChange {
     }
 
     /** Forces an election and a new leader epoch; the same broker may win. */
-    PartitionChange endsLeadership() {
+    PartitionChange forceElection() {
         newLeadership = true;
         return this;
     }
 
     /** Forces an election that excludes the current leader. */
-    PartitionChange leaderGivesWay() {
-        notLeader = old.leader();
-        return endsLeadership();
+    PartitionChange resignLeader() {
+        excludedLeader = old.leader();
+        return forceElection();
     }
 
     /** Clears the ELR, unless the ISR is empty and no other replica could be elected (R7). */
-    PartitionChange clearsElr() {
+    PartitionChange clearElr() {
         clearElr = true;
         return this;
     }
 
     /** Bumps the partition epoch even if nothing else changes, which fences delayed proposals (R4). */
-    PartitionChange evenIfSame() {
-        evenIfSame = true;
+    PartitionChange forceEpochBump() {
+        forceEpochBump = true;
         return this;
     }
 
     /** Plans a leadership transfer to this broker, which happens once the leader has drained. */
-    PartitionChange plansLeader(int broker) {
+    PartitionChange planNextLeader(int broker) {
         plan = plan.withNextLeader(broker);
         return this;
     }
 
     /** Lets an unclean election choose this broker as a last resort, although its log was lost. */
-    PartitionChange evenLost(int broker) {
-        evenLost = id -> id == broker;
+    PartitionChange allowLostLog(int broker) {
+        allowLostLog = id -> id == broker;
         return this;
     }
 
     /** Allows an unclean election whatever the topic's config, even of a replica whose log was lost. */
-    PartitionChange electsUnclean() {
+    PartitionChange allowUncleanElection() {
         settings = settings.allowingUncleanElection();
-        evenLost = broker -> true;
+        allowLostLog = broker -> true;
         return this;
     }
 
@@ -141,15 +141,15 @@ final class PartitionChange {
         int leader = old.leader();
         Optional<Elections.Kind> election = Optional.empty();
         if (!keepsLeader) {
-            Optional<Elected> elected = Elections.elect(new Ballot(
+            Optional<Elected> elected = Elections.elect(new Input(
                     candidates(),
                     nextIsr,
                     nextElr,
                     lastKnownLeader,
                     settings,
                     lost(),
-                    evenLost,
-                    id -> id != notLeader && eligible.test(id)));
+                    allowLostLog,
+                    id -> id != excludedLeader && eligible.test(id)));
             leader = elected.map(Elected::leader).orElse(PartitionState.NO_LEADER);
             nextIsr = elected.map(Elected::isr).orElse(nextIsr);
             nextElr = nextIsr.size() >= minIsr()
@@ -170,7 +170,7 @@ final class PartitionChange {
                         plan),
                 settings,
                 eligible);
-        return next.equals(old) && !evenIfSame
+        return next.equals(old) && !forceEpochBump
                 ? Optional.empty()
                 : Optional.of(new Changed(withNextPartitionEpoch(next), election));
     }

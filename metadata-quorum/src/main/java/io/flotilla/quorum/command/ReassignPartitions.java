@@ -17,51 +17,55 @@ import java.util.Optional;
 final class ReassignPartitions {
     private ReassignPartitions() {}
 
-    static Administration.Answer decide(Draft draft, AlterPartitionReassignmentsRequest request) {
+    static Administration.Result decide(Draft draft, AlterPartitionReassignmentsRequest request) {
         AlterPartitionReassignmentsResponse.Builder response = AlterPartitionReassignmentsResponse.newBuilder();
         PartitionLimit limit = new PartitionLimit(draft.image());
-        for (PartitionReassignment wish : request.getReassignmentsList()) {
+        for (PartitionReassignment requested : request.getReassignmentsList()) {
             PartitionReassignmentResult.Builder result = PartitionReassignmentResult.newBuilder()
-                    .setTopic(wish.getTopic())
-                    .setPartition(wish.getPartition());
-            reassign(draft, wish, limit).map(Errors::toMessage).ifPresent(result::setError);
+                    .setTopic(requested.getTopic())
+                    .setPartition(requested.getPartition());
+            reassign(draft, requested, limit).map(Errors::toMessage).ifPresent(result::setError);
             response.addResults(result);
         }
-        return new Administration.Answer(
+        return new Administration.Result(
                 AdministrativeResult.newBuilder()
                         .setAlterPartitionReassignments(response.setRevision(draft.revision())),
                 response.getResultsCount());
     }
 
-    private static Optional<FlotillaError> reassign(Draft draft, PartitionReassignment wish, PartitionLimit limit) {
-        Optional<PartitionState> found = NamedPartitions.find(draft.image(), wish.getTopic(), wish.getPartition());
+    private static Optional<FlotillaError> reassign(
+            Draft draft, PartitionReassignment requested, PartitionLimit limit) {
+        Optional<PartitionState> found =
+                NamedPartitions.find(draft.image(), requested.getTopic(), requested.getPartition());
         if (found.isEmpty()) {
-            return Optional.of(NamedPartitions.missing(draft.image(), wish.getTopic(), wish.getPartition()));
+            return Optional.of(NamedPartitions.missing(draft.image(), requested.getTopic(), requested.getPartition()));
         }
         PartitionState state = found.get();
-        boolean cancels = wish.getTargetCount() == 0;
+        boolean cancels = requested.getTargetCount() == 0;
         if (cancels && !state.plan().reassigns()) {
             return refused(
                     ErrorCode.NO_REASSIGNMENT_IN_PROGRESS,
-                    "partition " + wish.getPartition() + " of topic '" + wish.getTopic() + "' is not being moved");
+                    "partition " + requested.getPartition() + " of topic '" + requested.getTopic()
+                            + "' is not being moved");
         }
-        List<Integer> target = cancels ? state.origin() : wish.getTargetList();
-        Optional<String> defect = Assignments.defect(draft.image(), target, state.replicaIds());
-        if (defect.isPresent()) {
+        List<Integer> target = cancels ? state.originalReplicas() : requested.getTargetList();
+        Optional<String> invalid = Assignments.validate(draft.image(), target, state.replicaIds());
+        if (invalid.isPresent()) {
             return refused(
                     ErrorCode.INVALID_REPLICA_ASSIGNMENT,
-                    "partition " + wish.getPartition() + " of topic '" + wish.getTopic() + "': " + defect.get());
+                    "partition " + requested.getPartition() + " of topic '" + requested.getTopic() + "': "
+                            + invalid.get());
         }
         List<Integer> adding =
                 target.stream().filter(id -> state.replica(id).isEmpty()).toList();
-        Optional<FlotillaError> overLimit = limit.reserve(wish.getTopic(), List.of(adding));
+        Optional<FlotillaError> overLimit = limit.reserve(requested.getTopic(), List.of(adding));
         if (overLimit.isPresent()) {
             return overLimit;
         }
-        TopicImage topic = draft.image().topics().named(wish.getTopic()).orElseThrow();
+        TopicImage topic = draft.image().topics().named(requested.getTopic()).orElseThrow();
         draft.apply(
                 topic,
-                wish.getPartition(),
+                requested.getPartition(),
                 draft.changeOf(topic.settings(), state).reassigns(target, draft.nextRevision()));
         return Optional.empty();
     }

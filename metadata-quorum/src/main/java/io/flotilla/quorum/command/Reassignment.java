@@ -40,15 +40,15 @@ final class Reassignment {
     /** Completes the reassignment or plans its leader change if possible, and drops a next leader that cannot lead. */
     static PartitionState advance(PartitionState state, TopicSettings settings, IntPredicate eligible) {
         PartitionState next = state;
-        if (state.plan().reassigns() && state.hasLeader() && mayEnd(state, settings)) {
+        if (state.plan().reassigns() && state.hasLeader() && canComplete(state, settings)) {
             if (state.plan().target().contains(state.leader())) {
-                next = ended(state, settings);
-            } else if (!mayTakeOver(state, state.plan().nextLeader(), eligible)
+                next = completed(state, settings);
+            } else if (!canTakeOver(state, state.plan().nextLeader(), eligible)
                     || !state.plan().target().contains(state.plan().nextLeader())) {
                 next = with(state, state.plan().withNextLeader(successor(state, eligible)));
             }
         }
-        return next.plan().movesLeader() && !mayTakeOver(next, next.plan().nextLeader(), eligible)
+        return next.plan().movesLeader() && !canTakeOver(next, next.plan().nextLeader(), eligible)
                 ? with(next, next.plan().withNextLeader(PartitionState.NO_LEADER))
                 : next;
     }
@@ -57,26 +57,26 @@ final class Reassignment {
      * Whether the reassignment can complete: all added replicas of the target are in sync, and the remaining ISR meets
      * min ISR. With a smaller ISR, a replica to be removed may hold the only other copy.
      */
-    private static boolean mayEnd(PartitionState state, TopicSettings settings) {
+    private static boolean canComplete(PartitionState state, TopicSettings settings) {
         List<Integer> target = state.plan().target();
-        boolean allCame =
+        boolean allAddedInSync =
                 state.plan().adding().stream().filter(target::contains).allMatch(state.isr()::contains);
         long staying = state.isr().stream().filter(target::contains).count();
-        return allCame && staying >= settings.minInsyncReplicas(target.size());
+        return allAddedInSync && staying >= settings.minInsyncReplicas(target.size());
     }
 
-    private static boolean mayTakeOver(PartitionState state, int broker, IntPredicate eligible) {
+    private static boolean canTakeOver(PartitionState state, int broker, IntPredicate eligible) {
         return state.hasLeader() && broker != state.leader() && state.isr().contains(broker) && eligible.test(broker);
     }
 
     private static int successor(PartitionState state, IntPredicate eligible) {
         Optional<Integer> first = state.plan().target().stream()
-                .filter(id -> mayTakeOver(state, id, eligible))
+                .filter(id -> canTakeOver(state, id, eligible))
                 .findFirst();
         return first.orElse(PartitionState.NO_LEADER);
     }
 
-    private static PartitionState ended(PartitionState state, TopicSettings settings) {
+    private static PartitionState completed(PartitionState state, TopicSettings settings) {
         List<Integer> target = state.plan().target();
         List<Replica> replicas =
                 target.stream().map(id -> state.replica(id).orElseThrow()).toList();

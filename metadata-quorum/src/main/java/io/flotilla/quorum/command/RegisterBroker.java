@@ -33,29 +33,30 @@ final class RegisterBroker {
     static Decision decide(MetadataImage image, RegisterBrokerRequest request) {
         IncarnationId incarnation = Ids.incarnation(request.getIncarnation());
         Optional<BrokerRegistration> previous = image.brokers().broker(request.getBrokerId());
-        Optional<FlotillaError> defect = defect(image, request)
-                .or(() -> previous.flatMap(earlier -> defectAgainst(earlier, incarnation, request)));
-        if (defect.isPresent()) {
-            return Decision.reject(defect.get());
+        Optional<FlotillaError> invalid = validate(image, request)
+                .or(() -> previous.flatMap(earlier -> checkDuplicate(earlier, incarnation, request)));
+        if (invalid.isPresent()) {
+            return Decision.reject(invalid.get());
         }
         if (previous.isPresent() && previous.get().incarnation().equals(incarnation)) {
-            return Decision.answer(answer(previous.get().epoch()));
+            return Decision.response(response(previous.get().epoch()));
         }
         Optional<FlotillaError> staleMetadata = staleMetadata(image, previous, request);
         if (staleMetadata.isPresent()) {
             return Decision.reject(staleMetadata.get());
         }
         Draft draft = new Draft(image);
-        List<IncarnationId> earlierRuns = earlierRuns(previous, request, incarnation);
-        Kept kept = previous.map(earlier -> kept(earlier, request)).orElse(Kept.ALL);
-        BrokerRegistration fresh =
-                registration(request, incarnation, earlierRuns, draft.nextRevision(), kept == Kept.SOME);
+        List<IncarnationId> previousIncarnations = previousIncarnations(previous, request, incarnation);
+        KeptDirectories kept =
+                previous.map(earlier -> keptDirectories(earlier, request)).orElse(KeptDirectories.ALL);
+        BrokerRegistration fresh = registration(
+                request, incarnation, previousIncarnations, draft.nextRevision(), kept == KeptDirectories.SOME);
         draft.add(new BrokerSet(fresh));
-        previous.ifPresent(earlier -> endEarlierRun(draft, earlier, request, kept == Kept.NONE));
-        return draft.accept(answer(draft.nextRevision()));
+        previous.ifPresent(earlier -> fencePreviousIncarnation(draft, earlier, request, kept == KeptDirectories.NONE));
+        return draft.accept(response(draft.nextRevision()));
     }
 
-    private static CommandResult answer(long epoch) {
+    private static CommandResult response(long epoch) {
         return CommandResult.newBuilder()
                 .setRegisterBroker(RegisterBrokerResponse.newBuilder()
                         .setBrokerEpoch(epoch)
@@ -63,7 +64,7 @@ final class RegisterBroker {
                 .build();
     }
 
-    private static Optional<FlotillaError> defect(MetadataImage image, RegisterBrokerRequest request) {
+    private static Optional<FlotillaError> validate(MetadataImage image, RegisterBrokerRequest request) {
         if (!request.getClusterId().isEmpty() && !request.getClusterId().equals(image.clusterId())) {
             return refused(
                     ErrorCode.INCONSISTENT_CLUSTER_ID,
@@ -127,21 +128,22 @@ final class RegisterBroker {
      * Returns the previous incarnations: those in the metadata, and those recorded only in the log directories because
      * they stopped before registering.
      */
-    private static List<IncarnationId> earlierRuns(
+    private static List<IncarnationId> previousIncarnations(
             Optional<BrokerRegistration> previous, RegisterBrokerRequest request, IncarnationId incarnation) {
-        Set<IncarnationId> runs = new LinkedHashSet<>();
-        previous.ifPresent(earlier -> runs.addAll(earlier.earlierRuns()));
+        Set<IncarnationId> incarnations = new LinkedHashSet<>();
+        previous.ifPresent(earlier -> incarnations.addAll(earlier.previousIncarnations()));
         request.getLogDirsList()
                 .forEach(dir -> newest(dir.getIncarnationsList()).stream()
                         .map(Ids::incarnation)
-                        .forEach(runs::add));
-        previous.ifPresent(earlier -> runs.add(earlier.incarnation()));
-        runs.remove(incarnation);
-        return newest(List.copyOf(runs));
+                        .forEach(incarnations::add));
+        previous.ifPresent(earlier -> incarnations.add(earlier.incarnation()));
+        incarnations.remove(incarnation);
+        return newest(List.copyOf(incarnations));
     }
 
-    private static <T> List<T> newest(List<T> runs) {
-        return runs.subList(Math.max(0, runs.size() - BrokerRegistration.EARLIER_RUNS_MAX), runs.size());
+    private static <T> List<T> newest(List<T> incarnations) {
+        return incarnations.subList(
+                Math.max(0, incarnations.size() - BrokerRegistration.PREVIOUS_INCARNATIONS_MAX), incarnations.size());
     }
 
     /**
@@ -156,9 +158,9 @@ final class RegisterBroker {
      * <p>Otherwise the process has other disks while the registered one may be alive, most likely a copied
      * configuration.
      */
-    private static Optional<FlotillaError> defectAgainst(
+    private static Optional<FlotillaError> checkDuplicate(
             BrokerRegistration earlier, IncarnationId incarnation, RegisterBrokerRequest request) {
-        if (earlier.earlierRuns().contains(incarnation)) {
+        if (earlier.previousIncarnations().contains(incarnation)) {
             return refused(
                             ErrorCode.DUPLICATE_BROKER_REGISTRATION,
                             "this process of broker " + request.getBrokerId() + " (incarnation " + incarnation
@@ -166,9 +168,10 @@ final class RegisterBroker {
                                     + "); if both processes are running, give one of them a different node.id")
                     .map(error -> error.withRetryAfterMs(1000)); // without a delay the broker would lock its log.dirs
         }
-        boolean sameRun = earlier.incarnation().equals(incarnation);
-        boolean laterRun = request.getLogDirsList().stream().anyMatch(dir -> marked(dir, earlier.incarnation()));
-        if (sameRun || laterRun || earlier.fenced()) {
+        boolean sameIncarnation = earlier.incarnation().equals(incarnation);
+        boolean laterIncarnation =
+                request.getLogDirsList().stream().anyMatch(dir -> listsIncarnation(dir, earlier.incarnation()));
+        if (sameIncarnation || laterIncarnation || earlier.fenced()) {
             return Optional.empty();
         }
         FlotillaError error = FlotillaError.notApplied(
@@ -183,7 +186,7 @@ final class RegisterBroker {
     private static BrokerRegistration registration(
             RegisterBrokerRequest request,
             IncarnationId incarnation,
-            List<IncarnationId> earlierRuns,
+            List<IncarnationId> previousIncarnations,
             long epoch,
             boolean directoryMissing) {
         return new BrokerRegistration(
@@ -196,33 +199,33 @@ final class RegisterBroker {
                 request.getLogDirsList().stream()
                         .map(dir -> Ids.directory(dir.getDirectoryId()))
                         .toList(),
-                earlierRuns,
+                previousIncarnations,
                 true,
                 false,
                 directoryMissing);
     }
 
-    private static void endEarlierRun(
+    private static void fencePreviousIncarnation(
             Draft draft, BrokerRegistration earlier, RegisterBrokerRequest request, boolean gone) {
         int broker = earlier.brokerId();
         boolean clean = request.getCleanStart() && request.getPreviousBrokerEpoch() == earlier.epoch();
         draft.changePartitions((settings, state) -> {
             boolean trusted = !gone && !distrusts(settings, clean);
             boolean concerned = trusted
-                    ? takesPart(state, broker)
+                    ? isLeaderOrInIsr(state, broker)
                     : involved(state, broker) || (gone && state.replicaIds().contains(broker));
             if (!concerned) {
                 return Optional.empty();
             }
             PartitionChange change = draft.changeOf(settings, state);
             if (gone) {
-                change.gone(broker).losesLog(broker, draft.nextRevision());
+                change.removeLostReplica(broker).markLogLost(broker, draft.nextRevision());
             } else if (distrusts(settings, clean)) {
-                change.distrusted(broker);
+                change.removeFromIsrAndElr(broker);
             } else {
-                change.leaves(broker);
+                change.removeFromIsr(broker);
             }
-            return Optional.of(state.leader() == broker ? change.endsLeadership() : change);
+            return Optional.of(state.leader() == broker ? change.forceElection() : change);
         });
     }
 
@@ -231,16 +234,16 @@ final class RegisterBroker {
     }
 
     /** Whether the broker is still the leader or in the ISR; usually its shutdown or fencing has removed it. */
-    private static boolean takesPart(PartitionState state, int broker) {
+    private static boolean isLeaderOrInIsr(PartitionState state, int broker) {
         return state.isr().contains(broker) || state.leader() == broker;
     }
 
     private static boolean involved(PartitionState state, int broker) {
-        return takesPart(state, broker) || state.elr().contains(broker) || state.lastKnownLeader() == broker;
+        return isLeaderOrInIsr(state, broker) || state.elr().contains(broker) || state.lastKnownLeader() == broker;
     }
 
     /** Which log directories of the previous incarnation the broker still has. */
-    private enum Kept {
+    private enum KeptDirectories {
         ALL,
         /**
          * A subset and no new ones; or all, if the previous incarnation lacked one and never served. A log that is not
@@ -255,23 +258,23 @@ final class RegisterBroker {
      * A directory that does not list the previous incarnation was rolled back, possibly with the record of where logs
      * are. A new directory may hold stale logs of partitions whose current logs were in a missing one.
      */
-    private static Kept kept(BrokerRegistration earlier, RegisterBrokerRequest request) {
+    private static KeptDirectories keptDirectories(BrokerRegistration earlier, RegisterBrokerRequest request) {
         Set<DirectoryId> missing = new TreeSet<>(earlier.logDirs());
         boolean others = false;
         for (LogDirReport directory : request.getLogDirsList()) {
             if (!missing.remove(Ids.directory(directory.getDirectoryId()))) {
                 others = true;
-            } else if (!marked(directory, earlier.incarnation())) {
-                return Kept.NONE;
+            } else if (!listsIncarnation(directory, earlier.incarnation())) {
+                return KeptDirectories.NONE;
             }
         }
         if (missing.isEmpty() && !earlier.directoryMissing()) {
-            return Kept.ALL;
+            return KeptDirectories.ALL;
         }
-        return others || missing.size() == earlier.logDirs().size() ? Kept.NONE : Kept.SOME;
+        return others || missing.size() == earlier.logDirs().size() ? KeptDirectories.NONE : KeptDirectories.SOME;
     }
 
-    private static boolean marked(LogDirReport directory, IncarnationId incarnation) {
+    private static boolean listsIncarnation(LogDirReport directory, IncarnationId incarnation) {
         return directory.getIncarnationsList().contains(Ids.bytes(incarnation));
     }
 

@@ -38,8 +38,8 @@ final class ReplaceLeaders {
                 .filter(state -> state.cleanSuccessorsOf(state.leader()).contains(successor)
                         && draft.brokers().eligible(successor))
                 .map(state -> draft.changeOf(topic.settings(), state)
-                        .leaves(state.leader())
-                        .plansLeader(successor))
+                        .removeFromIsr(state.leader())
+                        .planNextLeader(successor))
                 .ifPresent(change -> draft.apply(topic, replacement.getPartition(), change));
     }
 }

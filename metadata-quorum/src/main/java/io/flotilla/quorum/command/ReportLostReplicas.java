@@ -19,7 +19,7 @@ final class ReportLostReplicas {
 
     static Decision decide(MetadataImage image, ReportLostReplicasCommand command) {
         int broker = command.getBrokerId();
-        Optional<FlotillaError> stale = BrokerEpochs.defect(image.brokers(), broker, command.getBrokerEpoch());
+        Optional<FlotillaError> stale = BrokerEpochs.validate(image.brokers(), broker, command.getBrokerEpoch());
         if (stale.isPresent()) {
             return Decision.reject(stale.get());
         }
@@ -30,7 +30,7 @@ final class ReportLostReplicas {
                     .topics()
                     .withId(id)
                     .ifPresent(topic -> topic.partition(lost.getPartition())
-                            .filter(state -> state.countsOnLog(broker, lost.getLogRevision()))
+                            .filter(state -> state.isCurrentLog(broker, lost.getLogRevision()))
                             .ifPresent(state -> lose(draft, topic, lost, state, broker)));
         }
         return draft.accept();
@@ -40,8 +40,9 @@ final class ReportLostReplicas {
         // A log that was empty at registration counts as on a new disk, which is how UnfenceBroker ranks it.
         long registered = draft.image().brokers().broker(broker).orElseThrow().epoch();
         long revision = lost.getStillEmpty() && lost.getLogRevision() < registered ? registered : draft.nextRevision();
-        PartitionChange change =
-                draft.changeOf(topic.settings(), state).gone(broker).losesLog(broker, revision);
-        draft.apply(topic, lost.getPartition(), state.leader() == broker ? change.endsLeadership() : change);
+        PartitionChange change = draft.changeOf(topic.settings(), state)
+                .removeLostReplica(broker)
+                .markLogLost(broker, revision);
+        draft.apply(topic, lost.getPartition(), state.leader() == broker ? change.forceElection() : change);
     }
 }

@@ -13,14 +13,14 @@ import java.util.TreeSet;
  */
 final class RequestBounds {
     /** Topics, partitions or resources. */
-    static final int NAMED_MAX = 10_000;
+    static final int ITEMS_MAX = 10_000;
 
     private RequestBounds() {}
 
     /** @throws IllegalArgumentException if the request has too many items */
     static void check(int named) {
-        if (named > NAMED_MAX) {
-            throw new IllegalArgumentException("the request has " + named + " items, over the limit of " + NAMED_MAX
+        if (named > ITEMS_MAX) {
+            throw new IllegalArgumentException("the request has " + named + " items, over the limit of " + ITEMS_MAX
                     + "; send the rest in another request");
         }
     }
@@ -35,7 +35,7 @@ final class RequestBounds {
         for (TopicPartitions topic : topics) {
             if (topic.getTopic().length() > TopicName.LENGTH_MAX) {
                 throw new IllegalArgumentException(
-                        TopicName.defect(topic.getTopic()).orElseThrow());
+                        TopicName.validate(topic.getTopic()).orElseThrow());
             }
         }
         checkDistinct(topics.stream()

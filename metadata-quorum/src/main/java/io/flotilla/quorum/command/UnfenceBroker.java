@@ -16,7 +16,7 @@ final class UnfenceBroker {
 
     static Decision decide(MetadataImage image, UnfenceBrokerCommand command) {
         int id = command.getBrokerId();
-        Optional<FlotillaError> stale = BrokerEpochs.defect(image.brokers(), id, command.getBrokerEpoch());
+        Optional<FlotillaError> stale = BrokerEpochs.validate(image.brokers(), id, command.getBrokerEpoch());
         if (stale.isPresent()) {
             return Decision.reject(stale.get());
         }
@@ -36,7 +36,7 @@ final class UnfenceBroker {
             }
             PartitionChange change = draft.changeOf(settings, state);
             return Optional.of(
-                    lastResort(image, state, broker).map(change::evenLost).orElse(change));
+                    lastResort(image, state, broker).map(change::allowLostLog).orElse(change));
         });
         return draft.accept();
     }
@@ -49,14 +49,15 @@ final class UnfenceBroker {
      * some records; the broker itself only if it is the sole replica, since another may return with more. If the log
      * was lost after this registration, none is chosen, since a restart may find it intact.
      */
-    private static Optional<Integer> lastResort(MetadataImage image, PartitionState state, BrokerRegistration back) {
-        int id = back.brokerId();
+    private static Optional<Integer> lastResort(
+            MetadataImage image, PartitionState state, BrokerRegistration unfenced) {
+        int id = unfenced.brokerId();
         Replica own = state.replica(id).orElseThrow();
-        boolean lostInThisRun = own.logRevision() > back.epoch() && !back.directoryMissing();
-        if (!own.lost() || lostInThisRun || !state.replicas().stream().allMatch(Replica::lost)) {
+        boolean lostSinceRegistration = own.logRevision() > unfenced.epoch() && !unfenced.directoryMissing();
+        if (!own.lost() || lostSinceRegistration || !state.replicas().stream().allMatch(Replica::lost)) {
             return Optional.empty();
         }
-        if (own.logRevision() < back.epoch()) {
+        if (own.logRevision() < unfenced.epoch()) {
             return Optional.of(id);
         }
         return state.replicas().size() == 1

@@ -37,18 +37,18 @@ final class UpdateFeatures {
         };
     }
 
-    static Administration.Answer decide(Draft draft, UpdateFeaturesRequest request) {
+    static Administration.Result decide(Draft draft, UpdateFeaturesRequest request) {
         MetadataImage image = draft.image();
         int level = request.getLevel() != 0 ? request.getLevel() : highest(image);
         UpdateFeaturesResponse.Builder response = UpdateFeaturesResponse.newBuilder();
-        Optional<FlotillaError> defect = level == image.featureLevel() ? Optional.empty() : defect(image, level);
-        if (defect.isPresent()) {
-            response.setError(Errors.toMessage(defect.get()));
+        Optional<FlotillaError> invalid = level == image.featureLevel() ? Optional.empty() : validate(image, level);
+        if (invalid.isPresent()) {
+            response.setError(Errors.toMessage(invalid.get()));
         } else if (level != image.featureLevel()) {
             draft.add(new FeatureLevelSet(level));
             pinEffectiveConfigs(draft, image.topics());
         }
-        return new Administration.Answer(
+        return new Administration.Result(
                 AdministrativeResult.newBuilder()
                         .setUpdateFeatures(response.setLevel(draft.image().featureLevel())
                                 .setRevision(request.getValidateOnly() ? draft.nextRevision() - 1 : draft.revision())),
@@ -76,7 +76,7 @@ final class UpdateFeatures {
                 .orElse(image.featureLevel());
     }
 
-    private static Optional<FlotillaError> defect(MetadataImage image, int level) {
+    private static Optional<FlotillaError> validate(MetadataImage image, int level) {
         if (level < image.featureLevel()) {
             return refused("feature level " + level + " is below the current level, " + image.featureLevel()
                     + "; downgrades are not supported, because an older version would have to replay unknown"

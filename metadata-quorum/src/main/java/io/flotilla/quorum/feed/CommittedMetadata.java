@@ -11,12 +11,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * listeners in registration order. Nothing to close.
  */
 public final class CommittedMetadata implements DeltaListener {
-    private final List<DeltaListener> followers = new CopyOnWriteArrayList<>();
+    private final List<DeltaListener> listeners = new CopyOnWriteArrayList<>();
     private volatile MetadataImage image = MetadataImage.EMPTY;
 
     /** Adds a listener. Call it before the log starts, or the listener misses earlier revisions. */
-    public void follow(DeltaListener follower) {
-        followers.add(follower);
+    public void follow(DeltaListener listener) {
+        listeners.add(listener);
     }
 
     /** The newest image applied here. */
@@ -27,17 +27,17 @@ public final class CommittedMetadata implements DeltaListener {
     @Override
     public void applied(AppliedDelta applied) {
         image = applied.image();
-        followers.forEach(follower -> follower.applied(applied));
+        listeners.forEach(listener -> listener.applied(applied));
     }
 
     @Override
     public void loaded(MetadataImage loaded) {
         image = loaded;
-        followers.forEach(follower -> follower.loaded(loaded));
+        listeners.forEach(listener -> listener.loaded(loaded));
     }
 
     @Override
     public void differs(String difference) {
-        followers.forEach(follower -> follower.differs(difference));
+        listeners.forEach(listener -> listener.differs(difference));
     }
 }

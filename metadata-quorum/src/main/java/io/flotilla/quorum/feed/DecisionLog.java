@@ -24,14 +24,14 @@ import java.util.TreeMap;
  * by any thread. Nothing to close.
  */
 public final class DecisionLog implements DeltaListener {
-    static final int OF_PARTITION_MAX = 16;
+    static final int ENTRIES_PER_PARTITION_MAX = 16;
     /** About 20 MB; the oldest entry is evicted first. */
-    private static final int OF_ALL_MAX = 50_000;
+    private static final int ENTRIES_MAX = 50_000;
 
-    private final int ofAllMax;
+    private final int entriesMax;
 
     // Guarded by this:
-    private final Map<PartitionId, Deque<Kept>> entries = new TreeMap<>();
+    private final Map<PartitionId, Deque<Numbered>> entries = new TreeMap<>();
     /** The partition of each entry, by increasing sequence number. */
     private final NavigableMap<Long, PartitionId> oldestFirst = new TreeMap<>();
 
@@ -48,7 +48,7 @@ public final class DecisionLog implements DeltaListener {
      */
     public record Entry(long revision, long atMs, String cause, PartitionState state, boolean creates) {}
 
-    private record Kept(long number, Entry entry) {}
+    private record Numbered(long number, Entry entry) {}
 
     /**
      * The retained history of a partition.
@@ -68,11 +68,11 @@ public final class DecisionLog implements DeltaListener {
     }
 
     public DecisionLog() {
-        this(OF_ALL_MAX);
+        this(ENTRIES_MAX);
     }
 
-    DecisionLog(int ofAllMax) {
-        this.ofAllMax = ofAllMax;
+    DecisionLog(int entriesMax) {
+        this.entriesMax = entriesMax;
     }
 
     @Override
@@ -81,7 +81,7 @@ public final class DecisionLog implements DeltaListener {
             if (record instanceof PartitionSet set) {
                 add(new PartitionId(set.topic(), set.partition()), set.state(), applied);
             } else if (record instanceof TopicRemoved removed) {
-                forget(removed.id());
+                removeTopic(removed.id());
             }
         }
         image = applied.image();
@@ -89,11 +89,11 @@ public final class DecisionLog implements DeltaListener {
 
     private void add(PartitionId id, PartitionState state, AppliedDelta applied) {
         Optional<PartitionState> before = image.topics().partition(id);
-        Deque<Kept> known = entries.computeIfAbsent(id, any -> new ArrayDeque<>());
+        Deque<Numbered> known = entries.computeIfAbsent(id, any -> new ArrayDeque<>());
         if (known.isEmpty() && before.isPresent()) {
             keep(id, known, new Entry(image.revision(), 0, "", before.get(), false));
         }
-        Kept last = known.peekLast();
+        Numbered last = known.peekLast();
         if (last != null && last.entry().revision() == applied.delta().revision()) {
             oldestFirst.remove(known.removeLast().number()); // keep only the last change of a revision
         }
@@ -101,36 +101,36 @@ public final class DecisionLog implements DeltaListener {
                 id,
                 known,
                 new Entry(applied.delta().revision(), applied.decidedAtMs(), applied.cause(), state, before.isEmpty()));
-        while (oldestFirst.size() > ofAllMax) {
-            drop(oldestFirst.firstEntry().getValue());
+        while (oldestFirst.size() > entriesMax) {
+            evictOldest(oldestFirst.firstEntry().getValue());
         }
     }
 
-    private void keep(PartitionId id, Deque<Kept> known, Entry entry) {
+    private void keep(PartitionId id, Deque<Numbered> known, Entry entry) {
         number++;
-        known.addLast(new Kept(number, entry));
+        known.addLast(new Numbered(number, entry));
         oldestFirst.put(number, id);
-        if (known.size() > OF_PARTITION_MAX) {
-            drop(id);
+        if (known.size() > ENTRIES_PER_PARTITION_MAX) {
+            evictOldest(id);
         }
     }
 
     /** Forgets the oldest entry of a partition. */
-    private void drop(PartitionId id) {
-        Deque<Kept> known = Objects.requireNonNull(entries.get(id));
+    private void evictOldest(PartitionId id) {
+        Deque<Numbered> known = Objects.requireNonNull(entries.get(id));
         oldestFirst.remove(known.removeFirst().number());
         if (known.isEmpty()) {
             entries.remove(id);
         }
     }
 
-    private void forget(TopicId topic) {
+    private void removeTopic(TopicId topic) {
         int count = image.topics()
                 .withId(topic)
                 .map(known -> known.partitions().size())
                 .orElse(0);
         for (int partition = 0; partition < count; partition++) {
-            Deque<Kept> known = entries.remove(new PartitionId(topic, partition));
+            Deque<Numbered> known = entries.remove(new PartitionId(topic, partition));
             if (known != null) {
                 known.forEach(kept -> oldestFirst.remove(kept.number()));
             }
@@ -149,12 +149,12 @@ public final class DecisionLog implements DeltaListener {
         return image.topics()
                 .named(topic)
                 .flatMap(known -> known.partition(partition).map(state -> {
-                    Deque<Kept> kept = entries.get(new PartitionId(known.id(), partition));
+                    Deque<Numbered> kept = entries.get(new PartitionId(known.id(), partition));
                     return new Found(
                             image,
                             kept == null
                                     ? List.of(new Entry(image.revision(), 0, "", state, false))
-                                    : kept.stream().map(Kept::entry).toList());
+                                    : kept.stream().map(Numbered::entry).toList());
                 }));
     }
 }

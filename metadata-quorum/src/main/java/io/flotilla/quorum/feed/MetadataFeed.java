@@ -29,7 +29,7 @@ public final class MetadataFeed implements DeltaListener {
     private final FeedConfig config;
     private final Executor executor;
     private final ControllerLocator controllers;
-    private final Set<Watch> watches = new LinkedHashSet<>();
+    private final Set<Subscriber> subscribers = new LinkedHashSet<>();
     private DeltaRing ring;
     private MetadataImage image = MetadataImage.EMPTY;
 
@@ -50,17 +50,17 @@ public final class MetadataFeed implements DeltaListener {
     }
 
     public Subscription follow(FollowRequest request, FeedSink sink) {
-        Watch watch = new Watch(request, sink);
-        onExecutor(() -> begin(watch, request.getClusterId()));
+        Subscriber subscriber = new Subscriber(request, sink);
+        onExecutor(() -> begin(subscriber, request.getClusterId()));
         return new Subscription() {
             @Override
             public void pump() {
-                onExecutor(() -> MetadataFeed.this.pump(watch));
+                onExecutor(() -> MetadataFeed.this.pump(subscriber));
             }
 
             @Override
             public void cancel() {
-                onExecutor(() -> watches.remove(watch));
+                onExecutor(() -> subscribers.remove(subscriber));
             }
         };
     }
@@ -86,18 +86,18 @@ public final class MetadataFeed implements DeltaListener {
     /** Sends a progress message, as a keepalive, to subscribers that got nothing since the last tick. */
     public void tick() {
         onExecutor(() -> {
-            for (Watch watch : new ArrayList<>(watches)) {
-                if (!watch.spokenTo) {
-                    progress(watch);
+            for (Subscriber subscriber : new ArrayList<>(subscribers)) {
+                if (!subscriber.sentSinceTick) {
+                    progress(subscriber);
                 }
-                watch.spokenTo = false;
+                subscriber.sentSinceTick = false;
             }
         });
     }
 
     /** Notifies subscribers of a new active controller without waiting for the next tick. */
     public void controllerChanged() {
-        onExecutor(() -> new ArrayList<>(watches).forEach(this::progress));
+        onExecutor(() -> new ArrayList<>(subscribers).forEach(this::progress));
     }
 
     /** Catches exceptions, so that a failed event does not stop later ones. */
@@ -111,86 +111,87 @@ public final class MetadataFeed implements DeltaListener {
         });
     }
 
-    private void begin(Watch watch, String clusterId) {
+    private void begin(Subscriber subscriber, String clusterId) {
         if (image.bootstrapped() && !clusterId.isEmpty() && !clusterId.equals(image.clusterId())) {
-            watch.sink.fail(FlotillaError.notApplied(
+            subscriber.sink.fail(FlotillaError.notApplied(
                     ErrorCode.INCONSISTENT_CLUSTER_ID,
                     "this is cluster " + image.clusterId() + ", not " + clusterId
                             + "; check controller.quorum.voters and log.dirs"));
             return;
         }
-        LOG.debug("broker {} subscribed to the metadata feed from revision {}", watch.brokerId, watch.revision);
-        watches.add(watch);
-        pump(watch);
-        progress(watch);
+        LOG.debug(
+                "broker {} subscribed to the metadata feed from revision {}", subscriber.brokerId, subscriber.revision);
+        subscribers.add(subscriber);
+        pump(subscriber);
+        progress(subscriber);
     }
 
     private void pumpAll() {
-        new ArrayList<>(watches).forEach(this::pump);
+        new ArrayList<>(subscribers).forEach(this::pump);
     }
 
-    private void pump(Watch watch) {
-        while (watches.contains(watch) && watch.sink.ready()) {
-            if (!watch.pending.hasNext() && !next(watch)) {
+    private void pump(Subscriber subscriber) {
+        while (subscribers.contains(subscriber) && subscriber.sink.ready()) {
+            if (!subscriber.pending.hasNext() && !next(subscriber)) {
                 return;
             }
-            send(watch, watch.pending.next());
+            send(subscriber, subscriber.pending.next());
         }
     }
 
-    private void send(Watch watch, FollowResponse message) {
+    private void send(Subscriber subscriber, FollowResponse message) {
         try {
-            watch.sink.send(message);
-            watch.spokenTo = true;
+            subscriber.sink.send(message);
+            subscriber.sentSinceTick = true;
         } catch (RuntimeException e) {
             // The stream closed concurrently; keep serving the others.
-            LOG.debug("metadata feed to broker {} failed", watch.brokerId, e);
-            watches.remove(watch);
+            LOG.debug("metadata feed to broker {} failed", subscriber.brokerId, e);
+            subscribers.remove(subscriber);
         }
     }
 
     /** Queues the subscriber's next delta or snapshot. Returns false if it is up to date or ahead. */
-    private boolean next(Watch watch) {
-        if (!image.bootstrapped() || watch.revision > image.revision()) {
+    private boolean next(Subscriber subscriber) {
+        if (!image.bootstrapped() || subscriber.revision > image.revision()) {
             return false;
         }
-        boolean sameHistory = watch.historyId.equals(image.historyId());
-        if (sameHistory && watch.revision == image.revision()) {
+        boolean sameHistory = subscriber.historyId.equals(image.historyId());
+        if (sameHistory && subscriber.revision == image.revision()) {
             return false;
         }
-        Optional<DeltaRing.Encoded> delta = sameHistory ? ring.after(watch.revision) : Optional.empty();
+        Optional<DeltaRing.Encoded> delta = sameHistory ? ring.after(subscriber.revision) : Optional.empty();
         if (delta.isPresent()) {
-            watch.pending = delta.get().messages().iterator();
-            watch.revision = delta.get().revision();
+            subscriber.pending = delta.get().messages().iterator();
+            subscriber.revision = delta.get().revision();
         } else {
-            if (watch.revision > 0) {
+            if (subscriber.revision > 0) {
                 LOG.info(
                         "broker {} is at revision {}, which is no longer retained; sending a snapshot of revision {}",
-                        watch.brokerId,
-                        watch.revision,
+                        subscriber.brokerId,
+                        subscriber.revision,
                         image.revision());
             }
-            watch.pending = Chunks.ofSnapshot(image, config);
-            watch.historyId = image.historyId();
-            watch.revision = image.revision();
+            subscriber.pending = Chunks.ofSnapshot(image, config);
+            subscriber.historyId = image.historyId();
+            subscriber.revision = image.revision();
         }
         return true;
     }
 
     /** Sent only to a subscriber that is up to date, because the message asserts that it has this revision. */
-    private void progress(Watch watch) {
-        boolean complete = !watch.pending.hasNext()
-                && watch.revision == image.revision()
-                && (watch.historyId.equals(image.historyId()) || !image.bootstrapped());
-        if (!complete || !watches.contains(watch) || !watch.sink.ready()) {
+    private void progress(Subscriber subscriber) {
+        boolean complete = !subscriber.pending.hasNext()
+                && subscriber.revision == image.revision()
+                && (subscriber.historyId.equals(image.historyId()) || !image.bootstrapped());
+        if (!complete || !subscribers.contains(subscriber) || !subscriber.sink.ready()) {
             return;
         }
         FeedProgress.Builder progress =
-                FeedProgress.newBuilder().setRevision(watch.revision).setActiveControllerId(-1);
+                FeedProgress.newBuilder().setRevision(subscriber.revision).setActiveControllerId(-1);
         controllers
                 .active()
                 .ifPresent(active ->
                         progress.setActiveControllerId(active.nodeId()).setActiveControllerEndpoint(active.endpoint()));
-        send(watch, FollowResponse.newBuilder().setProgress(progress).build());
+        send(subscriber, FollowResponse.newBuilder().setProgress(progress).build());
     }
 }

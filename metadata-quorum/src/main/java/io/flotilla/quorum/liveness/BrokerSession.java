@@ -11,7 +11,7 @@ final class BrokerSession {
         /** A probe is in flight. */
         PROBING,
         /** Two probes showed that the process is dead. */
-        PROVEN
+        CONFIRMED
     }
 
     final int brokerId;
@@ -23,11 +23,11 @@ final class BrokerSession {
     /** The applied revision from the broker's heartbeats; -1 before the first. */
     long appliedRevision = -1;
     /** When the last heartbeat arrived. */
-    long heardAtNanos;
+    long lastHeartbeatNanos;
 
     Suspicion suspicion = Suspicion.NONE;
     /** The first of the two probes showed that the process is dead. */
-    boolean provenOnce;
+    boolean firstProbeFailed;
 
     /** Whether this broker already counts toward the limit on fencing by probe, which retries must not use up. */
     boolean countedAsProbed;
@@ -42,18 +42,18 @@ final class BrokerSession {
         this.brokerId = brokerId;
         this.brokerEpoch = brokerEpoch;
         this.fenced = fenced;
-        this.heardAtNanos = nowNanos;
+        this.lastHeartbeatNanos = nowNanos;
         this.fenceAtNanos = nowNanos;
     }
 
-    void heard(long nowNanos) {
-        heardAtNanos = nowNanos;
+    void onHeartbeat(long nowNanos) {
+        lastHeartbeatNanos = nowNanos;
         clearSuspicion();
     }
 
     void clearSuspicion() {
         suspicion = Suspicion.NONE;
-        provenOnce = false;
+        firstProbeFailed = false;
         countedAsProbed = false;
     }
 

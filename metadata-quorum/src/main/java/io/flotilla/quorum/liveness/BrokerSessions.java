@@ -65,8 +65,10 @@ public final class BrokerSessions {
     }
 
     /** Extends all sessions by a pause of this process, during which heartbeats were not read. */
-    public void forgive(long nanos, long nowNanos) {
-        sessions.values().forEach(session -> session.heardAtNanos += Math.min(nanos, nowNanos - session.heardAtNanos));
+    public void discountPause(long nanos, long nowNanos) {
+        sessions.values()
+                .forEach(session ->
+                        session.lastHeartbeatNanos += Math.min(nanos, nowNanos - session.lastHeartbeatNanos));
     }
 
     /** Records a heartbeat. Returns false for a stale or unknown broker epoch. */
@@ -75,7 +77,7 @@ public final class BrokerSessions {
         session.ifPresent(known -> {
             known.streamOpen = true;
             known.appliedRevision = Math.max(known.appliedRevision, appliedRevision);
-            known.heard(nowNanos);
+            known.onHeartbeat(nowNanos);
         });
         return session.isPresent();
     }
@@ -94,7 +96,7 @@ public final class BrokerSessions {
         find(brokerId, brokerEpoch).ifPresent(session -> {
             session.streamOpen = false;
             if (session.mayStop) {
-                session.suspicion = Suspicion.PROVEN;
+                session.suspicion = Suspicion.CONFIRMED;
                 session.finding = "it stopped as agreed";
             } else if (byPeer && !session.fenced && session.suspicion == Suspicion.NONE) {
                 session.suspect(nowNanos);
@@ -103,20 +105,20 @@ public final class BrokerSessions {
     }
 
     /** Records the result of a probe. */
-    public void probed(int brokerId, long brokerEpoch, ProbeAnswer answer, long nowNanos) {
+    public void probed(int brokerId, long brokerEpoch, ProbeResult result, long nowNanos) {
         find(brokerId, brokerEpoch)
                 .filter(session -> session.suspicion == Suspicion.PROBING)
                 .ifPresent(session -> {
-                    session.finding = answer.finding();
-                    if (!answer.proof()) {
+                    session.finding = result.finding();
+                    if (!result.provesDead()) {
                         // An exiting process may still accept a connection and then reset it.
                         session.suspect(nowNanos + config.nextProbeNanos());
-                    } else if (!session.provenOnce) {
-                        session.provenOnce = true;
+                    } else if (!session.firstProbeFailed) {
+                        session.firstProbeFailed = true;
                         session.suspicion = Suspicion.WAITING;
                         session.probeAtNanos = nowNanos + config.secondProbeNanos();
                     } else {
-                        session.suspicion = Suspicion.PROVEN;
+                        session.suspicion = Suspicion.CONFIRMED;
                     }
                 });
     }
@@ -143,11 +145,11 @@ public final class BrokerSessions {
         if (nowNanos - session.fenceAtNanos < 0) {
             return;
         }
-        if (nowNanos - session.heardAtNanos >= config.sessionNanos()) {
+        if (nowNanos - session.lastHeartbeatNanos >= config.sessionNanos()) {
             fence(session, "it was silent for " + config.sessionNanos() / 1_000_000 + " ms", nowNanos, actions);
-        } else if (session.suspicion == Suspicion.PROVEN && session.mayStop) {
+        } else if (session.suspicion == Suspicion.CONFIRMED && session.mayStop) {
             fence(session, session.finding, nowNanos, actions);
-        } else if (session.suspicion == Suspicion.PROVEN && minorityLeft(session)) {
+        } else if (session.suspicion == Suspicion.CONFIRMED && minorityLeft(session)) {
             if (!session.countedAsProbed) {
                 session.countedAsProbed = true;
                 fencedByProbeNanos.addLast(nowNanos);

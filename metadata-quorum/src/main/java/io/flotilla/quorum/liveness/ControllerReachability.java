@@ -25,8 +25,8 @@ public final class ControllerReachability {
     }
 
     private static final class Contact {
-        private long heardAtNanos;
-        private boolean heardInTerm;
+        private long lastHeartbeatNanos;
+        private boolean heartbeatInTerm;
         private long probeAtNanos;
 
         /** Whether it has answered probes since its last heartbeat. */
@@ -35,7 +35,7 @@ public final class ControllerReachability {
         private long aliveSinceNanos;
 
         private Contact(long nowNanos) {
-            heardAtNanos = nowNanos;
+            lastHeartbeatNanos = nowNanos;
             probeAtNanos = nowNanos;
         }
     }
@@ -57,9 +57,9 @@ public final class ControllerReachability {
     }
 
     /** Discounts a pause of this process, during which heartbeats were not read. */
-    public void forgive(long nanos, long nowNanos) {
+    public void discountPause(long nanos, long nowNanos) {
         for (Contact contact : contacts.values()) {
-            contact.heardAtNanos += Math.min(nanos, nowNanos - contact.heardAtNanos);
+            contact.lastHeartbeatNanos += Math.min(nanos, nowNanos - contact.lastHeartbeatNanos);
             contact.aliveSinceNanos += nanos;
         }
     }
@@ -73,8 +73,8 @@ public final class ControllerReachability {
     public void heartbeat(int brokerId, long nowNanos) {
         Contact contact = contacts.get(brokerId);
         if (contact != null) {
-            contact.heardAtNanos = nowNanos;
-            contact.heardInTerm = true;
+            contact.lastHeartbeatNanos = nowNanos;
+            contact.heartbeatInTerm = true;
             contact.alive = false;
         }
     }
@@ -93,19 +93,19 @@ public final class ControllerReachability {
         return due;
     }
 
-    public void probed(int brokerId, ProbeAnswer answer, long nowNanos) {
+    public void probed(int brokerId, ProbeResult result, long nowNanos) {
         Contact contact = contacts.get(brokerId);
         if (contact != null && isSilent(contact, nowNanos)) {
             if (!contact.alive) {
                 contact.aliveSinceNanos = nowNanos;
             }
-            contact.alive = answer == ProbeAnswer.ALIVE;
+            contact.alive = result == ProbeResult.ALIVE;
         }
     }
 
     /** After {@code RESIGN} the caller reports {@link #resignationStarted} if there is a successor. */
     public Verdict decide(long nowNanos) {
-        if (2 * count(contact -> contact.heardInTerm && !isSilent(contact, nowNanos)) > contacts.size()) {
+        if (2 * count(contact -> contact.heartbeatInTerm && !isSilent(contact, nowNanos)) > contacts.size()) {
             attempted = false;
         }
         if (attempted && nowNanos - attemptedAtNanos < RETRY_SESSIONS * sessionNanos) {
@@ -131,7 +131,7 @@ public final class ControllerReachability {
     }
 
     private boolean isSilent(Contact contact, long nowNanos) {
-        return nowNanos - contact.heardAtNanos >= sessionNanos / 2;
+        return nowNanos - contact.lastHeartbeatNanos >= sessionNanos / 2;
     }
 
     private long count(Predicate<Contact> test) {

@@ -60,7 +60,7 @@ final class CoreStateMachine extends BaseStateMachine {
     private volatile boolean broken;
 
     /** Whether other voters have responded that this node is not in the configuration. */
-    private volatile boolean toldToLeave;
+    private volatile boolean notInConfiguration;
 
     private volatile RaftServer.@Nullable Division division;
 
@@ -108,7 +108,7 @@ final class CoreStateMachine extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.STARTING);
         TermIndex at = loadLatestSnapshot();
         if (at != null) {
-            submissions.historySkippedTo(at.getTerm());
+            submissions.snapshotInstalled(at.getTerm());
         }
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
@@ -140,7 +140,7 @@ final class CoreStateMachine extends BaseStateMachine {
                 .setStateMachineContext(submission)
                 .build();
         if (submission == null || submission.isAbandoned()) {
-            transaction.setException(refusal("This command was not submitted by this process, or was cancelled."));
+            transaction.setException(rejection("This command was not submitted by this process, or was cancelled."));
         }
         return transaction;
     }
@@ -150,7 +150,7 @@ final class CoreStateMachine extends BaseStateMachine {
     public TransactionContext preAppendTransaction(TransactionContext transaction) throws StateMachineException {
         if (!(transaction.getStateMachineContext() instanceof Submission submission)
                 || !submission.beginAppend(currentTerm())) {
-            throw refusal("The command was cancelled before it was appended to the log.");
+            throw rejection("The command was cancelled before it was appended to the log.");
         }
         return transaction;
     }
@@ -182,7 +182,7 @@ final class CoreStateMachine extends BaseStateMachine {
         Supplier<byte[]> reply = bytes.length == 0 ? () -> bytes : core.apply(bytes, entry.getTerm(), entry.getIndex());
         Submission submission = submissions.find(ClientId.valueOf(command.getClientId()), command.getCallId());
         if (submission != null) {
-            submission.settle(new SubmitOutcome.Applied(reply.get(), entry.getTerm(), entry.getIndex()));
+            submission.complete(new SubmitOutcome.Applied(reply.get(), entry.getTerm(), entry.getIndex()));
         }
     }
 
@@ -278,11 +278,11 @@ final class CoreStateMachine extends BaseStateMachine {
     /** Ratis closes the division of a candidate that is out of the configuration, or whose election went wrong. */
     @Override
     public void notifyServerShutdown(RoleInfoProto role, boolean everyGroup) {
-        toldToLeave = !everyGroup;
+        notInConfiguration = !everyGroup;
     }
 
-    boolean wasToldToLeave() {
-        return toldToLeave;
+    boolean isNotInConfiguration() {
+        return notInConfiguration;
     }
 
     /** A Ratis log stays failed until the process restarts, and a node that cannot persist must not lead or vote. */
@@ -296,9 +296,9 @@ final class CoreStateMachine extends BaseStateMachine {
     }
 
     /** Takes a snapshot at shutdown to speed up the next start. Call it after the last apply. */
-    void leaveSnapshot() throws IOException {
+    void takeFinalSnapshot() throws IOException {
         if (!broken) {
-            snapshots.leave(core.capture(), getLastAppliedTermIndex());
+            snapshots.takeFinal(core.capture(), getLastAppliedTermIndex());
         }
     }
 
@@ -327,7 +327,7 @@ final class CoreStateMachine extends BaseStateMachine {
         return known.getInfo().getCurrentTerm();
     }
 
-    private static StateMachineException refusal(String message) {
+    private static StateMachineException rejection(String message) {
         return new StateMachineException(message, false);
     }
 }

@@ -69,7 +69,7 @@ final class DiskMonitor {
     }
 
     private void probe() {
-        space.look();
+        space.refresh();
         try {
             runtime.probeWriter().write(file);
         } catch (IOException e) {

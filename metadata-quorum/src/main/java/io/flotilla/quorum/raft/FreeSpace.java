@@ -32,7 +32,7 @@ final class FreeSpace {
     private volatile long shortBytes = ENOUGH;
 
     /** Whether the last check failed. */
-    private boolean unknown;
+    private boolean checkFailed;
 
     /** Looked up once, because the lookup needs a file descriptor to read the mount table. */
     private @Nullable FileStore store;
@@ -44,26 +44,26 @@ final class FreeSpace {
     }
 
     /** Checks the free space and logs transitions. If the check fails, the last value stays. */
-    void look() {
+    void refresh() {
         try {
             if (store == null) {
                 store = Files.getFileStore(directory);
             }
-            judge(store.getUsableSpace());
-            if (unknown) {
-                unknown = false;
+            update(store.getUsableSpace());
+            if (checkFailed) {
+                checkFailed = false;
                 LOG.info("Free space check of {} succeeded again", directory);
             }
         } catch (IOException e) {
-            if (!unknown) {
-                unknown = true;
+            if (!checkFailed) {
+                checkFailed = true;
                 LOG.warn("Free space check of {} failed; using the last known value", directory, e);
             }
         }
     }
 
     /** Hysteresis: the shortage ends only when free space exceeds the minimum by an eighth. */
-    void judge(long usableBytes) {
+    void update(long usableBytes) {
         boolean was = isShort();
         if (usableBytes < bytesMin || (was && usableBytes < bytesMin + bytesMin / 8)) {
             shortBytes = usableBytes;
@@ -77,7 +77,7 @@ final class FreeSpace {
                             + " disk, or stop this node and move metadata.log.dir to a larger one; a restart also"
                             + " deletes the log retained for lagging followers. If the disk fills up, the log fails"
                             + " and this node shuts down.",
-                    complaint(usableBytes));
+                    shortageMessage(usableBytes));
         } else if (was && !isShort()) {
             LOG.info("The metadata log has enough free space again: {} MiB in {}", usableBytes / MIB, directory);
         }
@@ -103,10 +103,10 @@ final class FreeSpace {
     /** Returns a message for operators if space is low. */
     Optional<String> shortage() {
         long found = shortBytes;
-        return found == ENOUGH ? Optional.empty() : Optional.of(complaint(found));
+        return found == ENOUGH ? Optional.empty() : Optional.of(shortageMessage(found));
     }
 
-    private String complaint(long usableBytes) {
+    private String shortageMessage(long usableBytes) {
         return "Only %d MiB are free for the metadata log in %s, less than metadata.log.free.bytes.min (%d MiB)."
                 .formatted(usableBytes / MIB, directory, bytesMin / MIB);
     }

@@ -38,14 +38,14 @@ final class Members {
         for (RaftPeer peer : division.getRaftConf().getCurrentPeers()) {
             String id = peer.getId().toString();
             Voter voter = Peers.voter(peer);
-            Follower follower = followers.getOrDefault(id, Follower.UNHEARD);
+            Follower follower = followers.getOrDefault(id, Follower.NO_CONTACT);
             members.put(voter.id(), follower.progress(voter, true, commits.getOrDefault(id, UNKNOWN)));
         }
         return List.copyOf(members.values());
     }
 
     private record Follower(String endpoint, long matchIndex, long lastContactMs) {
-        static final Follower UNHEARD = new Follower("", UNKNOWN, UNKNOWN);
+        static final Follower NO_CONTACT = new Follower("", UNKNOWN, UNKNOWN);
 
         MemberProgress progress(Voter voter, boolean votes, long commitIndex) {
             return new MemberProgress(voter, votes, matchIndex, commitIndex, lastContactMs);

@@ -41,16 +41,16 @@ final class Membership {
     /** Blocks until the node has caught up and become a voter, or the change fails. */
     QuorumChange add(Voter voter, String internalEndpoint, long callId) {
         List<RaftPeer> current = current();
-        Optional<QuorumChange> hindrance = hindranceToAdding(voter, current);
-        if (hindrance.isPresent()) {
-            return hindrance.get();
+        Optional<QuorumChange> rejection = validateAdd(voter, current);
+        if (rejection.isPresent()) {
+            return rejection.get();
         }
         List<RaftPeer> changed = new ArrayList<>(current);
         changed.add(Peers.of(voter, internalEndpoint));
         return change(current, changed, callId);
     }
 
-    private static Optional<QuorumChange> hindranceToAdding(Voter voter, List<RaftPeer> current) {
+    private static Optional<QuorumChange> validateAdd(Voter voter, List<RaftPeer> current) {
         Optional<Voter> same = current.stream()
                 .map(Peers::voter)
                 .filter(peer -> peer.id() == voter.id())
@@ -83,8 +83,8 @@ final class Membership {
     /** Blocks until the voter is removed, or the change fails. */
     QuorumChange remove(int nodeId, long callId) {
         List<RaftPeer> current = current();
-        Optional<QuorumChange> hindrance = hindranceToRemoving(nodeId);
-        return hindrance.isPresent() ? hindrance.get() : change(current, without(nodeId, current), callId);
+        Optional<QuorumChange> rejection = validateRemove(nodeId);
+        return rejection.isPresent() ? rejection.get() : change(current, without(nodeId, current), callId);
     }
 
     private static List<RaftPeer> without(int nodeId, List<RaftPeer> current) {
@@ -94,7 +94,7 @@ final class Membership {
     }
 
     /** Returns why the voter cannot be removed, or empty if it can. */
-    Optional<QuorumChange> hindranceToRemoving(int nodeId) {
+    Optional<QuorumChange> validateRemove(int nodeId) {
         List<RaftPeer> current = current();
         List<RaftPeer> changed = without(nodeId, current);
         if (changed.size() == current.size()) {
@@ -105,20 +105,20 @@ final class Membership {
             return Optional.of(new QuorumChange(
                     Verdict.REFUSED, "node " + nodeId + " is the only voter; the quorum needs at least one"));
         }
-        List<Integer> all = answering();
+        List<Integer> all = responsiveVoters();
         if (all.size() < current.size() / 2 + 1) { // the change also needs a majority of the old voters
             return Optional.of(new QuorumChange(
                     Verdict.REFUSED,
                     "of the voters " + ids(current) + " only " + all
                             + " are reachable, which is not a majority; try again"));
         }
-        List<Integer> answering = all.stream().filter(id -> id != nodeId).toList();
+        List<Integer> responsiveVoters = all.stream().filter(id -> id != nodeId).toList();
         int majority = changed.size() / 2 + 1;
-        if (answering.size() < majority) {
+        if (responsiveVoters.size() < majority) {
             return Optional.of(new QuorumChange(
                     Verdict.REFUSED,
                     "without node " + nodeId + " there would be " + changed.size() + " voters " + ids(changed) + ", "
-                            + majority + " of which must be reachable, but only " + answering
+                            + majority + " of which must be reachable, but only " + responsiveVoters
                             + " are; start the others, or remove a voter that is permanently lost"));
         }
         return Optional.empty();
@@ -128,7 +128,7 @@ final class Membership {
      * Voters that responded within an election timeout, including this one. A new leader counts a voter only after its
      * first response.
      */
-    List<Integer> answering() {
+    List<Integer> responsiveVoters() {
         long silenceMs = RaftSettings.electionTimeoutMsMax(server.getProperties());
         int self = Peers.nodeId(division.getId()).orElseThrow();
         return Members.of(division).stream()
@@ -186,30 +186,30 @@ final class Membership {
         SetConfigurationRequest request = new SetConfigurationRequest(
                 client, server.getId(), division.getMemberId().getGroupId(), callId, arguments);
         LOG.info("Changing the voters from {} to {}", ids(from), ids(to));
-        Throwable trouble;
+        Throwable error;
         try {
             RaftClientReply reply = server.setConfigurationAsync(request).join();
-            trouble = reply.getException();
+            error = reply.getException();
         } catch (IOException | CompletionException e) {
-            trouble = JavaUtils.unwrapCompletionException(e);
+            error = JavaUtils.unwrapCompletionException(e);
         }
-        if (trouble == null) {
+        if (error == null) {
             LOG.info("The voters are {}", ids(to));
             return new QuorumChange(Verdict.DONE, "the voters are " + ids(to));
         }
-        LOG.info("Voter change from {} to {} returned an error: {}", ids(from), ids(to), trouble.toString());
-        return failure(trouble);
+        LOG.info("Voter change from {} to {} returned an error: {}", ids(from), ids(to), error.toString());
+        return failure(error);
     }
 
-    private static QuorumChange failure(Throwable trouble) {
-        String why = String.valueOf(trouble.getMessage());
-        if (trouble instanceof ReconfigurationTimeoutException) {
+    private static QuorumChange failure(Throwable error) {
+        String why = String.valueOf(error.getMessage());
+        if (error instanceof ReconfigurationTimeoutException) {
             return new QuorumChange(
                     Verdict.FAILED,
                     "the new voter did not replicate the log for " + RaftSettings.STAGING_SECONDS
                             + " s and was not added; see its own log for the reason");
         }
-        if (trouble instanceof ReconfigurationInProgressException || trouble instanceof SetConfigurationException) {
+        if (error instanceof ReconfigurationInProgressException || error instanceof SetConfigurationException) {
             return pending();
         }
         // A leader that steps down also fails a change that is already in its log and may still commit.

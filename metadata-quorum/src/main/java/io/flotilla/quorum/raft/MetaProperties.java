@@ -55,7 +55,7 @@ record MetaProperties(NodeIdentity identity, UUID directoryId, boolean formatted
             return Optional.of(new MetaProperties(identity, directoryId, Boolean.parseBoolean(formatted)));
         } catch (IllegalArgumentException | CharacterCodingException e) {
             throw new StorageRefusedException(file + " is corrupt (" + e.getMessage()
-                    + "). Restore it from a backup, or rebuild this node: " + SnapshotFiles.WAY_OUT);
+                    + "). Restore it from a backup, or rebuild this node: " + SnapshotFiles.REBUILD_ADVICE);
         }
     }
 
@@ -73,11 +73,11 @@ record MetaProperties(NodeIdentity identity, UUID directoryId, boolean formatted
     }
 
     private static NodeIdentity identity(Properties properties) {
-        NodeIdentity founder =
+        NodeIdentity initial =
                 new NodeIdentity(required(properties, "cluster.id"), Integer.parseInt(required(properties, "node.id")));
         return properties.containsKey("quorum.id")
-                ? founder.in(UUID.fromString(required(properties, "quorum.id")))
-                : founder;
+                ? initial.in(UUID.fromString(required(properties, "quorum.id")))
+                : initial;
     }
 
     private static String required(Properties properties, String key) {

@@ -51,15 +51,15 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
      * @throws IOException if the disk or the port is unusable; nothing is left running
      */
     public static MetadataRaft start(RaftConfig config, ReplicatedCore core, RaftRuntime runtime) throws IOException {
-        return start(config, core, runtime, Clearance.GRANTED);
+        return start(config, core, runtime, JoinGate.OPEN);
     }
 
     /** As above, but waits for the clearance between checking the storage and joining. */
-    public static MetadataRaft start(RaftConfig config, ReplicatedCore core, RaftRuntime runtime, Clearance clearance)
+    public static MetadataRaft start(RaftConfig config, ReplicatedCore core, RaftRuntime runtime, JoinGate joinGate)
             throws IOException {
         Submissions submissions = new Submissions(runtime.pool());
         FreeSpace space = new FreeSpace(config.directory(), config.tuning().freeBytesMin());
-        RaftNode node = new RaftStart(config, space, submissions, runtime, clearance).start(core);
+        RaftNode node = new RaftStart(config, space, submissions, runtime, joinGate).start(core);
         MetadataRaft raft = new MetadataRaft(node, space, submissions, runtime, config);
         raft.watchdog.start();
         return raft;
@@ -159,7 +159,7 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
     }
 
     /** Whether the directory holds formatted Raft storage. If not, the node must first discover the quorum. */
-    public static boolean hasPast(Path directory) throws IOException {
+    public static boolean isFormatted(Path directory) throws IOException {
         return MetaProperties.read(directory.resolve(RaftConfig.IDENTITY_FILE))
                 .filter(MetaProperties::formatted)
                 .isPresent();
@@ -177,12 +177,12 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
      * Starts an election at once, without a pre-vote, when the leader's process is known to be dead. Blocks while Ratis
      * holds its lock. Returns false if {@code leader} is no longer the known leader or the election cannot start.
      */
-    public boolean standWithout(int leader) {
-        return node.standWithout(leader);
+    public boolean startElection(int leader) {
+        return node.startElection(leader);
     }
 
     /** The number of voters with a smaller id than this one, not counting the failed leader. */
-    public int rankWithout(int leader) {
+    public int electionRank(int leader) {
         int self = node.id();
         return (int) status().voters().stream()
                 .map(MemberProgress::voter)

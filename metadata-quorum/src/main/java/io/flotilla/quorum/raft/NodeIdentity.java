@@ -22,11 +22,11 @@ public record NodeIdentity(String clusterId, int nodeId, UUID quorumId) {
 
     /** A node of the cluster's initial quorum. */
     public NodeIdentity(String clusterId, int nodeId) {
-        this(clusterId, nodeId, foundingQuorum(clusterId));
+        this(clusterId, nodeId, initialQuorumId(clusterId));
     }
 
     /** Derives the initial quorum id from the cluster id, so that the initial voters agree without coordination. */
-    public static UUID foundingQuorum(String clusterId) {
+    public static UUID initialQuorumId(String clusterId) {
         return UUID.nameUUIDFromBytes(("flotilla/metadata/" + clusterId).getBytes(StandardCharsets.UTF_8));
     }
 

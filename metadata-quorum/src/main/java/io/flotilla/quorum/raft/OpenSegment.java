@@ -57,7 +57,7 @@ final class OpenSegment {
         while (position < end) {
             int length = recordLength(position);
             if (!isWhole(position, length)) {
-                cutAt(position, length, end);
+                truncateAt(position, length, end);
                 return records;
             }
             position += length;
@@ -66,12 +66,12 @@ final class OpenSegment {
         return records;
     }
 
-    private void cutAt(int position, int length, int end) throws IOException {
+    private void truncateAt(int position, int length, int end) throws IOException {
         boolean isLast = length > 0 && end <= (long) position + length;
         if (!isLast || !looksUnwritten(position, position + length)) {
             throw new StorageRefusedException("Raft log segment " + file + " is corrupt at byte " + position
                     + ": this is not a torn write from a power loss, so committed metadata may be affected."
-                    + " Keep the file for analysis. " + SnapshotFiles.WAY_OUT);
+                    + " Keep the file for analysis. " + SnapshotFiles.REBUILD_ADVICE);
         }
         LOG.warn(
                 "Truncated a torn record of {} bytes from {} at byte {}; it was never acknowledged",

@@ -34,7 +34,7 @@ public record QuorumChange(Verdict verdict, String detail) {
     }
 
     /** Whether the quorum is now in the requested state. */
-    public boolean holds() {
+    public boolean succeeded() {
         return verdict == Verdict.DONE || verdict == Verdict.NOT_NEEDED;
     }
 }

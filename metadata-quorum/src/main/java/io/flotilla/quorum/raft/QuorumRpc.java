@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * committed it cannot be replaced, and that voter silently rejects all further entries.
  */
 public final class QuorumRpc implements RpcType {
-    private static final long NOTHING = -1;
+    private static final long NO_INDEX = -1;
 
     @Override
     public String name() {
@@ -65,7 +65,7 @@ public final class QuorumRpc implements RpcType {
 
     /** Replicates the log to one follower, on its own thread. */
     private static final class Appender extends GrpcLogAppender {
-        private long commitTold = NOTHING;
+        private long commitIndexSent = NO_INDEX;
 
         Appender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
             super(server, state, follower);
@@ -75,10 +75,12 @@ public final class QuorumRpc implements RpcType {
         public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
                 throws RaftLogIOException {
             AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
-            if (request == null && getRaftLog().getLastCommittedIndex() > commitTold && !hasPendingDataRequests()) {
+            if (request == null
+                    && getRaftLog().getLastCommittedIndex() > commitIndexSent
+                    && !hasPendingDataRequests()) {
                 request = super.newAppendEntriesRequest(callId, true);
             }
-            return request == null ? null : told(bounded(request));
+            return request == null ? null : recordCommitIndex(bounded(request));
         }
 
         /**
@@ -88,22 +90,22 @@ public final class QuorumRpc implements RpcType {
          */
         @Override
         protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {
-            return requestFirstIndex == NOTHING
+            return requestFirstIndex == NO_INDEX
                     ? replyNextIndex
                     : super.getNextIndexForInconsistency(requestFirstIndex, replyNextIndex);
         }
 
-        private AppendEntriesRequestProto told(AppendEntriesRequestProto request) {
-            commitTold = Math.max(commitTold, request.getLeaderCommit());
+        private AppendEntriesRequestProto recordCommitIndex(AppendEntriesRequestProto request) {
+            commitIndexSent = Math.max(commitIndexSent, request.getLeaderCommit());
             return request;
         }
     }
 
     /** Caps the request's commit index at the last entry that the request lets the follower match. */
     static AppendEntriesRequestProto bounded(AppendEntriesRequestProto request) {
-        long compared = request.getEntriesCount() + NOTHING;
-        return request.hasPreviousLog() || request.getLeaderCommit() <= compared
+        long lastMatched = request.getEntriesCount() + NO_INDEX;
+        return request.hasPreviousLog() || request.getLeaderCommit() <= lastMatched
                 ? request
-                : request.toBuilder().setLeaderCommit(compared).build();
+                : request.toBuilder().setLeaderCommit(lastMatched).build();
     }
 }

@@ -90,7 +90,7 @@ final class RaftNode {
     void submit(Submission submission, byte[] command, Duration timeout) {
         submission.expiresBy(runtime.timer()
                 .schedule(
-                        () -> submission.giveUp(
+                        () -> submission.abandon(
                                 Reason.TIMED_OUT, "The command timed out after " + timeout.toMillis() + " ms."),
                         timeout.toMillis(),
                         TimeUnit.MILLISECONDS));
@@ -121,7 +121,7 @@ final class RaftNode {
         } catch (IOException | RuntimeException e) {
             reply = CompletableFuture.failedFuture(e);
         }
-        reply.whenComplete((answer, failure) -> Replies.settleIfNotAppended(submission, answer, failure));
+        reply.whenComplete((response, failure) -> Replies.completeIfNotAppended(submission, response, failure));
     }
 
     /** Asks Raft to call takeSnapshot on its apply thread soon. */
@@ -150,14 +150,14 @@ final class RaftNode {
     }
 
     /** Requests a snapshot if any entry was applied since the last one. */
-    void requestSnapshotIfNews() {
-        if (snapshots.hasNews()) {
+    void requestSnapshotIfChanged() {
+        if (snapshots.hasNewEntries()) {
             requestSnapshot();
         }
     }
 
     /** Requests a snapshot if purging the log would free more space than the snapshot needs. */
-    void requestSnapshotIfItSaves(FreeSpace space) {
+    void requestSnapshotToFreeSpace(FreeSpace space) {
         if (snapshots.wouldSave(space)) {
             requestSnapshot();
         }
@@ -176,11 +176,11 @@ final class RaftNode {
                     Verdict.UNKNOWN_VOTER,
                     "node " + toNode + " is not among the voters, so it cannot become the leader");
         }
-        if (!membership.answering().contains(toNode)) {
+        if (!membership.responsiveVoters().contains(toNode)) {
             return new QuorumChange(
                     Verdict.REFUSED,
                     "node " + toNode + " is not responding to the leader; start it, or choose a reachable voter: "
-                            + membership.answering());
+                            + membership.responsiveVoters());
         }
         return handOver(toNode, timeout);
     }
@@ -194,7 +194,7 @@ final class RaftNode {
         long term = division.getInfo().getCurrentTerm();
         runtime.pool().execute(() -> {
             try {
-                if (!handOver(successor.getAsInt(), RESIGN_TIMEOUT).holds()
+                if (!handOver(successor.getAsInt(), RESIGN_TIMEOUT).succeeded()
                         && division.getInfo().getCurrentTerm() == term) {
                     stepDown();
                 }
@@ -239,7 +239,7 @@ final class RaftNode {
 
     /** Lets callers retry elsewhere, when the local log cannot tell them the outcome. */
     void abandonSubmissions(String why) {
-        submissions.giveUpAll(Reason.NOT_LEADER, why);
+        submissions.abandonAll(Reason.NOT_LEADER, why);
     }
 
     /** Whether any voter is known to have committed an entry that this one has not applied. */
@@ -266,32 +266,32 @@ final class RaftNode {
                 adminCalls.getAndIncrement(),
                 Peers.id(toNode),
                 timeout.toMillis());
-        String trouble;
+        String error;
         try {
             RaftClientReply reply = server.transferLeadershipAsync(request).join();
             if (reply.isSuccess()) {
                 return new QuorumChange(Verdict.DONE, "node " + toNode + " is the leader");
             }
-            trouble = String.valueOf(reply.getException());
+            error = String.valueOf(reply.getException());
         } catch (IOException | CompletionException e) {
-            trouble = String.valueOf(e.getMessage());
+            error = String.valueOf(e.getMessage());
         }
-        LOG.info("Leadership transfer to node {} failed: {}", toNode, trouble);
+        LOG.info("Leadership transfer to node {} failed: {}", toNode, error);
         return new QuorumChange(
                 Verdict.FAILED,
                 "node " + toNode + " did not become the leader within " + timeout.toMillis()
                         + " ms; the current leader remains, try again");
     }
 
-    /** See {@link MetadataRaft#standWithout}. Sends this node the request that a leader sends in a transfer. */
-    boolean standWithout(int goneLeader) {
-        if (!leader().equals(OptionalInt.of(goneLeader))) {
+    /** See {@link MetadataRaft#startElection}. Sends this node the request that a leader sends in a transfer. */
+    boolean startElection(int failedLeader) {
+        if (!leader().equals(OptionalInt.of(failedLeader))) {
             return false;
         }
         try {
             TermIndex last = division.getRaftLog().getLastEntryTermIndex();
             return last != null
-                    && server.startLeaderElection(handOver(goneLeader, last))
+                    && server.startLeaderElection(electionRequest(failedLeader, last))
                             .getServerReply()
                             .getSuccess();
         } catch (IOException | IllegalStateException e) { // the latter if the log was closed concurrently
@@ -300,7 +300,7 @@ final class RaftNode {
         }
     }
 
-    private StartLeaderElectionRequestProto handOver(int leader, TermIndex last) {
+    private StartLeaderElectionRequestProto electionRequest(int leader, TermIndex last) {
         return StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(RaftRpcRequestProto.newBuilder()
                         .setRequestorId(Peers.id(leader).toByteString())
@@ -326,11 +326,11 @@ final class RaftNode {
         }
         boolean itself = server.getId().equals(Peers.id(nodeId));
         OptionalInt successor = itself ? successor() : OptionalInt.empty();
-        if (successor.isEmpty() || membership.hindranceToRemoving(nodeId).isPresent()) {
+        if (successor.isEmpty() || membership.validateRemove(nodeId).isPresent()) {
             return membership.remove(nodeId, adminCalls.getAndIncrement());
         }
         QuorumChange handedOver = handOver(successor.getAsInt(), timeout);
-        return handedOver.holds()
+        return handedOver.succeeded()
                 ? new QuorumChange(
                         Verdict.NOT_LEADER,
                         "node " + successor.getAsInt() + " took over as leader so that this node can be removed")
@@ -339,10 +339,10 @@ final class RaftNode {
 
     /** The responsive voter with the highest match index, other than this one. */
     private OptionalInt successor() {
-        List<Integer> answering = membership.answering();
+        List<Integer> responsiveVoters = membership.responsiveVoters();
         return status().voters().stream()
                 .filter(member -> !server.getId().equals(Peers.id(member.voter().id())))
-                .filter(member -> answering.contains(member.voter().id()))
+                .filter(member -> responsiveVoters.contains(member.voter().id()))
                 .max(Comparator.comparingLong(MemberProgress::matchIndex))
                 .map(member -> OptionalInt.of(member.voter().id()))
                 .orElse(OptionalInt.empty());
@@ -361,10 +361,10 @@ final class RaftNode {
      * closed in the same way as one whose election hit a disk error, so a test write tells them apart.
      */
     boolean wasRemoved() {
-        return !isVoter() || (machine.wasToldToLeave() && membership.hasOthers() && takesWrites());
+        return !isVoter() || (machine.isNotInConfiguration() && membership.hasOthers() && isDiskWritable());
     }
 
-    private boolean takesWrites() {
+    private boolean isDiskWritable() {
         Path probe = division.getRaftStorage()
                 .getStorageDir()
                 .getCurrentDir()
@@ -435,16 +435,16 @@ final class RaftNode {
         return leads() && division.getInfo().getCurrentTerm() == term ? term : LeadershipEvents.NONE;
     }
 
-    /** @param leavesSnapshot whether there is space for a final snapshot, which shortens the next start */
-    void close(boolean leavesSnapshot) {
+    /** @param takeFinalSnapshot whether there is space for a final snapshot, which shortens the next start */
+    void close(boolean takeFinalSnapshot) {
         machine.release();
         try (lock) {
             server.close();
             // In any other state the close has not finished, and entries may still be applied.
-            if (leavesSnapshot
+            if (takeFinalSnapshot
                     && lifeCycle() == LifeCycle.State.CLOSED
                     && !Thread.currentThread().isInterrupted()) {
-                machine.leaveSnapshot();
+                machine.takeFinalSnapshot();
             }
         } catch (IOException e) {
             LOG.warn("The Raft server did not close cleanly; the next start may take longer", e);

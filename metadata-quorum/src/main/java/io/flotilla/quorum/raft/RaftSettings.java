@@ -33,11 +33,11 @@ final class RaftSettings {
         return Rpc.timeoutMax(properties).toIntExact(TimeUnit.MILLISECONDS);
     }
 
-    /** @param sparing retain no log for lagging followers, to save space; Ratis reads this only at startup */
-    static RaftProperties of(RaftConfig config, boolean sparing) {
+    /** @param lowOnSpace retain no log for lagging followers, to save space; Ratis reads this only at startup */
+    static RaftProperties of(RaftConfig config, boolean lowOnSpace) {
         RaftProperties properties = new RaftProperties();
         storage(properties, config);
-        log(properties, sparing ? 0 : config.tuning().snapshots().preservedEntries());
+        log(properties, lowOnSpace ? 0 : config.tuning().snapshots().preservedEntries());
         elections(properties, config.tuning().election(), config.voters().size());
         requests(properties);
         transport(properties, config);

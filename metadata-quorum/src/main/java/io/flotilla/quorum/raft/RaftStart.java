@@ -19,10 +19,10 @@ final class RaftStart {
     private final FreeSpace space;
     private final Submissions submissions;
     private final RaftRuntime runtime;
-    private final Clearance clearance;
+    private final JoinGate joinGate;
 
-    RaftStart(RaftConfig config, FreeSpace space, Submissions submissions, RaftRuntime runtime, Clearance clearance) {
-        this.clearance = clearance;
+    RaftStart(RaftConfig config, FreeSpace space, Submissions submissions, RaftRuntime runtime, JoinGate joinGate) {
+        this.joinGate = joinGate;
         this.config = config;
         this.space = space;
         this.submissions = submissions;
@@ -35,7 +35,7 @@ final class RaftStart {
      * @throws StorageRefusedException when starting would endanger the cluster
      */
     RaftNode start(ReplicatedCore core) throws IOException {
-        RatisProcess.tame();
+        RatisProcess.disableExit();
         PeerNameResolverProvider.install();
         DirectoryLock lock = DirectoryLock.take(config.directory());
         try {
@@ -51,7 +51,7 @@ final class RaftStart {
         StartupOption option = preflight.check();
         RaftConfig own = preflight.config();
         RaftGroupId group = RaftGroupId.valueOf(own.self().quorumId());
-        space.look();
+        space.refresh();
         Snapshots snapshots = new Snapshots(own.tuning().snapshots(), runtime.pool());
         LeadershipEvents leadership = new LeadershipEvents(runtime.leadership(), runtime.pool());
         CoreStateMachine machine = new CoreStateMachine(
@@ -75,7 +75,7 @@ final class RaftStart {
         try {
             RaftServer.Division division = server.getDivision(group);
             ElectionTimeouts timeouts = ElectionTimeouts.install(division);
-            clearance.await();
+            joinGate.await();
             probePort();
             server.start();
             RaftNode.Parts parts = new RaftNode.Parts(server, division, machine, snapshots, leadership, lock, timeouts);

@@ -11,7 +11,7 @@ final class RatisProcess {
      * Ratis calls System.exit when it cannot bind, and installs a default handler that exits on any uncaught exception.
      * This disables both and restores the previous handler.
      */
-    static synchronized void tame() {
+    static synchronized void disableExit() {
         Thread.UncaughtExceptionHandler ours = Thread.getDefaultUncaughtExceptionHandler();
         ExitUtils.disableSystemExit();
         ExitUtils.setTerminateOnUncaughtException(false);

@@ -21,11 +21,11 @@ final class Replies {
      * A reply completes a submission only if it was never appended. Otherwise the log decides the outcome: apply
      * reports a success, and an error reply is ambiguous.
      */
-    static void settleIfNotAppended(
+    static void completeIfNotAppended(
             Submission submission, @Nullable RaftClientReply reply, @Nullable Throwable failure) {
-        Throwable trouble = failure != null ? JavaUtils.unwrapCompletionException(failure) : exceptionOf(reply);
-        if (trouble != null) {
-            submission.refuse(reason(trouble), leaderHint(trouble), String.valueOf(trouble.getMessage()));
+        Throwable error = failure != null ? JavaUtils.unwrapCompletionException(failure) : exceptionOf(reply);
+        if (error != null) {
+            submission.refuse(reason(error), leaderHint(error), String.valueOf(error.getMessage()));
         }
     }
 
@@ -33,24 +33,24 @@ final class Replies {
         return reply == null ? null : reply.getException();
     }
 
-    private static Reason reason(Throwable trouble) {
-        if (trouble instanceof NotLeaderException || trouble instanceof LeaderSteppingDownException) {
+    private static Reason reason(Throwable error) {
+        if (error instanceof NotLeaderException || error instanceof LeaderSteppingDownException) {
             return Reason.NOT_LEADER;
         }
-        if (trouble instanceof LeaderNotReadyException) {
+        if (error instanceof LeaderNotReadyException) {
             return Reason.NOT_READY;
         }
-        if (trouble instanceof ResourceUnavailableException) {
+        if (error instanceof ResourceUnavailableException) {
             return Reason.OVERLOADED;
         }
-        if (trouble instanceof ServerNotReadyException || trouble instanceof AlreadyClosedException) {
+        if (error instanceof ServerNotReadyException || error instanceof AlreadyClosedException) {
             return Reason.CLOSED;
         }
         return Reason.FAILED;
     }
 
-    private static OptionalInt leaderHint(Throwable trouble) {
-        if (trouble instanceof NotLeaderException notLeader && notLeader.getSuggestedLeader() != null) {
+    private static OptionalInt leaderHint(Throwable error) {
+        if (error instanceof NotLeaderException notLeader && notLeader.getSuggestedLeader() != null) {
             return Peers.nodeId(notLeader.getSuggestedLeader().getId());
         }
         return OptionalInt.empty();

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /** Writes a snapshot file durably: write and fsync under a temporary name, rename, then write the digest file. */
 final class SnapshotFiles {
 
-    static final String WAY_OUT =
+    static final String REBUILD_ADVICE =
             "Remove this node from the quorum, empty its metadata directory, and add it again as a new voter"
                     + " (docs/operate/recovery.md, \"Replace a voter that lost its disk\"). If it is the only voter,"
                     + " restore the directory from a copy and run flotilla metadata-quorum recover on it instead.";

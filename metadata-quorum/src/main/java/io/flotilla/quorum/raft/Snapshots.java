@@ -84,13 +84,13 @@ final class Snapshots {
     void load(SingleFileSnapshotInfo snapshot, ReplicatedCore core) throws IOException {
         Path file = snapshot.getFile().getPath();
         if (!snapshot.hasMd5()) {
-            throw new IOException(
-                    "Snapshot " + file + " has no digest file, so it may be incomplete. " + SnapshotFiles.WAY_OUT);
+            throw new IOException("Snapshot " + file + " has no digest file, so it may be incomplete. "
+                    + SnapshotFiles.REBUILD_ADVICE);
         }
         if (!MD5FileUtil.computeMd5ForFile(file.toFile())
                 .equals(snapshot.getFile().getFileDigest())) {
-            throw new IOException(
-                    "Snapshot " + file + " does not match its digest: the file is corrupt. " + SnapshotFiles.WAY_OUT);
+            throw new IOException("Snapshot " + file + " does not match its digest: the file is corrupt. "
+                    + SnapshotFiles.REBUILD_ADVICE);
         }
         try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
             core.load(in);
@@ -115,7 +115,7 @@ final class Snapshots {
     }
 
     /** Whether any entry was applied since the last snapshot. */
-    boolean hasNews() {
+    boolean hasNewEntries() {
         return entriesSince.get() > 0;
     }
 
@@ -147,8 +147,8 @@ final class Snapshots {
      * Writes and publishes a snapshot at shutdown, so that the next start need not replay the log, which takes seconds
      * for 10,000 partitions. The state must have been captured at {@code at}.
      */
-    void leave(CapturedState state, TermIndex at) throws IOException {
-        if (hasNews() && at.getIndex() >= 0 && preparing.compareAndSet(false, true) && write(state, at)) {
+    void takeFinal(CapturedState state, TermIndex at) throws IOException {
+        if (hasNewEntries() && at.getIndex() >= 0 && preparing.compareAndSet(false, true) && write(state, at)) {
             publish();
             storage.cleanupOldSnapshots(RETENTION);
         }

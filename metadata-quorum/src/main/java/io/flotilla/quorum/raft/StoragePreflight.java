@@ -33,7 +33,7 @@ final class StoragePreflight {
      * @throws StorageRefusedException when starting would endanger the cluster
      */
     StartupOption check() throws IOException {
-        RecoveryMark.refuseUnfinished(config.directory());
+        RecoveryMarker.refuseUnfinished(config.directory());
         Files.createDirectories(config.raftDirectory());
         Optional<MetaProperties> found = MetaProperties.read(config.identityFile());
         found.filter(MetaProperties::formatted)
@@ -102,7 +102,7 @@ final class StoragePreflight {
         if (hasRaftMeta()) {
             throw new StorageRefusedException("Raft storage " + config.groupDirectory() + " exists, but "
                     + config.identityFile() + " does not. Restore that file from a backup, or rebuild this node: "
-                    + SnapshotFiles.WAY_OUT);
+                    + SnapshotFiles.REBUILD_ADVICE);
         }
     }
 
@@ -112,7 +112,7 @@ final class StoragePreflight {
                     config.identityFile() + " shows that this node has Raft storage, but " + config.groupDirectory()
                             + " holds none: a disk was lost, emptied or is not mounted. Voting with an empty log"
                             + " could lose entries that this node acknowledged. Remount the disk, or if it is lost: "
-                            + SnapshotFiles.WAY_OUT);
+                            + SnapshotFiles.REBUILD_ADVICE);
         }
     }
 

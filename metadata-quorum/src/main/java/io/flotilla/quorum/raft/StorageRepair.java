@@ -60,7 +60,7 @@ final class StorageRepair {
 
     private void scanSnapshots(Path group) throws IOException {
         for (Snapshot snapshot : StoredLog.snapshots(group)) {
-            if (snapshot.isSound()) {
+            if (snapshot.isIntact()) {
                 snapshotIndex = Math.max(snapshotIndex, snapshot.index());
             } else {
                 corruptSnapshots.add(snapshot);
@@ -91,7 +91,7 @@ final class StorageRepair {
     /** Drops the segments scanned so far, provided that a snapshot covers the entries up to {@code lastIndex}. */
     private void dropLog(long lastIndex, String problem) throws StorageRefusedException {
         if (lastIndex > snapshotIndex) {
-            throw refusal(problem + ", and no intact snapshot covers these entries");
+            throw rejection(problem + ", and no intact snapshot covers these entries");
         }
         log.forEach(segment -> unusable.put(segment.file(), problem + "; a snapshot covers these entries"));
         log.clear();
@@ -108,11 +108,11 @@ final class StorageRepair {
                 unusable.put(snapshot.file(), problem + "; the other snapshots and the log replace it");
                 unusable.put(snapshot.digestFile(), problem);
             } else if (snapshot.isFinished() || !contiguous) {
-                throw refusal(problem + ", and the log cannot rebuild it");
+                throw rejection(problem + ", and the log cannot rebuild it");
             }
         }
         if (!contiguous) {
-            throw refusal("Raft log entries %d to %d are missing before %s"
+            throw rejection("Raft log entries %d to %d are missing before %s"
                     .formatted(
                             snapshotIndex + 1,
                             log.get(0).firstIndex() - 1,
@@ -136,7 +136,7 @@ final class StorageRepair {
         } catch (IllegalArgumentException e) {
             LOG.debug("Cannot parse {}", file, e);
         }
-        throw refusal(file + " is corrupt: without its term and vote, this node could vote twice in a term");
+        throw rejection(file + " is corrupt: without its term and vote, this node could vote twice in a term");
     }
 
     /** Ratis ignores an unreadable configuration, and unless the log has one falls back to the founding voters. */
@@ -151,7 +151,7 @@ final class StorageRepair {
         }
         boolean committedOneIsLogged = !logged.isEmpty() && logged.get(0).getIndex() <= Math.max(snapshotIndex, 0);
         if (exists && !committedOneIsLogged) {
-            throw refusal(file + " is corrupt, and the log no longer records the voters");
+            throw rejection(file + " is corrupt, and the log no longer records the voters");
         }
         unusable.put(file, file + " is corrupt; the log records the voters");
         logged.stream()
@@ -192,7 +192,7 @@ final class StorageRepair {
         }
     }
 
-    private static StorageRefusedException refusal(String problem) {
-        return new StorageRefusedException(problem + ". " + SnapshotFiles.WAY_OUT);
+    private static StorageRefusedException rejection(String problem) {
+        return new StorageRefusedException(problem + ". " + SnapshotFiles.REBUILD_ADVICE);
     }
 }

@@ -52,7 +52,8 @@ final class StoredLog {
     private @Nullable LogEntryProto configuration;
 
     /** Advice for an unreadable directory, which may be the last copy. */
-    static final String KEEP = "Back up the whole directory, leave it unchanged, and try another surviving voter.";
+    static final String BACKUP_ADVICE =
+            "Back up the whole directory, leave it unchanged, and try another surviving voter.";
 
     private StoredLog(ReplicatedCore core) {
         this.core = core;
@@ -104,7 +105,7 @@ final class StoredLog {
         if (segments.isEmpty()
                 || newest == null
                 || lastIndex(segments.get(segments.size() - 1), open) >= newest.index()
-                || !newest.isSound()) {
+                || !newest.isIntact()) {
             return;
         }
         LOG.warn("Deleting the obsolete Raft log in {}, which ends before {}", current, newest.file());
@@ -131,7 +132,7 @@ final class StoredLog {
             properties.load(reader);
             return Long.parseLong(properties.getProperty("term", ""));
         } catch (NumberFormatException e) {
-            throw new StorageRefusedException(file + " contains no term: the file is corrupt. " + KEEP);
+            throw new StorageRefusedException(file + " contains no term: the file is corrupt. " + BACKUP_ADVICE);
         }
     }
 
@@ -143,7 +144,7 @@ final class StoredLog {
 
     /** The state after all entries up to the index. */
     record Snapshot(Path file, long term, long index) {
-        boolean isSound() throws IOException {
+        boolean isIntact() throws IOException {
             if (!isFinished()) {
                 return false;
             }
@@ -190,9 +191,9 @@ final class StoredLog {
             return;
         }
         Path file = newest.get().file();
-        if (!newest.get().isSound()) {
+        if (!newest.get().isIntact()) {
             throw new StorageRefusedException(
-                    "Snapshot " + file + " does not match its digest: the file is corrupt. " + KEEP);
+                    "Snapshot " + file + " does not match its digest: the file is corrupt. " + BACKUP_ADVICE);
         }
         try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
             core.load(in);
@@ -214,7 +215,7 @@ final class StoredLog {
             }
         } catch (StorageRefusedException e) {
             throw new StorageRefusedException(
-                    original + " is corrupt, and not just by a torn write at its end. " + KEEP);
+                    original + " is corrupt, and not just by a torn write at its end. " + BACKUP_ADVICE);
         } finally {
             StoragePreflight.deleteRecursively(folder);
         }
@@ -242,8 +243,8 @@ final class StoredLog {
             return;
         }
         if (entry.getIndex() != index + 1) {
-            throw new UncheckedIOException(new StorageRefusedException(
-                    "entry " + entry.getIndex() + " follows entry " + index + ": part of the log is missing. " + KEEP));
+            throw new UncheckedIOException(new StorageRefusedException("entry " + entry.getIndex() + " follows entry "
+                    + index + ": part of the log is missing. " + BACKUP_ADVICE));
         }
         term = entry.getTerm();
         index = entry.getIndex();

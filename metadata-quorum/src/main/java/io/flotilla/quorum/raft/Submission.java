@@ -27,19 +27,19 @@ final class Submission {
 
     private final long callId;
     private final Executor delivery;
-    private final LongConsumer onSettled;
+    private final LongConsumer onCompleted;
     private final CompletableFuture<SubmitOutcome> outcome = new CompletableFuture<>();
     private final AtomicReference<Stage> stage = new AtomicReference<>(Stage.WAITING);
-    private final AtomicBoolean settled = new AtomicBoolean();
+    private final AtomicBoolean completed = new AtomicBoolean();
     private volatile Future<?> expiry = CompletableFuture.completedFuture(null);
 
     /** Term of the entry; meaningful once the stage is APPENDED, written before it. */
     private volatile long appendedTerm;
 
-    Submission(long callId, Executor delivery, LongConsumer onSettled) {
+    Submission(long callId, Executor delivery, LongConsumer onCompleted) {
         this.callId = callId;
         this.delivery = delivery;
-        this.onSettled = onSettled;
+        this.onCompleted = onCompleted;
     }
 
     long callId() {
@@ -53,7 +53,7 @@ final class Submission {
     /** Sets the timeout task, which is cancelled once there is an outcome. */
     void expiresBy(Future<?> timer) {
         expiry = timer;
-        if (settled.get()) {
+        if (completed.get()) {
             timer.cancel(false);
         }
     }
@@ -78,23 +78,23 @@ final class Submission {
         if (!stage.compareAndSet(Stage.WAITING, Stage.ABANDONED)) {
             return false;
         }
-        settle(new SubmitOutcome.Refused(reason, leader, detail));
+        complete(new SubmitOutcome.Refused(reason, leader, detail));
         return true;
     }
 
     /** Completes with Refused if the command was not appended, and otherwise with Unknown. */
-    void giveUp(Reason reason, String detail) {
+    void abandon(Reason reason, String detail) {
         if (!refuse(reason, OptionalInt.empty(), detail)) {
-            settle(new SubmitOutcome.Unknown(detail));
+            complete(new SubmitOutcome.Unknown(detail));
         }
     }
 
     /** The first outcome wins. It is delivered on the pool, so that callbacks never run on the apply thread. */
-    void settle(SubmitOutcome result) {
-        if (!settled.compareAndSet(false, true)) {
+    void complete(SubmitOutcome result) {
+        if (!completed.compareAndSet(false, true)) {
             return;
         }
-        onSettled.accept(callId);
+        onCompleted.accept(callId);
         expiry.cancel(false);
         try {
             delivery.execute(() -> outcome.complete(result));

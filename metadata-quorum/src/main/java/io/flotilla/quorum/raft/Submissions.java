@@ -42,7 +42,7 @@ final class Submissions {
         Submission submission = new Submission(callIds.getAndIncrement(), delivery, pending::remove);
         pending.put(submission.callId(), submission);
         if (closed.get()) {
-            submission.giveUp(Reason.CLOSED, "This node is shutting down.");
+            submission.abandon(Reason.CLOSED, "This node is shutting down.");
         }
         return submission;
     }
@@ -61,7 +61,7 @@ final class Submissions {
         termApplied = term;
         for (Submission submission : List.copyOf(pending.values())) {
             if (submission.appendedBefore(term)) {
-                submission.settle(new SubmitOutcome.Refused(
+                submission.complete(new SubmitOutcome.Refused(
                         Reason.NOT_LEADER,
                         OptionalInt.empty(),
                         "The command was lost in a leader change; term " + term + " began without it."));
@@ -70,11 +70,11 @@ final class Submissions {
     }
 
     /** Called when the leader's snapshot is installed, which may or may not include the pending commands. */
-    void historySkippedTo(long term) {
+    void snapshotInstalled(long term) {
         termApplied = term;
         for (Submission submission : List.copyOf(pending.values())) {
             if (submission.appendedBefore(term + 1)) {
-                submission.settle(new SubmitOutcome.Unknown(
+                submission.complete(new SubmitOutcome.Unknown(
                         "This node skipped log entries by installing a snapshot of term " + term + "."));
             }
         }
@@ -83,13 +83,13 @@ final class Submissions {
     /** Completes all pending commands and rejects later ones. */
     void close(String why) {
         closed.set(true);
-        giveUpAll(Reason.CLOSED, why);
+        abandonAll(Reason.CLOSED, why);
     }
 
     /** Completes all pending commands: with Refused if they were not appended, and otherwise with Unknown. */
-    void giveUpAll(Reason reason, String why) {
+    void abandonAll(Reason reason, String why) {
         for (Submission submission : List.copyOf(pending.values())) {
-            submission.giveUp(reason, why);
+            submission.abandon(reason, why);
         }
     }
 }

@@ -45,10 +45,10 @@ final class Watchdog implements AutoCloseable {
     private @Nullable ScheduledFuture<?> snapshots;
 
     /** Followers that missed two heartbeats in a row, and perhaps restarted meanwhile. Timer only. */
-    private final Set<Integer> away = new HashSet<>();
+    private final Set<Integer> unresponsive = new HashSet<>();
 
     /** Whether this node has been a voter since it started. Timer only. */
-    private boolean voted;
+    private boolean wasVoter;
 
     /** Checks since the division died. Timer only. */
     private int deadChecks;
@@ -75,12 +75,12 @@ final class Watchdog implements AutoCloseable {
     }
 
     void start() {
-        voted = node.isVoter(); // it may be removed before the first check
+        wasVoter = node.isVoter(); // it may be removed before the first check
         long intervalMs = tuning.snapshots().intervalMs();
         checks = runtime.timer().scheduleWithFixedDelay(this::check, PERIOD_MS, PERIOD_MS, TimeUnit.MILLISECONDS);
         snapshots = runtime.timer()
                 .scheduleWithFixedDelay(
-                        () -> requestSnapshot(node::requestSnapshotIfNews),
+                        () -> requestSnapshot(node::requestSnapshotIfChanged),
                         intervalMs,
                         intervalMs,
                         TimeUnit.MILLISECONDS);
@@ -92,7 +92,7 @@ final class Watchdog implements AutoCloseable {
             node.verifyLeadership();
             node.adjustElectionTimeout();
             disk.tick(() -> commitNoOp.accept(NO_OP_TIMEOUT));
-            wakeReturnedFollowers();
+            appendNoOpForReturnedFollowers();
             checkConnections();
             saveSpace();
             if (node.hasPreparedSnapshot()) { // Ratis drops a request that arrives while it handles the previous one
@@ -107,10 +107,10 @@ final class Watchdog implements AutoCloseable {
     private void stopIfDivisionDied() {
         LifeCycle.State state = node.lifeCycle();
         if (!state.isClosingOrClosed() && state != LifeCycle.State.EXCEPTION) {
-            voted |= node.isVoter();
+            wasVoter |= node.isVoter();
         } else if (deadChecks++ >= DEAD_CHECKS_MAX) { // Ratis reports the reason only after closing
             close();
-            if (voted && node.wasRemoved()) {
+            if (wasVoter && node.wasRemoved()) {
                 runtime.fatal().removed(REMOVED);
             } else {
                 runtime.fatal().stop(CLOSED_ITSELF, new IllegalStateException("division " + state));
@@ -122,18 +122,18 @@ final class Watchdog implements AutoCloseable {
      * An idle leader keeps its old match index for a follower that returns without its log. Appending a no-op makes it
      * detect the mismatch.
      */
-    private void wakeReturnedFollowers() {
+    private void appendNoOpForReturnedFollowers() {
         if (!node.leads()) {
-            away.clear();
+            unresponsive.clear();
             return;
         }
         boolean returned = false;
         for (MemberProgress member : node.status().members()) {
             long silenceMs = member.lastContactMs();
             if (silenceMs < 0 || silenceMs > tuning.election().timeoutMsMin()) {
-                away.add(member.voter().id());
+                unresponsive.add(member.voter().id());
             } else {
-                returned |= away.remove(member.voter().id());
+                returned |= unresponsive.remove(member.voter().id());
             }
         }
         if (returned) {
@@ -161,7 +161,7 @@ final class Watchdog implements AutoCloseable {
             return;
         }
         if (shortChecks++ % SAVING_CHECKS == 0) {
-            requestSnapshot(() -> node.requestSnapshotIfItSaves(space)); // Ratis then purges the log
+            requestSnapshot(() -> node.requestSnapshotToFreeSpace(space)); // Ratis then purges the log
         }
     }
 

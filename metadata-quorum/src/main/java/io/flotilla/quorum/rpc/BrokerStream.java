@@ -7,7 +7,7 @@ import io.flotilla.proto.internal.v1.HeartbeatResponse;
 final class BrokerStream {
     final HeartbeatCall call;
     HeartbeatRequest last;
-    HeartbeatResponse told = HeartbeatResponse.getDefaultInstance();
+    HeartbeatResponse lastResponse = HeartbeatResponse.getDefaultInstance();
     /** Whether the broker was fenced after its last request, which must then not be acted on. */
     boolean outdated;
     /** The first revision at which the broker, in controlled shutdown, led no partition; -1 until then. */

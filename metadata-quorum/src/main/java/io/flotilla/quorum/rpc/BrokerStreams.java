@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 final class BrokerStreams {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerStreams.class);
     /** Bounds the size of one command; the remaining replicas follow once it is committed. */
-    private static final int LOST_AT_ONCE_MAX = 10_000;
+    private static final int LOST_REPLICAS_PER_COMMAND_MAX = 10_000;
 
     private final CommittedMetadata metadata;
     private final BrokerSessions sessions;
@@ -49,16 +49,16 @@ final class BrokerStreams {
     }
 
     /** Handles a heartbeat from a broker with a valid session. */
-    void heard(HeartbeatCall call, HeartbeatRequest request) {
+    void onHeartbeat(HeartbeatCall call, HeartbeatRequest request) {
         BrokerStream known = streams.get(request.getBrokerId());
         BrokerStream stream = known != null && known.call == call ? known : open(call, request);
         stream.last = request;
         stream.outdated = false;
         registration(stream).ifPresent(broker -> {
             advance(stream, broker);
-            tell(stream, broker, true);
+            respond(stream, broker, true);
         });
-        tellWhoWaits();
+        respondToPendingShutdowns();
     }
 
     private BrokerStream open(HeartbeatCall call, HeartbeatRequest first) {
@@ -73,10 +73,10 @@ final class BrokerStreams {
     }
 
     /** A controlled shutdown may have been waiting for another broker to apply a revision. */
-    private void tellWhoWaits() {
+    private void respondToPendingShutdowns() {
         for (BrokerStream waiting : List.copyOf(streams.values())) {
             if (waiting.last.getWantShutdown()) {
-                registration(waiting).ifPresent(broker -> tell(waiting, broker, false));
+                registration(waiting).ifPresent(broker -> respond(waiting, broker, false));
             }
         }
     }
@@ -84,7 +84,7 @@ final class BrokerStreams {
     /**
      * Rejects a heartbeat with an unregistered epoch: as stale, unless this node's metadata is older than the epoch.
      */
-    void answerStranger(HeartbeatCall call, HeartbeatRequest request) {
+    void rejectUnknownEpoch(HeartbeatCall call, HeartbeatRequest request) {
         MetadataImage image = metadata.image();
         if (request.getBrokerEpoch() > image.revision()) {
             call.refuse(FlotillaError.notApplied(
@@ -97,7 +97,7 @@ final class BrokerStreams {
                 .broker(request.getBrokerId())
                 .map(broker -> "registered with epoch " + broker.epoch())
                 .orElse("not registered");
-        call.answer(HeartbeatResponse.newBuilder()
+        call.respond(HeartbeatResponse.newBuilder()
                 .setFenced(true)
                 .setRevision(image.revision())
                 .setError(Errors.toMessage(FlotillaError.notApplied(
@@ -112,11 +112,11 @@ final class BrokerStreams {
         for (BrokerStream stream : List.copyOf(streams.values())) {
             registration(stream).ifPresent(broker -> {
                 // Acting on a request from before the fencing would undo it, so wait for a new heartbeat.
-                stream.outdated |= broker.fenced() && !stream.told.getFenced();
+                stream.outdated |= broker.fenced() && !stream.lastResponse.getFenced();
                 if (!stream.outdated) {
                     advance(stream, broker);
                 }
-                tell(stream, broker, false);
+                respond(stream, broker, false);
             });
         }
     }
@@ -155,8 +155,8 @@ final class BrokerStreams {
         HeartbeatRequest state = stream.last;
         int id = broker.brokerId();
         List<LostReplica> lost = state.getLostReplicasList().stream()
-                .filter(replica -> isNews(replica, id))
-                .limit(LOST_AT_ONCE_MAX)
+                .filter(replica -> isUnrecordedLoss(replica, id))
+                .limit(LOST_REPLICAS_PER_COMMAND_MAX)
                 .toList();
         if (!lost.isEmpty()) {
             if (submit.test("the report of replicas lost by broker " + id, lost(broker, lost))) {
@@ -205,47 +205,47 @@ final class BrokerStreams {
     }
 
     /** Whether the report is about the replica's current log, so that the loss is not recorded yet. */
-    private boolean isNews(LostReplica replica, int broker) {
+    private boolean isUnrecordedLoss(LostReplica replica, int broker) {
         return metadata.image()
                 .topics()
                 .partition(new PartitionId(Ids.topic(replica.getTopicId()), replica.getPartition()))
-                .filter(state -> state.countsOnLog(broker, replica.getLogRevision()))
+                .filter(state -> state.isCurrentLog(broker, replica.getLogRevision()))
                 .isPresent();
     }
 
-    private void tell(BrokerStream stream, BrokerRegistration broker, boolean always) {
-        HeartbeatResponse answer = answer(stream, broker);
-        boolean news = answer.getFenced() != stream.told.getFenced()
-                || answer.getMayShutDown() != stream.told.getMayShutDown();
-        if (always || news) {
-            stream.told = answer;
-            stream.call.answer(answer);
+    private void respond(BrokerStream stream, BrokerRegistration broker, boolean always) {
+        HeartbeatResponse response = buildResponse(stream, broker);
+        boolean changed = response.getFenced() != stream.lastResponse.getFenced()
+                || response.getMayShutDown() != stream.lastResponse.getMayShutDown();
+        if (always || changed) {
+            stream.lastResponse = response;
+            stream.call.respond(response);
         }
     }
 
-    private HeartbeatResponse answer(BrokerStream stream, BrokerRegistration broker) {
+    private HeartbeatResponse buildResponse(BrokerStream stream, BrokerRegistration broker) {
         MetadataImage image = metadata.image();
-        HeartbeatResponse.Builder answer =
+        HeartbeatResponse.Builder response =
                 HeartbeatResponse.newBuilder().setFenced(broker.fenced()).setRevision(image.revision());
         if (!stream.last.getWantShutdown() || !broker.shuttingDown()) {
-            return answer.build();
+            return response.build();
         }
         if (stream.leadsNothingSince < 0) {
             int leaderships = leaderships(image, broker.brokerId());
-            answer.setLeaderships(leaderships);
+            response.setLeaderships(leaderships);
             stream.leadsNothingSince = leaderships == 0 ? image.revision() : -1;
         }
         if (stream.leadsNothingSince >= 0 && sessions.othersApplied(broker.brokerId(), stream.leadsNothingSince)) {
-            if (!stream.told.getMayShutDown()) {
+            if (!stream.lastResponse.getMayShutDown()) {
                 LOG.info(
                         "broker {} may shut down: it leads no partitions, and the other brokers have applied"
                                 + " the change",
                         broker.brokerId());
             }
             sessions.mayStop(broker.brokerId(), broker.epoch());
-            answer.setMayShutDown(true);
+            response.setMayShutDown(true);
         }
-        return answer.build();
+        return response.build();
     }
 
     private static int leaderships(MetadataImage image, int broker) {

@@ -78,7 +78,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
 
     @Override
     public void registerBroker(RegisterBrokerRequest request, StreamObserver<RegisterBrokerResponse> observer) {
-        Consumer<FlotillaError> refuse = error -> answer(
+        Consumer<FlotillaError> refuse = error -> respond(
                 observer,
                 RegisterBrokerResponse.newBuilder()
                         .setError(Errors.toMessage(error))
@@ -124,7 +124,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
                 Command.newBuilder().setAlterPartition(request),
                 observer,
                 CommandResult::getAlterPartition,
-                error -> answer(
+                error -> respond(
                         observer,
                         AlterPartitionResponse.newBuilder()
                                 .setError(Errors.toMessage(error))
@@ -138,7 +138,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
                 Command.newBuilder().setAllocateProducerIds(request),
                 observer,
                 CommandResult::getAllocateProducerIds,
-                error -> answer(
+                error -> respond(
                         observer,
                         AllocateProducerIdsResponse.newBuilder()
                                 .setError(Errors.toMessage(error))
@@ -162,17 +162,17 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
     }
 
     private TopicToCreate toCreate(NewTopic topic) {
-        TopicToCreate.Builder wish = TopicToCreate.newBuilder()
+        TopicToCreate.Builder requested = TopicToCreate.newBuilder()
                 .setName(topic.getName())
                 .setId(Ids.bytes(new TopicId(origin.ids().get())))
                 .setPartitions(topic.getPartitions())
                 .setReplicationFactor(topic.getReplicationFactor())
                 .putAllConfigs(topic.getConfigsMap());
         topic.getAssignmentsList()
-                .forEach(assigned -> wish.addAssignments(AssignedReplicas.newBuilder()
+                .forEach(assigned -> requested.addAssignments(AssignedReplicas.newBuilder()
                         .setPartition(assigned.getPartition())
                         .addAllBrokerIds(assigned.getBrokerIdsList())));
-        return wish.build();
+        return requested.build();
     }
 
     @Override
@@ -208,7 +208,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
             ControllerServiceDescribeQuorumRequest request,
             StreamObserver<ControllerServiceDescribeQuorumResponse> observer) {
         try {
-            answer(
+            respond(
                     observer,
                     ControllerServiceDescribeQuorumResponse.newBuilder()
                             .setResponse(quorum.describe())
@@ -226,7 +226,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
         command.setNowMs(origin.clock().wallMs()).setSeed(origin.ids().get().getLeastSignificantBits());
         commands.submit(command.build()).whenComplete((result, failure) -> {
             if (failure == null) {
-                answer(observer, response.apply(result));
+                respond(observer, response.apply(result));
             } else {
                 FlotillaError error = CallFailures.error(failure);
                 LOG.debug("{} was rejected: {}", command.getCommandCase(), error);
@@ -235,7 +235,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
         });
     }
 
-    private static <T> void answer(StreamObserver<T> observer, T response) {
+    private static <T> void respond(StreamObserver<T> observer, T response) {
         observer.onNext(response);
         observer.onCompleted();
     }

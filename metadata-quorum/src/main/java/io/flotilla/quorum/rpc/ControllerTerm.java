@@ -48,7 +48,7 @@ final class ControllerTerm {
     private final BrokerStreams streams;
     private final ControllerReachability reachability;
     /** The purposes of the commands in flight, so that none is submitted twice concurrently. */
-    private final Set<String> underWay = new TreeSet<>();
+    private final Set<String> inProgress = new TreeSet<>();
 
     private long bootstrapAtNanos;
     private long publishAtNanos;
@@ -81,7 +81,7 @@ final class ControllerTerm {
 
     void tick() {
         long now = ports.clock().nanos();
-        forgiveStandstill(now);
+        discountProcessPause(now);
         if (!image().bootstrapped() && now - bootstrapAtNanos >= 0) {
             bootstrapAtNanos = now + RETRY_NANOS;
             bootstrap();
@@ -129,9 +129,9 @@ final class ControllerTerm {
                     .broker(id)
                     .ifPresent(broker -> ports.prober()
                             .probe(broker)
-                            .thenAccept(answer -> ports.loop()
+                            .thenAccept(result -> ports.loop()
                                     .execute(() -> reachability.probed(
-                                            id, answer, ports.clock().nanos()))));
+                                            id, result, ports.clock().nanos()))));
         }
         ControllerReachability.Verdict verdict = reachability.decide(nowNanos);
         if (verdict == ControllerReachability.Verdict.RESIGN && ports.resign().getAsBoolean()) {
@@ -177,15 +177,15 @@ final class ControllerTerm {
     }
 
     /** Extends the sessions after a pause of this process, during which heartbeats were not read. */
-    private void forgiveStandstill(long nowNanos) {
+    private void discountProcessPause(long nowNanos) {
         long excess = nowNanos - tickedAtNanos - TICK_NANOS_MAX;
         tickedAtNanos = nowNanos;
         if (excess > 0) {
             LOG.warn(
                     "this controller was paused for {} ms; extending broker sessions by that time",
                     excess / NANOS_PER_MS);
-            sessions.forgive(excess, nowNanos);
-            reachability.forgive(excess, nowNanos);
+            sessions.discountPause(excess, nowNanos);
+            reachability.discountPause(excess, nowNanos);
         }
     }
 
@@ -246,13 +246,13 @@ final class ControllerTerm {
         }
         ports.prober()
                 .probe(broker)
-                .thenAccept(answer -> ports.loop().execute(() -> {
+                .thenAccept(result -> ports.loop().execute(() -> {
                     if (!ended) {
-                        LOG.debug("probed broker {}: {}", probe.brokerId(), answer.finding());
+                        LOG.debug("probed broker {}: {}", probe.brokerId(), result.finding());
                         sessions.probed(
                                 probe.brokerId(),
                                 probe.brokerEpoch(),
-                                answer,
+                                result,
                                 ports.clock().nanos());
                         tick();
                     }
@@ -284,9 +284,9 @@ final class ControllerTerm {
                 request.getAppliedRevision(),
                 ports.clock().nanos());
         if (known) {
-            streams.heard(call, request);
+            streams.onHeartbeat(call, request);
         } else {
-            streams.answerStranger(call, request);
+            streams.rejectUnknownEpoch(call, request);
         }
     }
 
@@ -316,14 +316,14 @@ final class ControllerTerm {
     }
 
     private boolean submit(String purpose, Command.Builder command, Runnable onDone) {
-        if (!underWay.add(purpose)) {
+        if (!inProgress.add(purpose)) {
             return false;
         }
         command.setTerm(term).setNowMs(ports.clock().wallMs());
         ports.commands()
                 .submit(command.build())
                 .whenComplete((result, failure) -> ports.loop().execute(() -> {
-                    underWay.remove(purpose);
+                    inProgress.remove(purpose);
                     if (failure == null) {
                         onDone.run();
                     } else if (!ended) {

@@ -6,7 +6,7 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.RegisterBrokerRequest;
-import io.flotilla.quorum.liveness.ProbeAnswer;
+import io.flotilla.quorum.liveness.ProbeResult;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -30,8 +30,8 @@ final class DuplicateBrokerCheck {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return prober.probe(registered)
-                .thenApply(answer ->
-                        answer == ProbeAnswer.ALIVE ? Optional.of(error(registered, request)) : Optional.empty());
+                .thenApply(result ->
+                        result == ProbeResult.ALIVE ? Optional.of(error(registered, request)) : Optional.empty());
     }
 
     /** The usual restart, of a fenced broker on its own disks, must not wait for a probe. */

@@ -32,32 +32,32 @@ public final class ExplanationService extends ExplanationServiceGrpc.Explanation
     public void explainPartition(
             ExplanationServiceExplainPartitionRequest request,
             StreamObserver<ExplanationServiceExplainPartitionResponse> observer) {
-        ExplainPartitionRequest asked = request.getRequest();
+        ExplainPartitionRequest query = request.getRequest();
         if (!leads.getAsBoolean()) {
             observer.onError(
                     StatusErrors.toStatus(hints.notController("only the active controller can explain a partition")));
             return;
         }
-        Optional<DecisionLog.Found> found = log.find(asked.getTopic(), asked.getPartition());
+        Optional<DecisionLog.Found> found = log.find(query.getTopic(), query.getPartition());
         if (found.isEmpty()) {
             observer.onError(StatusErrors.toStatus(FlotillaError.notApplied(
                     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-                    "there is no partition " + asked.getPartition() + " of a topic named '" + asked.getTopic() + "'")));
+                    "there is no partition " + query.getPartition() + " of a topic named '" + query.getTopic() + "'")));
             return;
         }
         observer.onNext(ExplanationServiceExplainPartitionResponse.newBuilder()
-                .setResponse(explanation(asked, found.get()))
+                .setResponse(explanation(query, found.get()))
                 .build());
         observer.onCompleted();
     }
 
-    private static ExplainPartitionResponse explanation(ExplainPartitionRequest asked, DecisionLog.Found found) {
+    private static ExplainPartitionResponse explanation(ExplainPartitionRequest query, DecisionLog.Found found) {
         ExplainPartitionResponse.Builder response = ExplainPartitionResponse.newBuilder()
-                .setTopic(asked.getTopic())
+                .setTopic(query.getTopic())
                 .addAllFindings(Findings.of(found))
                 .setComplete(found.complete());
         for (DecisionLog.Entry entry : found.entries()) {
-            response.setPartition(ClusterViews.partition(asked.getPartition(), entry.state()));
+            response.setPartition(ClusterViews.partition(query.getPartition(), entry.state()));
             response.addDecisions(PartitionDecision.newBuilder()
                     .setRevision(entry.revision())
                     .setDecidedAtMs(entry.atMs())

@@ -27,18 +27,19 @@ final class Findings {
 
     private List<String> all() {
         List<String> findings = new ArrayList<>();
-        findings.add(state.hasLeader() ? leader() : nobody());
+        findings.add(state.hasLeader() ? leader() : leaderless());
         for (int replica : state.replicaIds()) {
             if (!state.isr().contains(replica)) {
                 findings.add(missing(replica));
             }
         }
         if (state.plan().reassigns()) {
-            long came =
+            long inSync =
                     state.plan().adding().stream().filter(state.isr()::contains).count();
             List<Integer> target = state.plan().target();
-            findings.add("A reassignment from brokers " + state.origin() + " to " + target + " has been in progress "
-                    + since(earlier -> earlier.plan().target().equals(target)) + "; " + came + " of "
+            findings.add("A reassignment from brokers " + state.originalReplicas() + " to " + target
+                    + " has been in progress "
+                    + since(earlier -> earlier.plan().target().equals(target)) + "; " + inSync + " of "
                     + state.plan().adding().size() + " new replicas are in sync.");
         }
         if (state.plan().movesLeader()) {
@@ -53,7 +54,7 @@ final class Findings {
         int preferred = state.replicas().get(0).brokerId();
         String relation = state.leader() == preferred
                 ? "It is the preferred leader."
-                : "The preferred leader is broker " + preferred + ", which is " + standing(preferred)
+                : "The preferred leader is broker " + preferred + ", which is " + brokerState(preferred)
                         + (state.isr().contains(preferred) && image.brokers().eligible(preferred)
                                 ? " and in sync: a preferred election or the automatic leader rebalance will make it"
                                         + " the leader again."
@@ -62,14 +63,14 @@ final class Findings {
                 + since(earlier -> earlier.leaderEpoch() == state.leaderEpoch()) + ". " + relation;
     }
 
-    private String nobody() {
+    private String leaderless() {
         String complete = state.isr().isEmpty() && state.elr().isEmpty()
                 ? "no replica is known to be complete"
                 : "the complete replicas are on brokers " + complete() + ": "
                         + String.join(
                                 ", ",
                                 complete().stream()
-                                        .map(broker -> "broker " + broker + " is " + standing(broker))
+                                        .map(broker -> "broker " + broker + " is " + brokerState(broker))
                                         .toList());
         return "The partition has had no leader " + since(earlier -> !earlier.hasLeader()) + "; " + complete + ".";
     }
@@ -83,11 +84,11 @@ final class Findings {
     private String missing(int replica) {
         return "Broker " + replica + " is missing from the ISR "
                 + since(earlier -> !earlier.isr().contains(replica))
-                + "; it is " + standing(replica)
+                + "; it is " + brokerState(replica)
                 + (image.brokers().eligible(replica) ? " and will join once it has caught up." : ".");
     }
 
-    private String standing(int broker) {
+    private String brokerState(int broker) {
         return image.brokers()
                 .broker(broker)
                 .map(known -> known.fenced() ? "fenced" : known.shuttingDown() ? "stopping" : "in service")

@@ -9,15 +9,15 @@ import io.grpc.stub.StreamObserver;
 
 /** A gRPC heartbeat stream. Requests arrive on gRPC threads; only the active controller's loop writes responses. */
 final class GrpcHeartbeatCall implements HeartbeatCall, StreamObserver<HeartbeatRequest> {
-    private final ServerCallStreamObserver<HeartbeatResponse> answers;
+    private final ServerCallStreamObserver<HeartbeatResponse> responses;
     private final ActiveController active;
     /** Written and read on the loop only. */
     private boolean closedHere;
 
-    GrpcHeartbeatCall(ServerCallStreamObserver<HeartbeatResponse> answers, ActiveController active) {
-        this.answers = answers;
+    GrpcHeartbeatCall(ServerCallStreamObserver<HeartbeatResponse> responses, ActiveController active) {
+        this.responses = responses;
         this.active = active;
-        answers.setOnCancelHandler(() -> {
+        responses.setOnCancelHandler(() -> {
             // onError reports the cancellation; setting a handler keeps onNext from throwing.
         });
     }
@@ -38,21 +38,21 @@ final class GrpcHeartbeatCall implements HeartbeatCall, StreamObserver<Heartbeat
     }
 
     @Override
-    public void answer(HeartbeatResponse response) {
-        if (!closedHere && !answers.isCancelled()) {
-            answers.onNext(response);
+    public void respond(HeartbeatResponse response) {
+        if (!closedHere && !responses.isCancelled()) {
+            responses.onNext(response);
         }
     }
 
     @Override
     public void refuse(FlotillaError error) {
-        answer(HeartbeatResponse.newBuilder()
+        respond(HeartbeatResponse.newBuilder()
                 .setFenced(true)
                 .setError(Errors.toMessage(error))
                 .build());
-        if (!closedHere && !answers.isCancelled()) {
+        if (!closedHere && !responses.isCancelled()) {
             closedHere = true;
-            answers.onCompleted();
+            responses.onCompleted();
         }
     }
 }

@@ -11,7 +11,7 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.flotilla.proto.internal.v1.WhoAreYouRequest;
 import io.flotilla.proto.internal.v1.WhoAreYouResponse;
-import io.flotilla.quorum.liveness.ProbeAnswer;
+import io.flotilla.quorum.liveness.ProbeResult;
 import io.grpc.ManagedChannel;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +30,7 @@ public final class GrpcProber implements Prober {
     private static final int INCARNATION_LENGTH = 16;
 
     /** A closed port: nothing runs tcpmux any more. */
-    private static final Endpoint NOBODY = new Endpoint("127.0.0.1", 1);
+    private static final Endpoint CLOSED_PORT = new Endpoint("127.0.0.1", 1);
 
     private final Function<Endpoint, ManagedChannel> channels;
     private final long timeoutMs;
@@ -48,7 +48,7 @@ public final class GrpcProber implements Prober {
     /** Provokes a refused connection to load the classes on that path, which is slow on a busy machine. */
     @Override
     public void prepare() {
-        ask(NOBODY, new FutureCallback<>() {
+        send(CLOSED_PORT, new FutureCallback<>() {
             @Override
             public void onSuccess(@Nullable WhoAreYouResponse response) {
                 // Unexpected but harmless.
@@ -56,51 +56,51 @@ public final class GrpcProber implements Prober {
 
             @Override
             public void onFailure(Throwable failure) {
-                ConnectionRefusal.isBehind(failure);
+                ConnectionRefusal.caused(failure);
             }
         });
     }
 
     @Override
-    public CompletableFuture<ProbeAnswer> probe(BrokerRegistration broker) {
-        CompletableFuture<ProbeAnswer> answer = new CompletableFuture<>();
+    public CompletableFuture<ProbeResult> probe(BrokerRegistration broker) {
+        CompletableFuture<ProbeResult> result = new CompletableFuture<>();
         Optional<Endpoint> endpoint = broker.listener(BrokerRegistration.INTERNAL_LISTENER);
         if (endpoint.isEmpty()) {
-            answer.complete(ProbeAnswer.NO_ANSWER);
-            return answer;
+            result.complete(ProbeResult.NO_RESPONSE);
+            return result;
         }
-        ask(endpoint.get(), new FutureCallback<>() {
+        send(endpoint.get(), new FutureCallback<>() {
             @Override
             public void onSuccess(@Nullable WhoAreYouResponse response) {
-                answer.complete(answered(broker, response));
+                result.complete(toResult(broker, response));
             }
 
             @Override
             public void onFailure(Throwable failure) {
-                answer.complete(ConnectionRefusal.isBehind(failure) ? ProbeAnswer.REFUSED : ProbeAnswer.NO_ANSWER);
+                result.complete(ConnectionRefusal.caused(failure) ? ProbeResult.REFUSED : ProbeResult.NO_RESPONSE);
             }
         });
-        return answer;
+        return result;
     }
 
     /** Whether a connection to the endpoint is refused now; never fails. */
     CompletableFuture<Boolean> refuses(Endpoint endpoint) {
-        CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        ask(endpoint, new FutureCallback<>() {
+        CompletableFuture<Boolean> result = new CompletableFuture<>();
+        send(endpoint, new FutureCallback<>() {
             @Override
             public void onSuccess(@Nullable WhoAreYouResponse response) {
-                answer.complete(false);
+                result.complete(false);
             }
 
             @Override
             public void onFailure(Throwable failure) {
-                answer.complete(ConnectionRefusal.isBehind(failure));
+                result.complete(ConnectionRefusal.caused(failure));
             }
         });
-        return answer;
+        return result;
     }
 
-    private void ask(Endpoint endpoint, FutureCallback<WhoAreYouResponse> callback) {
+    private void send(Endpoint endpoint, FutureCallback<WhoAreYouResponse> callback) {
         ManagedChannel channel = channels.apply(endpoint);
         ListenableFuture<WhoAreYouResponse> response = ProbeServiceGrpc.newFutureStub(channel)
                 .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)
@@ -109,12 +109,12 @@ public final class GrpcProber implements Prober {
         Futures.addCallback(response, callback, MoreExecutors.directExecutor());
     }
 
-    private static ProbeAnswer answered(BrokerRegistration broker, @Nullable WhoAreYouResponse response) {
+    private static ProbeResult toResult(BrokerRegistration broker, @Nullable WhoAreYouResponse response) {
         if (response == null || response.getIncarnation().size() != INCARNATION_LENGTH) {
-            return ProbeAnswer.NO_ANSWER;
+            return ProbeResult.NO_RESPONSE;
         }
         return response.getIncarnation().equals(Ids.bytes(broker.incarnation()))
-                ? ProbeAnswer.ALIVE
-                : ProbeAnswer.ANOTHER_INCARNATION;
+                ? ProbeResult.ALIVE
+                : ProbeResult.ANOTHER_INCARNATION;
     }
 }

@@ -5,7 +5,7 @@ import io.flotilla.proto.internal.v1.HeartbeatResponse;
 
 /** One heartbeat stream as the active controller sees it; called on its loop only. */
 interface HeartbeatCall {
-    void answer(HeartbeatResponse response);
+    void respond(HeartbeatResponse response);
 
     /** Sends the error and closes the stream. */
     void refuse(FlotillaError error);

@@ -29,11 +29,11 @@ import org.slf4j.LoggerFactory;
 public final class QuorumChanges {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumChanges.class);
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(5);
-    private static final long ANSWER_MS = 1_500;
+    private static final long RESPONSE_TIMEOUT_MS = 1_500;
 
     private final MetadataRaft raft;
     private final ControllerHints hints;
-    private final Newcomers newcomers;
+    private final IntroduceClient introduceClient;
     private @Nullable Running running;
 
     /**
@@ -48,27 +48,27 @@ public final class QuorumChanges {
 
     /** The current or last change; a finished one is kept for a caller that missed the result. */
     private record Running(Purpose purpose, CompletableFuture<QuorumChange> end) {
-        boolean serves(Purpose asked) {
+        boolean serves(Purpose requested) {
             return end.isDone()
-                    ? !asked.requestId().isEmpty() && asked.equals(purpose) && !endedElsewhere()
-                    : asked.text().equals(purpose.text());
+                    ? !requested.requestId().isEmpty() && requested.equals(purpose) && !lostLeadership()
+                    : requested.text().equals(purpose.text());
         }
 
         /** Whether it ended because leadership moved, in which case a retry starts over. */
-        private boolean endedElsewhere() {
+        private boolean lostLeadership() {
             return !end.isCompletedExceptionally() && !end.join().isFinal();
         }
     }
 
     /** Fetches a joining node's identity; fails with a FlotillaException if the node cannot be added. */
-    public interface Newcomers {
-        CompletionStage<IntroduceResponse> ask(Endpoint node);
+    public interface IntroduceClient {
+        CompletionStage<IntroduceResponse> introduce(Endpoint node);
     }
 
-    public QuorumChanges(MetadataRaft raft, ControllerHints hints, Newcomers newcomers) {
+    public QuorumChanges(MetadataRaft raft, ControllerHints hints, IntroduceClient introduceClient) {
         this.raft = raft;
         this.hints = hints;
-        this.newcomers = newcomers;
+        this.introduceClient = introduceClient;
     }
 
     CompletionStage<Step> add(int node, String endpoint, ByteString requestId) {
@@ -77,9 +77,9 @@ public final class QuorumChanges {
                 throw invalid("the endpoint is missing: specify the INTERNAL listener of node " + node);
             }
             Endpoint internal = endpoint(endpoint);
-            return newcomers
-                    .ask(internal)
-                    .thenCompose(who -> raft.addVoter(voter(node, internal, who), internal.toString()));
+            return introduceClient
+                    .introduce(internal)
+                    .thenCompose(identity -> raft.addVoter(voter(node, internal, identity), internal.toString()));
         });
     }
 
@@ -91,23 +91,23 @@ public final class QuorumChanges {
         }
     }
 
-    private Voter voter(int node, Endpoint internal, IntroduceResponse who) {
-        if (who.getNodeId() != node) {
-            throw invalid("endpoint " + internal + " belongs to node " + who.getNodeId() + ", not node " + node);
+    private Voter voter(int node, Endpoint internal, IntroduceResponse identity) {
+        if (identity.getNodeId() != node) {
+            throw invalid("endpoint " + internal + " belongs to node " + identity.getNodeId() + ", not node " + node);
         }
         boolean known = raft.status().voters().stream()
                 .anyMatch(member -> member.voter().id() == node);
-        if (!known && !who.getQuorumId().equals(raft.quorumId().toString())) {
+        if (!known && !identity.getQuorumId().equals(raft.quorumId().toString())) {
             throw refused("node " + node
                     + " belongs to a pre-recovery quorum; stop it, empty its metadata directory, and restart"
                     + " it without controller.quorum.voters");
         }
-        if (!known && who.getVotersList().contains(node)) {
-            throw refused("node " + node + " already lists itself among the voters " + who.getVotersList()
+        if (!known && identity.getVotersList().contains(node)) {
+            throw refused("node " + node + " already lists itself among the voters " + identity.getVotersList()
                     + ": it bootstrapped its own quorum, or was removed and kept its log. Stop it, empty its"
                     + " metadata directory, and restart it without controller.quorum.voters");
         }
-        return Voter.parse(node + "@" + who.getRaftEndpoint());
+        return Voter.parse(node + "@" + identity.getRaftEndpoint());
     }
 
     CompletionStage<Step> remove(int node, ByteString requestId) {
@@ -124,17 +124,17 @@ public final class QuorumChanges {
     private CompletionStage<Step> run(Purpose purpose, Supplier<CompletionStage<QuorumChange>> change) {
         CompletableFuture<QuorumChange> end;
         try {
-            end = begun(purpose, change);
+            end = startOrJoin(purpose, change);
         } catch (FlotillaException e) {
             return CompletableFuture.failedFuture(e);
         }
         return end.thenApply(Optional::of)
-                .completeOnTimeout(Optional.empty(), ANSWER_MS, TimeUnit.MILLISECONDS)
-                .thenApply(outcome -> outcome.map(this::step).orElseGet(() -> underWay(purpose.text())));
+                .completeOnTimeout(Optional.empty(), RESPONSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .thenApply(outcome -> outcome.map(this::step).orElseGet(() -> inProgress(purpose.text())));
     }
 
     /** Returns the running change with that purpose, or starts it. */
-    private synchronized CompletableFuture<QuorumChange> begun(
+    private synchronized CompletableFuture<QuorumChange> startOrJoin(
             Purpose purpose, Supplier<CompletionStage<QuorumChange>> change) {
         Running now = running;
         if (now != null && now.serves(purpose)) {
@@ -154,7 +154,7 @@ public final class QuorumChanges {
         return end;
     }
 
-    private Step underWay(String purpose) {
+    private Step inProgress(String purpose) {
         String progress = raft.status().observers().stream()
                 .map(node -> "; node " + node.voter().id() + " has replicated the log up to entry "
                         + Math.max(0, node.matchIndex()) + " of "

@@ -22,10 +22,10 @@ import java.util.function.Function;
  * executor. The process closes its server.
  */
 public final class QuorumService extends QuorumServiceGrpc.QuorumServiceImplBase {
-    private final Introduction introduction;
+    private final IntroduceHandler introduction;
     private final QuorumChanges changes;
 
-    public QuorumService(Introduction introduction, QuorumChanges changes) {
+    public QuorumService(IntroduceHandler introduction, QuorumChanges changes) {
         this.introduction = introduction;
         this.changes = changes;
     }
@@ -33,7 +33,7 @@ public final class QuorumService extends QuorumServiceGrpc.QuorumServiceImplBase
     @Override
     public void introduce(IntroduceRequest request, StreamObserver<IntroduceResponse> observer) {
         try {
-            observer.onNext(introduction.to(request));
+            observer.onNext(introduction.handle(request));
             observer.onCompleted();
         } catch (RuntimeException e) {
             observer.onError(StatusErrors.toStatus(e));
@@ -43,7 +43,7 @@ public final class QuorumService extends QuorumServiceGrpc.QuorumServiceImplBase
     @Override
     public void addController(
             QuorumServiceAddControllerRequest request, StreamObserver<QuorumServiceAddControllerResponse> observer) {
-        answer(
+        respond(
                 observer,
                 changes.add(
                         request.getRequest().getNodeId(),
@@ -61,7 +61,7 @@ public final class QuorumService extends QuorumServiceGrpc.QuorumServiceImplBase
     public void removeController(
             QuorumServiceRemoveControllerRequest request,
             StreamObserver<QuorumServiceRemoveControllerResponse> observer) {
-        answer(
+        respond(
                 observer,
                 changes.remove(
                         request.getRequest().getNodeId(), request.getRequest().getRequestId()),
@@ -77,7 +77,7 @@ public final class QuorumService extends QuorumServiceGrpc.QuorumServiceImplBase
     public void transferLeadership(
             QuorumServiceTransferLeadershipRequest request,
             StreamObserver<QuorumServiceTransferLeadershipResponse> observer) {
-        answer(
+        respond(
                 observer,
                 changes.transfer(
                         request.getRequest().getNodeId(), request.getRequest().getRequestId()),
@@ -89,7 +89,7 @@ public final class QuorumService extends QuorumServiceGrpc.QuorumServiceImplBase
                         .build());
     }
 
-    private static <T> void answer(
+    private static <T> void respond(
             StreamObserver<T> observer,
             CompletionStage<QuorumChanges.Step> change,
             Function<QuorumChanges.Step, T> response) {

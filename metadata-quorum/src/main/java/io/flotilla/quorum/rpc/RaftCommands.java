@@ -52,7 +52,7 @@ public final class RaftCommands implements Commands {
             return CompletableFuture.failedFuture(
                     hints.notController("this node is starting").exception());
         }
-        if (Growth.canWait(command) && member.isLeader()) {
+        if (DeferrableCommands.canWait(command) && member.isLeader()) {
             Optional<String> shortage = member.spaceShortage();
             if (shortage.isPresent()) {
                 return CompletableFuture.failedFuture(outOfSpace(shortage.get()).exception());
@@ -84,7 +84,7 @@ public final class RaftCommands implements Commands {
             }
             return result;
         } else if (outcome instanceof SubmitOutcome.Refused refused) {
-            throw refusal(refused).exception();
+            throw rejection(refused).exception();
         }
         SubmitOutcome.Unknown unknown = (SubmitOutcome.Unknown) outcome;
         throw FlotillaError.unknown(
@@ -93,7 +93,7 @@ public final class RaftCommands implements Commands {
                 .exception();
     }
 
-    private FlotillaError refusal(SubmitOutcome.Refused refused) {
+    private FlotillaError rejection(SubmitOutcome.Refused refused) {
         return switch (refused.reason()) {
             case NOT_LEADER, NOT_READY, CLOSED -> hints.notController(refused.detail());
             case OVERLOADED ->

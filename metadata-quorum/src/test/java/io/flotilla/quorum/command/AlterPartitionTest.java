@@ -42,7 +42,7 @@ class AlterPartitionTest {
         cluster.shrinkOrExpand(topic, 1, 2, 3);
 
         assertThat(cluster.partition(topic).partitionEpoch()).isEqualTo(1);
-        assertThat(refusal(1, late)).isEqualTo(ErrorCode.INVALID_UPDATE_VERSION);
+        assertThat(rejection(1, late)).isEqualTo(ErrorCode.INVALID_UPDATE_VERSION);
     }
 
     @Test
@@ -69,23 +69,24 @@ class AlterPartitionTest {
         cluster.restart(1, true);
         cluster.unfence(1);
 
-        Error refusal = result(1, old).getError();
+        Error rejection = result(1, old).getError();
 
-        assertThat(refusal.getReason()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH.name());
-        assertThat(refusal.getLeader().getBrokerId()).isEqualTo(2);
-        assertThat(refusal.getLeader().getEndpoint()).isEqualTo("127.0.0.1:9094");
-        assertThat(refusal(2, cluster.proposal(topic, 2).setLeaderEpoch(9))).isEqualTo(ErrorCode.UNKNOWN_LEADER_EPOCH);
+        assertThat(rejection.getReason()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH.name());
+        assertThat(rejection.getLeader().getBrokerId()).isEqualTo(2);
+        assertThat(rejection.getLeader().getEndpoint()).isEqualTo("127.0.0.1:9094");
+        assertThat(rejection(2, cluster.proposal(topic, 2).setLeaderEpoch(9)))
+                .isEqualTo(ErrorCode.UNKNOWN_LEADER_EPOCH);
     }
 
     @Test
     void third_onlyTheLeaderProposes() {
-        assertThat(refusal(2, cluster.proposal(topic, 2, 3).setPartitionEpoch(77)))
+        assertThat(rejection(2, cluster.proposal(topic, 2, 3).setPartitionEpoch(77)))
                 .isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
 
     @Test
     void fourth_thePartitionEpochIsComparedAndSet() {
-        assertThat(refusal(1, cluster.proposal(topic, 1, 9).setPartitionEpoch(77)))
+        assertThat(rejection(1, cluster.proposal(topic, 1, 9).setPartitionEpoch(77)))
                 .isEqualTo(ErrorCode.INVALID_UPDATE_VERSION);
     }
 
@@ -94,18 +95,18 @@ class AlterPartitionTest {
         cluster.restart(4, false);
         cluster.unfence(4);
 
-        assertThat(refusal(1, cluster.proposal(topic, 2, 4))).isEqualTo(ErrorCode.INVALID_REQUEST);
-        assertThat(refusal(1, cluster.proposal(topic, 1, 1))).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(rejection(1, cluster.proposal(topic, 2, 4))).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(rejection(1, cluster.proposal(topic, 1, 1))).isEqualTo(ErrorCode.INVALID_REQUEST);
     }
 
     @Test
     void sixth_theIsrContainsTheLeader() {
         cluster.fence(3);
 
-        Error refusal = result(1, cluster.proposal(topic, 2, 3)).getError();
+        Error rejection = result(1, cluster.proposal(topic, 2, 3)).getError();
 
-        assertThat(refusal.getReason()).isEqualTo(ErrorCode.INVALID_REQUEST.name());
-        assertThat(refusal.getMessage()).contains("does not contain the leader");
+        assertThat(rejection.getReason()).isEqualTo(ErrorCode.INVALID_REQUEST.name());
+        assertThat(rejection.getMessage()).contains("does not contain the leader");
     }
 
     @Test
@@ -113,13 +114,13 @@ class AlterPartitionTest {
         PartitionProposal.Builder withEarlierRun = cluster.proposal(topic, 1, 2, 3);
         cluster.restart(3, true);
         withEarlierRun.setPartitionEpoch(cluster.partition(topic).partitionEpoch());
-        assertThat(refusal(1, cluster.proposal(topic, 1, 2, 3))).isEqualTo(ErrorCode.INELIGIBLE_REPLICA);
+        assertThat(rejection(1, cluster.proposal(topic, 1, 2, 3))).isEqualTo(ErrorCode.INELIGIBLE_REPLICA);
 
         cluster.unfence(3);
-        assertThat(refusal(1, withEarlierRun)).isEqualTo(ErrorCode.INELIGIBLE_REPLICA);
+        assertThat(rejection(1, withEarlierRun)).isEqualTo(ErrorCode.INELIGIBLE_REPLICA);
 
         cluster.beginShutdown(3);
-        assertThat(refusal(1, cluster.proposal(topic, 1, 2, 3))).isEqualTo(ErrorCode.INELIGIBLE_REPLICA);
+        assertThat(rejection(1, cluster.proposal(topic, 1, 2, 3))).isEqualTo(ErrorCode.INELIGIBLE_REPLICA);
     }
 
     @Test
@@ -146,7 +147,7 @@ class AlterPartitionTest {
 
     @Test
     void aLeaderWithoutASuccessorCannotResign() {
-        assertThat(refusal(1, cluster.proposal(topic, 1).setResign(true))).isEqualTo(ErrorCode.INELIGIBLE_REPLICA);
+        assertThat(rejection(1, cluster.proposal(topic, 1).setResign(true))).isEqualTo(ErrorCode.INELIGIBLE_REPLICA);
         assertThat(cluster.partition(topic).leader()).isEqualTo(1);
     }
 
@@ -170,7 +171,7 @@ class AlterPartitionTest {
                 .getResults(0);
     }
 
-    private ErrorCode refusal(int leader, PartitionProposal.Builder proposal) {
+    private ErrorCode rejection(int leader, PartitionProposal.Builder proposal) {
         return ErrorCode.ofNumber(result(leader, proposal).getError().getCode());
     }
 }

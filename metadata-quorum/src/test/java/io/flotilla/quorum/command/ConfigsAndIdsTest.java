@@ -148,7 +148,7 @@ class ConfigsAndIdsTest {
                 .setBrokerEpoch(cluster.epoch(1))
                 .build();
         var block = ((Decision.Accepted) AllocateProducerIds.decide(old, request))
-                .answer()
+                .response()
                 .get()
                 .getAllocateProducerIds();
         MetadataImage upgraded = cluster.image().withNextProducerId(block.getCount());
@@ -168,7 +168,7 @@ class ConfigsAndIdsTest {
         var delete = ConfigChange.newBuilder().setKey(key).build();
 
         assertThat(List.of(
-                        new NewTopic(old, create, TopicDefaults.getDefaultInstance()).defect(),
+                        new NewTopic(old, create, TopicDefaults.getDefaultInstance()).validate(),
                         AlterTopicConfigs.alter(new Draft(old), bounded, List.of(delete))))
                 .allSatisfy(error -> assertThat(error.orElseThrow().message()).contains("needs feature level 3"));
     }
@@ -236,8 +236,8 @@ class ConfigsAndIdsTest {
         cluster.refused(ErrorCode.INVALID_REQUEST, Command.newBuilder());
         cluster.refused(
                 ErrorCode.INVALID_REQUEST,
-                TestCluster.register(
-                        cluster.newRun(1, true).setIncarnation(com.google.protobuf.ByteString.copyFromUtf8("short"))));
+                TestCluster.register(cluster.newIncarnation(1, true)
+                        .setIncarnation(com.google.protobuf.ByteString.copyFromUtf8("short"))));
     }
 
     private AllocateProducerIdsResponse allocate(int broker) {

@@ -200,8 +200,8 @@ class FencingTest {
 
         cluster.lost(3, topic);
 
-        CommandResult answer = cluster.accepted(cluster.alter(1, late));
-        assertThat(answer.getAlterPartition().getResults(0).getError().getReason())
+        CommandResult response = cluster.accepted(cluster.alter(1, late));
+        assertThat(response.getAlterPartition().getResults(0).getError().getReason())
                 .isEqualTo(ErrorCode.INVALID_UPDATE_VERSION.name());
         assertThat(cluster.partition(topic).replica(3).orElseThrow().lost()).isTrue();
         cluster.shrinkOrExpand(topic, 1, 2, 3);

@@ -21,7 +21,7 @@ class ImageComparisonTest {
     private static final long INDEX = 1_000_000;
 
     private final TestCluster leader = TestCluster.of(3);
-    private final List<String> told = new ArrayList<>();
+    private final List<String> mismatches = new ArrayList<>();
 
     @Test
     void onlyEveryThousandthRevisionIsCompared() {
@@ -35,11 +35,11 @@ class ImageComparisonTest {
     @Test
     void matchingImageReportsNothing() throws IOException {
         ControllerState voter = voterLike(leader);
-        toTheThousandth(leader, voter);
+        advanceToRevision1000(leader, voter);
 
         compare(voter);
 
-        assertThat(told).isEmpty();
+        assertThat(mismatches).isEmpty();
     }
 
     @Test
@@ -51,25 +51,25 @@ class ImageComparisonTest {
         apply(leader, creation.setSeed(1));
         apply(healthy, creation);
         apply(wrong, creation.setSeed(2));
-        toTheThousandth(leader, healthy, wrong);
+        advanceToRevision1000(leader, healthy, wrong);
 
         compare(healthy);
-        assertThat(told).isEmpty();
+        assertThat(mismatches).isEmpty();
 
         compare(wrong);
-        assertThat(told).singleElement().satisfies(line -> {
+        assertThat(mismatches).singleElement().satisfies(line -> {
             assertThat(line)
                     .contains("revision 1000 differs")
                     .contains("term " + TestCluster.TERM + " (log entry " + INDEX)
                     .contains("restart it")
                     .contains("add it as a new voter");
         });
-        goesOn(wrong);
+        assertKeepsApplying(wrong);
     }
 
     @Test
     void everyFollowerReportsADivergedLeaderAndKeepsRunning() throws IOException {
-        toTheThousandth(leader);
+        advanceToRevision1000(leader);
         Command.Builder wrong = ImageDigest.comparison(leader.image().withNextProducerId(7));
         ControllerState one = voterLike(leader);
         ControllerState other = voterLike(leader);
@@ -77,31 +77,31 @@ class ImageComparisonTest {
         apply(one, wrong);
         apply(other, wrong);
 
-        assertThat(told)
+        assertThat(mismatches)
                 .hasSize(2)
                 .allSatisfy(line -> assertThat(line)
                         .contains("several followers and all log it, the leader of that term has diverged"));
-        goesOn(one);
-        goesOn(other);
+        assertKeepsApplying(one);
+        assertKeepsApplying(other);
     }
 
     @Test
     void twoVotersThatDifferBothKeepRunning() throws IOException {
-        toTheThousandth(leader);
+        advanceToRevision1000(leader);
         MetadataImage image = leader.image().withNextProducerId(7);
         ControllerState leading = voterWith(image);
         ControllerState following = voterLike(leader);
 
         apply(leading, ImageDigest.comparison(image));
-        assertThat(told).isEmpty();
+        assertThat(mismatches).isEmpty();
         apply(following, ImageDigest.comparison(image));
 
-        assertThat(told)
+        assertThat(mismatches)
                 .singleElement()
                 .satisfies(line ->
                         assertThat(line).contains("cannot be identified: back up all metadata directories first"));
-        goesOn(leading);
-        goesOn(following);
+        assertKeepsApplying(leading);
+        assertKeepsApplying(following);
     }
 
     @Test
@@ -111,20 +111,20 @@ class ImageComparisonTest {
                 .setRequestId(TestCluster.requestId(1))
                 .addTopics(twice.getCreateTopics().getTopics(0));
         leader.accepted(twice);
-        toTheThousandth(leader);
+        advanceToRevision1000(leader);
         // Another version words the error for the second topic differently.
         ControllerState reworded = voterWith(reworded(leader.image()));
 
         compare(reworded);
 
-        assertThat(told).isEmpty();
+        assertThat(mismatches).isEmpty();
         assertThat(stored(reworded)).isNotEqualTo(stored(leader.state()));
     }
 
     @Test
     void aVoterThatNeverHadThatRevisionHasNothingToCompare() throws IOException {
         ControllerState early = voterLike(leader);
-        toTheThousandth(leader);
+        advanceToRevision1000(leader);
 
         compare(early);
 
@@ -133,50 +133,50 @@ class ImageComparisonTest {
         ControllerState late = voterLike(leader);
         apply(late, comparison);
 
-        assertThat(told).isEmpty();
+        assertThat(mismatches).isEmpty();
     }
 
     @Test
     void aVoterThatLoadedExactlyThatRevisionCompares() throws IOException {
-        toTheThousandth(leader);
+        advanceToRevision1000(leader);
         ControllerState voter = voterLike(leader);
         MetadataImage other = leader.image().withNextProducerId(7);
 
         compare(voter);
-        assertThat(told).isEmpty();
+        assertThat(mismatches).isEmpty();
         apply(voter, ImageDigest.comparison(other));
-        assertThat(told).hasSize(1);
+        assertThat(mismatches).hasSize(1);
     }
 
     @Test
     void anotherVersionsDigestIsNotComparedWithOurs() throws IOException {
-        toTheThousandth(leader);
+        advanceToRevision1000(leader);
         ControllerState voter = voterLike(leader);
         Command.Builder other = ImageDigest.comparison(leader.image().withNextProducerId(7));
         other.getCompareImagesBuilder().setDigestVersion(ImageDigest.VERSION + 1);
 
         apply(voter, other);
 
-        assertThat(told).isEmpty();
+        assertThat(mismatches).isEmpty();
     }
 
     @Test
     void comparisonFromAnotherTermIsIgnored() throws IOException {
-        toTheThousandth(leader);
+        advanceToRevision1000(leader);
         ControllerState voter = voterLike(leader);
         Command.Builder deposed =
                 ImageDigest.comparison(leader.image().withNextProducerId(7)).setTerm(TestCluster.TERM - 1);
 
         apply(voter, deposed);
 
-        assertThat(told).isEmpty();
+        assertThat(mismatches).isEmpty();
     }
 
     private void compare(ControllerState voter) {
         apply(voter, ImageDigest.comparison(leader.image()));
     }
 
-    private void goesOn(ControllerState voter) {
+    private void assertKeepsApplying(ControllerState voter) {
         long revision = voter.image().revision();
         apply(voter, ids());
         assertThat(voter.image().revision()).isEqualTo(revision + 1);
@@ -188,7 +188,7 @@ class ImageComparisonTest {
                         AllocateProducerIdsRequest.newBuilder().setBrokerId(1).setBrokerEpoch(leader.epoch(1)));
     }
 
-    private void toTheThousandth(TestCluster cluster, ControllerState... voters) {
+    private void advanceToRevision1000(TestCluster cluster, ControllerState... voters) {
         while (cluster.image().revision() < 1000) {
             Command.Builder command = ids();
             cluster.accepted(command);
@@ -227,14 +227,14 @@ class ImageComparisonTest {
     }
 
     private static MetadataRecord reworded(MetadataRecord record) {
-        if (!(record instanceof MetadataRecord.RequestAnswered answered)) {
+        if (!(record instanceof MetadataRecord.ResponseCached cached)) {
             return record;
         }
-        CreateTopicsResponse.Builder answer =
-                AnsweredRequests.read(CreateTopicsResponse.parser(), answered.answer()).toBuilder();
-        answer.getResultsBuilder(1).getErrorBuilder().setMessage("the same, said otherwise");
-        return new MetadataRecord.RequestAnswered(
-                answered.requestId(), answer.build().toByteArray());
+        CreateTopicsResponse.Builder response =
+                ResponseCache.read(CreateTopicsResponse.parser(), cached.response()).toBuilder();
+        response.getResultsBuilder(1).getErrorBuilder().setMessage("another wording");
+        return new MetadataRecord.ResponseCached(
+                cached.requestId(), response.build().toByteArray());
     }
 
     private ControllerState voterWith(MetadataImage image) throws IOException {
@@ -253,7 +253,7 @@ class ImageComparisonTest {
 
             @Override
             public void differs(String difference) {
-                told.add(difference);
+                mismatches.add(difference);
             }
         });
         voter.load(new ByteArrayInputStream(out.toByteArray()));

@@ -66,7 +66,7 @@ final class Predicates {
         PartitionPlan plan = state.plan();
         assertThat(state.replicaIds()).as("%s", state).doesNotHaveDuplicates().containsAll(plan.adding());
         assertThat(state.replicaIds()).as("%s", state).containsAll(plan.target());
-        assertThat(state.origin()).as("%s", state).isNotEmpty();
+        assertThat(state.originalReplicas()).as("%s", state).isNotEmpty();
         if (plan.movesLeader()) {
             assertThat(state.isr()).as("%s", state).contains(plan.nextLeader());
             assertThat(plan.nextLeader()).as("%s", state).isNotEqualTo(state.leader());

@@ -170,7 +170,7 @@ class ReassignPartitionsTest {
         Operations.reassigned(cluster, "orders", 1, 2, 4);
         assertThat(Operations.reassigned(cluster, "orders", 1, 2, 5)).isEmpty();
         assertThat(state().replicaIds()).containsExactly(1, 2, 3, 4, 5);
-        assertThat(state().origin()).containsExactly(1, 2, 3);
+        assertThat(state().originalReplicas()).containsExactly(1, 2, 3);
 
         cluster.shrinkOrExpand(topic, 1, 2, 3, 5);
         assertThat(state().replicaIds()).containsExactly(1, 2, 5);

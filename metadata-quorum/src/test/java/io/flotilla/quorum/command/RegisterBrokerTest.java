@@ -29,8 +29,8 @@ class RegisterBrokerTest {
     void aBrokerEpochIsTheRevisionOfItsRegistration() {
         long revision = cluster.image().revision() + 1;
 
-        RegisterBrokerResponse response =
-                cluster.accepted(TestCluster.register(cluster.newRun(4, false))).getRegisterBroker();
+        RegisterBrokerResponse response = cluster.accepted(TestCluster.register(cluster.newIncarnation(4, false)))
+                .getRegisterBroker();
 
         assertThat(response.getBrokerEpoch()).isEqualTo(revision);
         assertThat(response.getRevision()).isEqualTo(revision);
@@ -39,7 +39,7 @@ class RegisterBrokerTest {
 
     @Test
     void retriedRegistrationChangesNothing() {
-        RegisterBrokerRequest.Builder request = cluster.newRun(1, true);
+        RegisterBrokerRequest.Builder request = cluster.newIncarnation(1, true);
         cluster.accepted(TestCluster.register(request));
         cluster.unfence(1);
         long revision = cluster.image().revision();
@@ -126,7 +126,7 @@ class RegisterBrokerTest {
     void cleanShutdownWithAnUnknownPreviousEpochCountsAsUnclean() {
         TopicId topic = cluster.topic("metrics", REPLICATED, 1, 2);
 
-        cluster.accepted(TestCluster.register(cluster.newRun(1, true).setPreviousBrokerEpoch(1)));
+        cluster.accepted(TestCluster.register(cluster.newIncarnation(1, true).setPreviousBrokerEpoch(1)));
 
         assertThat(cluster.partition(topic).elr()).isEmpty();
     }
@@ -135,10 +135,10 @@ class RegisterBrokerTest {
     void logsThatAreNewerThanTheMetadataAreRejectedUntilItIsRecovered() {
         long revision = cluster.image().revision();
         List<RegisterBrokerRequest.Builder> newer = List.of(
-                cluster.newRun(1, true).setPreviousRevision(revision + 1),
-                cluster.newRun(2, true).setPreviousNextProducerId(1001),
-                cluster.newRun(3, true).setPreviousBrokerEpoch(cluster.epoch(3) + 1),
-                cluster.newRun(9, true).setPreviousBrokerEpoch(2));
+                cluster.newIncarnation(1, true).setPreviousRevision(revision + 1),
+                cluster.newIncarnation(2, true).setPreviousNextProducerId(1001),
+                cluster.newIncarnation(3, true).setPreviousBrokerEpoch(cluster.epoch(3) + 1),
+                cluster.newIncarnation(9, true).setPreviousBrokerEpoch(2));
 
         newer.forEach(request -> cluster.refused(ErrorCode.INVALID_REQUEST, TestCluster.register(request)));
 
@@ -149,7 +149,7 @@ class RegisterBrokerTest {
     void anUnknownEpochFromAfterTheLastRecoveryIsRejected() {
         long epoch = NewHistory.REVISIONS_SKIPPED + 1;
 
-        assertThat(decideAfterRecovery(cluster.newRun(1, true).setPreviousBrokerEpoch(epoch)))
+        assertThat(decideAfterRecovery(cluster.newIncarnation(1, true).setPreviousBrokerEpoch(epoch)))
                 .isInstanceOf(Decision.Rejected.class);
     }
 
@@ -161,7 +161,7 @@ class RegisterBrokerTest {
     void newerLogsRegisterBelowFeatureLevelEight() {
         TestCluster old = TestCluster.atLevel(FeatureRange.SECURITY, 1);
 
-        old.accepted(TestCluster.register(old.newRun(1, true).setPreviousBrokerEpoch(1000)));
+        old.accepted(TestCluster.register(old.newIncarnation(1, true).setPreviousBrokerEpoch(1000)));
     }
 
     @Test
@@ -247,7 +247,9 @@ class RegisterBrokerTest {
         cluster.restart(1, false);
         cluster.lost(1, topic);
         cluster.unfence(1);
-        assertThat(cluster.partition(topic).hasLeader()).as("still damaged").isFalse();
+        assertThat(cluster.partition(topic).hasLeader())
+                .as("the log is still corrupt")
+                .isFalse();
 
         cluster.restart(1, false);
         cluster.unfence(1);
@@ -286,7 +288,7 @@ class RegisterBrokerTest {
         DirectoryId old = cluster.addDirectory(1);
         cluster.restart(1, true);
         cluster.unfence(1);
-        var marks = cluster.removeDirectory(1, old);
+        var incarnations = cluster.removeDirectory(1, old);
         cluster.restart(1, true);
         cluster.unfence(1);
         DirectoryId newer = cluster.addDirectory(1);
@@ -294,7 +296,7 @@ class RegisterBrokerTest {
         cluster.unfence(1);
         TopicId topic = cluster.topic("orders", SYNCED, 1);
         cluster.removeDirectory(1, newer);
-        cluster.putBack(1, old, marks);
+        cluster.putBack(1, old, incarnations);
 
         cluster.restart(1, true);
 
@@ -312,10 +314,10 @@ class RegisterBrokerTest {
         cluster.restart(1, true);
         cluster.unfence(1);
         TopicId topic = cluster.topic("orders", SYNCED, 1);
-        var marks = cluster.removeDirectory(1, second);
+        var incarnations = cluster.removeDirectory(1, second);
         cluster.restart(1, true);
         assertThat(cluster.partition(topic).elr()).containsExactly(1);
-        cluster.putBack(1, second, marks);
+        cluster.putBack(1, second, incarnations);
 
         cluster.restart(1, true);
 
@@ -402,7 +404,7 @@ class RegisterBrokerTest {
     void aDiskThatWasRolledBackCountsAsEmpty() {
         TopicId topic = cluster.topic("orders", SYNCED, 1, 2);
         cluster.fence(1);
-        RegisterBrokerRequest.Builder rolledBack = cluster.newRun(1, true);
+        RegisterBrokerRequest.Builder rolledBack = cluster.newIncarnation(1, true);
         // The disk image predates the registered incarnation: it has the directory id but not that incarnation.
         rolledBack.getLogDirsBuilder(0).clearIncarnations().addIncarnations(rolledBack.getIncarnation());
 
@@ -415,7 +417,7 @@ class RegisterBrokerTest {
     void duplicateBrokerIdOnOtherDisksIsRejectedUntilTheFirstIsFenced() {
         BrokerRegistration first = cluster.image().brokers().broker(1).orElseThrow();
         cluster.wipe(1);
-        RegisterBrokerRequest.Builder second = cluster.newRun(1, false);
+        RegisterBrokerRequest.Builder second = cluster.newIncarnation(1, false);
 
         cluster.refused(ErrorCode.DUPLICATE_BROKER_REGISTRATION, TestCluster.register(second));
 
@@ -429,7 +431,7 @@ class RegisterBrokerTest {
     void aFastRebootOnTheSameDisksNeedNotWaitForTheSession() {
         long epoch = cluster.epoch(1);
 
-        cluster.accepted(TestCluster.register(cluster.newRun(1, false)));
+        cluster.accepted(TestCluster.register(cluster.newIncarnation(1, false)));
 
         assertThat(cluster.epoch(1)).isGreaterThan(epoch);
     }
@@ -438,7 +440,7 @@ class RegisterBrokerTest {
     @Test
     void delayedRegistrationOfAnOlderIncarnationIsRejectedAndLosesNoLogs() {
         TopicId topic = cluster.topic("orders", SYNCED, 1);
-        RegisterBrokerRequest.Builder late = cluster.newRun(1, true);
+        RegisterBrokerRequest.Builder late = cluster.newIncarnation(1, true);
         cluster.restart(1, true);
         long epoch = cluster.epoch(1);
 
@@ -453,7 +455,7 @@ class RegisterBrokerTest {
 
     @Test
     void retriedRegistrationIsRejectedAfterAnIncarnationOnOtherDisksRegisters() {
-        RegisterBrokerRequest.Builder first = cluster.newRun(1, true);
+        RegisterBrokerRequest.Builder first = cluster.newIncarnation(1, true);
         cluster.accepted(TestCluster.register(first));
         cluster.wipe(1);
         cluster.restart(1, false);
@@ -466,15 +468,15 @@ class RegisterBrokerTest {
 
     @Test
     void listOfPreviousIncarnationsIsBounded() {
-        for (int run = 0; run < 2 * BrokerRegistration.EARLIER_RUNS_MAX; run++) {
+        for (int run = 0; run < 2 * BrokerRegistration.PREVIOUS_INCARNATIONS_MAX; run++) {
             cluster.restart(1, true);
         }
         BrokerRegistration before = cluster.image().brokers().broker(1).orElseThrow();
 
         cluster.restart(1, true);
 
-        assertThat(cluster.image().brokers().broker(1).orElseThrow().earlierRuns())
-                .hasSize(BrokerRegistration.EARLIER_RUNS_MAX)
+        assertThat(cluster.image().brokers().broker(1).orElseThrow().previousIncarnations())
+                .hasSize(BrokerRegistration.PREVIOUS_INCARNATIONS_MAX)
                 .endsWith(before.incarnation())
                 .doesNotHaveDuplicates();
     }
@@ -483,17 +485,17 @@ class RegisterBrokerTest {
     void wrongClusterFeatureLevelOrListenersAreRejected() {
         cluster.refused(
                 ErrorCode.INCONSISTENT_CLUSTER_ID,
-                TestCluster.register(cluster.newRun(4, false).setClusterId("c2")));
+                TestCluster.register(cluster.newIncarnation(4, false).setClusterId("c2")));
         cluster.refused(
                 ErrorCode.UNSUPPORTED_VERSION,
-                TestCluster.register(cluster.newRun(4, false)
+                TestCluster.register(cluster.newIncarnation(4, false)
                         .setFeatureLevelMin(FeatureRange.CURRENT.max() + 1)
                         .setFeatureLevelMax(Integer.MAX_VALUE)));
         cluster.refused(
                 ErrorCode.INVALID_REQUEST,
-                TestCluster.register(cluster.newRun(4, false).removeListeners("INTERNAL")));
+                TestCluster.register(cluster.newIncarnation(4, false).removeListeners("INTERNAL")));
         cluster.refused(
                 ErrorCode.INVALID_REQUEST,
-                TestCluster.register(cluster.newRun(4, false).putListeners("CLIENT", "nowhere")));
+                TestCluster.register(cluster.newIncarnation(4, false).putListeners("CLIENT", "nowhere")));
     }
 }

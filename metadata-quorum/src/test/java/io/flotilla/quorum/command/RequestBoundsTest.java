@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Small requests must not produce huge responses. */
 class RequestBoundsTest {
-    private static final int TOO_MANY = RequestBounds.NAMED_MAX + 1;
+    private static final int TOO_MANY = RequestBounds.ITEMS_MAX + 1;
 
     private final TestCluster cluster = TestCluster.of(3);
 

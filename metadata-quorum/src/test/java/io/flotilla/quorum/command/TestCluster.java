@@ -112,7 +112,7 @@ final class TestCluster {
     }
 
     /** Records a new incarnation in the broker's directories, and returns its registration request. */
-    RegisterBrokerRequest.Builder newRun(int broker, boolean clean) {
+    RegisterBrokerRequest.Builder newIncarnation(int broker, boolean clean) {
         IncarnationId incarnation = new IncarnationId(new UUID(broker, ++ids));
         Map<DirectoryId, List<IncarnationId>> dirs = disks.computeIfAbsent(broker, id -> {
             Map<DirectoryId, List<IncarnationId>> fresh = new LinkedHashMap<>();
@@ -132,11 +132,11 @@ final class TestCluster {
                 .putListeners("INTERNAL", "127.0.0.1:" + (9192 + broker))
                 .setFeatureLevelMin(FeatureRange.CURRENT.min())
                 .setFeatureLevelMax(FeatureRange.CURRENT.max());
-        dirs.forEach((dir, marks) -> {
-            marks.add(incarnation);
+        dirs.forEach((dir, incarnations) -> {
+            incarnations.add(incarnation);
             request.addLogDirs(LogDirReport.newBuilder()
                     .setDirectoryId(Ids.bytes(dir))
-                    .addAllIncarnations(marks.stream().map(Ids::bytes).toList()));
+                    .addAllIncarnations(incarnations.stream().map(Ids::bytes).toList()));
         });
         return request;
     }
@@ -147,7 +147,7 @@ final class TestCluster {
 
     /** Registers a new incarnation on the same disks. */
     void restart(int broker, boolean clean) {
-        accepted(register(newRun(broker, clean)));
+        accepted(register(newIncarnation(broker, clean)));
     }
 
     /** Adds a log directory for the broker's next incarnation. */
@@ -162,8 +162,8 @@ final class TestCluster {
         return disks.get(broker).remove(directory);
     }
 
-    void putBack(int broker, DirectoryId directory, List<IncarnationId> marks) {
-        disks.get(broker).put(directory, marks);
+    void putBack(int broker, DirectoryId directory, List<IncarnationId> incarnations) {
+        disks.get(broker).put(directory, incarnations);
     }
 
     /** The broker loses its disks. */

@@ -61,8 +61,11 @@ class DecisionLogTest {
 
         DecisionLog.Found found = log.find("orders", 0).orElseThrow();
         assertThat(found.complete()).isFalse();
-        assertThat(found.entries()).hasSize(DecisionLog.OF_PARTITION_MAX);
-        assertThat(found.entries().get(DecisionLog.OF_PARTITION_MAX - 1).state().leader())
+        assertThat(found.entries()).hasSize(DecisionLog.ENTRIES_PER_PARTITION_MAX);
+        assertThat(found.entries()
+                        .get(DecisionLog.ENTRIES_PER_PARTITION_MAX - 1)
+                        .state()
+                        .leader())
                 .isEqualTo(39);
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.delta.MetadataDelta;
 import io.flotilla.model.delta.MetadataRecord;
-import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
+import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.Replay;
@@ -33,33 +33,33 @@ class MetadataFeedTest {
     @Test
     void newSubscriberGetsASnapshotAndThenDeltas() {
         revisions(5);
-        Watcher watcher = new Watcher("", 0);
+        TestSubscriber subscriber = new TestSubscriber("", 0);
 
         revisions(2);
 
-        assertThat(watcher.snapshots()).isEqualTo(1);
-        assertThat(watcher.deltas()).containsExactly(6L, 7L);
-        assertThat(watcher.image).usingRecursiveComparison().isEqualTo(image);
+        assertThat(subscriber.snapshots()).isEqualTo(1);
+        assertThat(subscriber.deltas()).containsExactly(6L, 7L);
+        assertThat(subscriber.image).usingRecursiveComparison().isEqualTo(image);
     }
 
     @Test
     void resumingSubscriberGetsTheDeltasThatItMissed() {
         revisions(8);
 
-        Watcher watcher = new Watcher("h1", 5);
+        TestSubscriber subscriber = new TestSubscriber("h1", 5);
 
-        assertThat(watcher.sink.messages).noneMatch(FollowResponse::hasSnapshot);
-        assertThat(watcher.deltas()).containsExactly(6L, 7L, 8L);
+        assertThat(subscriber.sink.messages).noneMatch(FollowResponse::hasSnapshot);
+        assertThat(subscriber.deltas()).containsExactly(6L, 7L, 8L);
     }
 
     @Test
     void subscriberBehindTheRingGetsASnapshot() {
         revisions(30);
 
-        Watcher watcher = new Watcher("h1", 5);
+        TestSubscriber subscriber = new TestSubscriber("h1", 5);
 
-        assertThat(watcher.snapshots()).isEqualTo(1);
-        assertThat(watcher.image).usingRecursiveComparison().isEqualTo(image);
+        assertThat(subscriber.snapshots()).isEqualTo(1);
+        assertThat(subscriber.image).usingRecursiveComparison().isEqualTo(image);
     }
 
     @Test
@@ -81,10 +81,10 @@ class MetadataFeedTest {
     void subscriberOfAnotherHistoryGetsASnapshot() {
         revisions(5);
 
-        Watcher watcher = new Watcher("h0", 4);
+        TestSubscriber subscriber = new TestSubscriber("h0", 4);
 
-        assertThat(watcher.snapshots()).isEqualTo(1);
-        assertThat(watcher.image).usingRecursiveComparison().isEqualTo(image);
+        assertThat(subscriber.snapshots()).isEqualTo(1);
+        assertThat(subscriber.image).usingRecursiveComparison().isEqualTo(image);
     }
 
     @Test
@@ -112,20 +112,20 @@ class MetadataFeedTest {
 
     @Test
     void onlyProgressIsSentBeforeBootstrap() {
-        Watcher watcher = new Watcher("", 0);
-        assertThat(watcher.sink.messages).hasSize(1);
-        assertThat(watcher.sink.messages.get(0).hasProgress()).isTrue();
+        TestSubscriber subscriber = new TestSubscriber("", 0);
+        assertThat(subscriber.sink.messages).hasSize(1);
+        assertThat(subscriber.sink.messages.get(0).hasProgress()).isTrue();
 
         revisions(1);
-        watcher.drain();
+        subscriber.drain();
 
-        assertThat(watcher.image).usingRecursiveComparison().isEqualTo(image);
+        assertThat(subscriber.image).usingRecursiveComparison().isEqualTo(image);
     }
 
     @Test
     void aLargeDeltaComesInChunksOfWhichTheLastIsMarked() {
         revisions(1);
-        Watcher watcher = new Watcher("", 0);
+        TestSubscriber subscriber = new TestSubscriber("", 0);
         List<MetadataRecord> records = new ArrayList<>();
         for (int i = 1; i <= 8; i++) {
             records.add(new ProducerIdsReserved(i));
@@ -133,68 +133,69 @@ class MetadataFeedTest {
 
         feed.applied(next(records));
 
-        List<FollowResponse> chunks =
-                watcher.sink.messages.stream().filter(FollowResponse::hasDelta).toList();
-        watcher.drain();
+        List<FollowResponse> chunks = subscriber.sink.messages.stream()
+                .filter(FollowResponse::hasDelta)
+                .toList();
+        subscriber.drain();
         assertThat(chunks)
                 .extracting(chunk -> chunk.getDelta().getRecordsCount())
                 .containsExactly(3, 3, 2);
         assertThat(chunks).extracting(chunk -> chunk.getDelta().getLast()).containsExactly(false, false, true);
-        assertThat(watcher.image).usingRecursiveComparison().isEqualTo(image);
+        assertThat(subscriber.image).usingRecursiveComparison().isEqualTo(image);
     }
 
     @Test
     void slowSubscriberGetsASnapshotInsteadOfABacklog() {
         revisions(1);
-        Watcher watcher = new Watcher("", 0);
-        watcher.sink.credit = 0;
-        int heard = watcher.sink.messages.size();
+        TestSubscriber subscriber = new TestSubscriber("", 0);
+        subscriber.sink.credit = 0;
+        int received = subscriber.sink.messages.size();
 
         revisions(100);
-        assertThat(watcher.sink.messages).hasSize(heard);
-        watcher.sink.credit = 1000;
-        watcher.subscription.pump();
-        watcher.drain();
+        assertThat(subscriber.sink.messages).hasSize(received);
+        subscriber.sink.credit = 1000;
+        subscriber.subscription.pump();
+        subscriber.drain();
 
-        assertThat(watcher.snapshots()).isEqualTo(2);
-        assertThat(watcher.deltas()).isEmpty();
-        assertThat(watcher.image).usingRecursiveComparison().isEqualTo(image);
+        assertThat(subscriber.snapshots()).isEqualTo(2);
+        assertThat(subscriber.deltas()).isEmpty();
+        assertThat(subscriber.image).usingRecursiveComparison().isEqualTo(image);
     }
 
     @Test
     void idleFeedSendsProgressWithTheActiveController() {
         revisions(3);
-        Watcher watcher = new Watcher("", 0);
+        TestSubscriber subscriber = new TestSubscriber("", 0);
         feed.tick();
-        int heard = watcher.sink.messages.size();
+        int received = subscriber.sink.messages.size();
 
         feed.tick();
         controller = Optional.of(new ControllerLocator.Location(2, "127.0.0.1:9103"));
         feed.controllerChanged();
 
-        List<FollowResponse> news = watcher.sink.messages.subList(heard, watcher.sink.messages.size());
-        assertThat(news).allMatch(FollowResponse::hasProgress).hasSize(2);
-        assertThat(news.get(0).getProgress().getActiveControllerId()).isEqualTo(-1);
-        assertThat(news.get(1).getProgress().getRevision()).isEqualTo(3);
-        assertThat(news.get(1).getProgress().getActiveControllerId()).isEqualTo(2);
-        assertThat(news.get(1).getProgress().getActiveControllerEndpoint()).isEqualTo("127.0.0.1:9103");
+        List<FollowResponse> latest = subscriber.sink.messages.subList(received, subscriber.sink.messages.size());
+        assertThat(latest).allMatch(FollowResponse::hasProgress).hasSize(2);
+        assertThat(latest.get(0).getProgress().getActiveControllerId()).isEqualTo(-1);
+        assertThat(latest.get(1).getProgress().getRevision()).isEqualTo(3);
+        assertThat(latest.get(1).getProgress().getActiveControllerId()).isEqualTo(2);
+        assertThat(latest.get(1).getProgress().getActiveControllerEndpoint()).isEqualTo("127.0.0.1:9103");
     }
 
     @Test
     void installedSnapshotIsSentToSubscribers() {
         revisions(3);
-        Watcher watcher = new Watcher("", 0);
+        TestSubscriber subscriber = new TestSubscriber("", 0);
         for (int i = 0; i < 5; i++) {
             next(List.of(new ProducerIdsReserved(77 + i)));
         }
 
         feed.loaded(image);
         revisions(1);
-        watcher.drain();
+        subscriber.drain();
 
-        assertThat(watcher.snapshots()).isEqualTo(2);
-        assertThat(watcher.deltas()).containsExactly(9L);
-        assertThat(watcher.image).usingRecursiveComparison().isEqualTo(image);
+        assertThat(subscriber.snapshots()).isEqualTo(2);
+        assertThat(subscriber.deltas()).containsExactly(9L);
+        assertThat(subscriber.image).usingRecursiveComparison().isEqualTo(image);
     }
 
     @Test
@@ -214,7 +215,7 @@ class MetadataFeedTest {
         revisions(1);
         RecordingSink broken = new RecordingSink();
         feed.follow(request("", 0), broken);
-        Watcher other = new Watcher("", 0);
+        TestSubscriber other = new TestSubscriber("", 0);
         broken.breaks = true;
 
         revisions(2);
@@ -228,26 +229,26 @@ class MetadataFeedTest {
     void subscribersOfAnySpeedConvergeOnTheImage(long seed) {
         Random random = new Random(seed);
         revisions(1);
-        List<Watcher> watchers = new ArrayList<>();
+        List<TestSubscriber> subscribers = new ArrayList<>();
         for (int step = 0; step < 2000; step++) {
             if (random.nextInt(50) == 0) {
-                watchers.add(new Watcher("", 0));
+                subscribers.add(new TestSubscriber("", 0));
             }
             if (random.nextInt(200) == 0) {
                 feed.loaded(image);
             }
             revisions(random.nextInt(3));
-            for (Watcher watcher : watchers) {
-                watcher.sink.credit = random.nextInt(4);
-                watcher.subscription.pump();
-                watcher.drain();
+            for (TestSubscriber subscriber : subscribers) {
+                subscriber.sink.credit = random.nextInt(4);
+                subscriber.subscription.pump();
+                subscriber.drain();
             }
         }
-        for (Watcher watcher : watchers) {
-            watcher.sink.credit = Integer.MAX_VALUE;
-            watcher.subscription.pump();
-            watcher.drain();
-            assertThat(watcher.image).usingRecursiveComparison().isEqualTo(image);
+        for (TestSubscriber subscriber : subscribers) {
+            subscriber.sink.credit = Integer.MAX_VALUE;
+            subscriber.subscription.pump();
+            subscriber.drain();
+            assertThat(subscriber.image).usingRecursiveComparison().isEqualTo(image);
         }
     }
 
@@ -264,7 +265,7 @@ class MetadataFeedTest {
     private AppliedDelta next(List<MetadataRecord> records) {
         List<MetadataRecord> all = image.bootstrapped()
                 ? records
-                : List.of(new ClusterNamed("c1", "h1"), new FeatureLevelSet(1), new ProducerIdsReserved(7));
+                : List.of(new ClusterIdSet("c1", "h1"), new FeatureLevelSet(1), new ProducerIdsReserved(7));
         MetadataDelta delta = new MetadataDelta(image.revision(), image.revision() + 1, all);
         image = delta.applyTo(image);
         return new AppliedDelta(delta, image, 42, "a test", List.of());
@@ -293,7 +294,7 @@ class MetadataFeedTest {
         @Override
         public void send(FollowResponse message) {
             if (breaks) {
-                throw new IllegalStateException("the call is over");
+                throw new IllegalStateException("the stream is closed");
             }
             credit--;
             messages.add(message);
@@ -306,14 +307,14 @@ class MetadataFeedTest {
     }
 
     /** Builds its image from the feed, as a broker does, and checks that there are no gaps. */
-    private final class Watcher {
+    private final class TestSubscriber {
         final RecordingSink sink = new RecordingSink();
         final MetadataFeed.Subscription subscription;
         final List<MetadataRecord> parts = new ArrayList<>();
         MetadataImage image = MetadataImage.EMPTY;
         private int read;
 
-        Watcher(String history, long revision) {
+        TestSubscriber(String history, long revision) {
             subscription = feed.follow(request(history, revision), sink);
             if (history.isEmpty()) {
                 drain();

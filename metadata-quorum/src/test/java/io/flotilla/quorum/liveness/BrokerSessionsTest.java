@@ -58,7 +58,7 @@ class BrokerSessionsTest {
         BrokerSessions sessions = active(3);
         after(5000);
         heartbeats(sessions, 3);
-        sessions.forgive(2500 * MS, now);
+        sessions.discountPause(2500 * MS, now);
         assertThat(sessions.due(now)).isEmpty();
 
         after(500);
@@ -72,11 +72,11 @@ class BrokerSessionsTest {
 
         sessions.streamClosed(3, 3, true, now);
         assertThat(sessions.due(now)).containsExactly(new Probe(3, 3));
-        sessions.probed(3, 3, ProbeAnswer.REFUSED, now);
+        sessions.probed(3, 3, ProbeResult.REFUSED, now);
         assertThat(sessions.due(now)).isEmpty();
         after(50);
         assertThat(sessions.due(now)).containsExactly(new Probe(3, 3));
-        sessions.probed(3, 3, ProbeAnswer.REFUSED, now);
+        sessions.probed(3, 3, ProbeResult.REFUSED, now);
 
         assertThat(sessions.due(now))
                 .containsExactly(
@@ -87,7 +87,7 @@ class BrokerSessionsTest {
     void responseFromAnotherIncarnationCountsAsARefusal() {
         BrokerSessions sessions = active(3);
 
-        assertThat(fencedAfter(sessions, 3, ProbeAnswer.REFUSED, ProbeAnswer.ANOTHER_INCARNATION))
+        assertThat(fencedAfter(sessions, 3, ProbeResult.REFUSED, ProbeResult.ANOTHER_INCARNATION))
                 .isTrue();
     }
 
@@ -105,10 +105,10 @@ class BrokerSessionsTest {
     void inconclusiveProbesFallBackToTheSessionTimeout() {
         BrokerSessions sessions = active(3);
 
-        assertThat(fencedAfter(sessions, 3, ProbeAnswer.NO_ANSWER)).isFalse();
-        assertThat(fencedAfter(sessions, 2, ProbeAnswer.REFUSED, ProbeAnswer.NO_ANSWER))
+        assertThat(fencedAfter(sessions, 3, ProbeResult.NO_RESPONSE)).isFalse();
+        assertThat(fencedAfter(sessions, 2, ProbeResult.REFUSED, ProbeResult.NO_RESPONSE))
                 .isFalse();
-        assertThat(fencedAfter(sessions, 1, ProbeAnswer.REFUSED, ProbeAnswer.ALIVE))
+        assertThat(fencedAfter(sessions, 1, ProbeResult.REFUSED, ProbeResult.ALIVE))
                 .isFalse();
 
         after(3000);
@@ -118,12 +118,12 @@ class BrokerSessionsTest {
     @Test
     void aBrokerIsProbedAgainForAsLongAsItsStreamIsClosed() {
         BrokerSessions sessions = active(3);
-        assertThat(fencedAfter(sessions, 3, ProbeAnswer.REFUSED, ProbeAnswer.NO_ANSWER))
+        assertThat(fencedAfter(sessions, 3, ProbeResult.REFUSED, ProbeResult.NO_RESPONSE))
                 .isFalse();
 
         after(150);
         assertThat(sessions.due(now)).containsExactly(new Probe(3, 3));
-        sessions.probed(3, 3, ProbeAnswer.REFUSED, now);
+        sessions.probed(3, 3, ProbeResult.REFUSED, now);
         assertThat(sessions.due(now)).as("one refused probe is not enough").isEmpty();
         heartbeats(sessions, 3);
 
@@ -136,13 +136,13 @@ class BrokerSessionsTest {
         BrokerSessions sessions = active(3);
         sessions.streamClosed(3, 3, true, now);
         sessions.due(now);
-        sessions.probed(3, 3, ProbeAnswer.REFUSED, now);
+        sessions.probed(3, 3, ProbeResult.REFUSED, now);
 
         heartbeats(sessions, 3);
 
         after(50);
         assertThat(sessions.due(now)).isEmpty();
-        sessions.probed(3, 3, ProbeAnswer.REFUSED, now); // a late result
+        sessions.probed(3, 3, ProbeResult.REFUSED, now); // a late result
         assertThat(sessions.due(now)).isEmpty();
     }
 
@@ -152,7 +152,7 @@ class BrokerSessionsTest {
             BrokerSessions sessions = active(count);
             int fenced = 0;
             for (int id = 1; id <= count; id++) {
-                fenced += fencedAfter(sessions, id, ProbeAnswer.REFUSED, ProbeAnswer.REFUSED) ? 1 : 0;
+                fenced += fencedAfter(sessions, id, ProbeResult.REFUSED, ProbeResult.REFUSED) ? 1 : 0;
             }
             assertThat(fenced).as("of %d brokers", count).isEqualTo((count - 1) / 2);
         }
@@ -161,17 +161,17 @@ class BrokerSessionsTest {
     @Test
     void probeFencingLimitResetsAfterASessionTimeout() {
         BrokerSessions sessions = active(3);
-        assertThat(fencedAfter(sessions, 3, ProbeAnswer.REFUSED, ProbeAnswer.REFUSED))
+        assertThat(fencedAfter(sessions, 3, ProbeResult.REFUSED, ProbeResult.REFUSED))
                 .isTrue();
         sessions.brokers(brokers(3, 3), now);
-        assertThat(fencedAfter(sessions, 2, ProbeAnswer.REFUSED, ProbeAnswer.REFUSED))
+        assertThat(fencedAfter(sessions, 2, ProbeResult.REFUSED, ProbeResult.REFUSED))
                 .isFalse();
         after(2900);
         heartbeats(sessions, 1);
         heartbeats(sessions, 2);
         after(100);
 
-        assertThat(fencedAfter(sessions, 2, ProbeAnswer.REFUSED, ProbeAnswer.REFUSED))
+        assertThat(fencedAfter(sessions, 2, ProbeResult.REFUSED, ProbeResult.REFUSED))
                 .isTrue();
     }
 
@@ -186,7 +186,7 @@ class BrokerSessionsTest {
         after(1);
 
         assertThat(sessions.due(now)).containsExactly(new Probe(3, 3));
-        sessions.probed(3, 3, ProbeAnswer.NO_ANSWER, now);
+        sessions.probed(3, 3, ProbeResult.NO_RESPONSE, now);
         after(2700);
         heartbeats(sessions, 1, 2);
         assertThat(sessions.due(now)).containsExactly(new Probe(3, 3)); // inconclusive, so it gets its full session
@@ -241,11 +241,11 @@ class BrokerSessionsTest {
     }
 
     /** Closes the broker's stream, reports these probe results, and returns whether it is then fenced. */
-    private boolean fencedAfter(BrokerSessions sessions, int id, ProbeAnswer... answers) {
+    private boolean fencedAfter(BrokerSessions sessions, int id, ProbeResult... results) {
         sessions.streamClosed(id, id, true, now);
-        for (ProbeAnswer answer : answers) {
+        for (ProbeResult result : results) {
             assertThat(sessions.due(now)).contains(new Probe(id, id));
-            sessions.probed(id, id, answer, now);
+            sessions.probed(id, id, result, now);
             after(50);
         }
         return sessions.due(now).stream().anyMatch(action -> action instanceof Fence fence && fence.brokerId() == id);

@@ -25,7 +25,7 @@ class AmbiguousNotLeaderTrapTest {
         List<Voter> voters = Quorum.freeVoters(3);
         List<RawRatis> servers = new ArrayList<>();
         RawRatis.Journal[] journals = {new RawRatis.Journal(), new RawRatis.Journal(), new RawRatis.Journal()};
-        try (Cuts cuts = new Cuts()) {
+        try (NetworkFaults network = new NetworkFaults()) {
             for (Voter voter : voters) {
                 servers.add(RawRatis.start(
                         voter.id(), voters, directory.resolve("" + voter.id()), journals[voter.id() - 1]));
@@ -33,14 +33,14 @@ class AmbiguousNotLeaderTrapTest {
             Await.until("a leader", () -> servers.stream().anyMatch(RawRatis::leads));
             RawRatis leader =
                     servers.stream().filter(RawRatis::leads).findFirst().orElseThrow();
-            cuts.everyLink();
+            network.everyLink();
 
             RaftClientReply reply = leader.submit("x").get(10, TimeUnit.SECONDS);
 
             assertThat(reply.getNotLeaderException()).isNotNull();
             RawRatis.Journal former = journals[servers.indexOf(leader)];
-            cuts.restoreAllBut(servers.indexOf(leader) == 0 ? 2 : 1); // only the former leader has the entry
-            Await.until("applied all the same", () -> former.commands().equals(List.of("x")));
+            network.restoreAllBut(servers.indexOf(leader) == 0 ? 2 : 1); // only the former leader has the entry
+            Await.until("the command is applied anyway", () -> former.commands().equals(List.of("x")));
         } finally {
             for (RawRatis server : servers) {
                 server.close();
@@ -51,21 +51,21 @@ class AmbiguousNotLeaderTrapTest {
     @Test
     void theSameCommandIsReportedAsApplied() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
-                Cuts cuts = new Cuts()) {
+                NetworkFaults network = new NetworkFaults()) {
             Member leader = quorum.leader();
-            cuts.everyLink();
+            network.everyLink();
             CompletableFuture<SubmitOutcome> outcome = leader.raft().submit(JournalCore.bytes("x"), Quorum.TIMEOUT);
-            Await.until("the leader gives up", () -> !leader.raft().isLeader());
+            Await.until("the leader steps down", () -> !leader.raft().isLeader());
             assertThat(outcome).isNotDone();
 
-            cuts.restoreAllBut(quorum.members().stream()
+            network.restoreAllBut(quorum.members().stream()
                     .filter(member -> member != leader)
                     .findFirst()
                     .orElseThrow()
                     .id()); // of the two connected voters, only the former leader has the entry
 
             assertThat(outcome.get(10, TimeUnit.SECONDS)).isInstanceOf(SubmitOutcome.Applied.class);
-            cuts.heal();
+            network.heal();
             for (Member member : quorum.members()) {
                 Await.until("applied once", () -> member.core().commands().equals(List.of("x")));
             }
@@ -75,22 +75,24 @@ class AmbiguousNotLeaderTrapTest {
     @Test
     void commandLostInALeaderChangeIsReportedAsNotApplied() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
-                Cuts cuts = new Cuts()) {
+                NetworkFaults network = new NetworkFaults()) {
             Member deposed = quorum.leader();
-            cuts.isolate(deposed.id());
+            network.isolate(deposed.id());
             CompletableFuture<SubmitOutcome> outcome =
                     deposed.raft().submit(JournalCore.bytes("lost"), Duration.ofSeconds(30));
-            Await.until("the leader gives up", () -> !deposed.raft().isLeader());
+            Await.until("the leader steps down", () -> !deposed.raft().isLeader());
             assertThat(quorum.leader().apply("kept")).isEqualTo("1");
 
-            cuts.heal();
+            network.heal();
 
             assertThat(outcome.get(10, TimeUnit.SECONDS))
                     .isInstanceOfSatisfying(
                             SubmitOutcome.Refused.class,
                             refused -> assertThat(refused.reason()).isEqualTo(SubmitOutcome.Reason.NOT_LEADER));
             for (Member member : quorum.members()) {
-                Await.until("only the other one", () -> member.core().commands().equals(List.of("kept")));
+                Await.until(
+                        "only the new leader's command is applied",
+                        () -> member.core().commands().equals(List.of("kept")));
             }
         }
     }

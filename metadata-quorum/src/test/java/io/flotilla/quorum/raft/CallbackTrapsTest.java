@@ -44,9 +44,9 @@ class CallbackTrapsTest {
                             () -> raw.submit(client, 1, JournalCore.bytes("x")).join())
                     .hasRootCauseMessage("refused");
 
-            CompletableFuture<RaftClientReply> repetition = raw.submit(client, 1, JournalCore.bytes("x"));
+            CompletableFuture<RaftClientReply> retry = raw.submit(client, 1, JournalCore.bytes("x"));
 
-            assertThatThrownBy(() -> repetition.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+            assertThatThrownBy(() -> retry.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
         }
     }
 
@@ -55,10 +55,10 @@ class CallbackTrapsTest {
         CoreStateMachine machine = machine(new JournalCore(), (reason, cause) -> {});
         try (RawRatis raw = RawRatis.start(1, Quorum.freeVoters(1), directory, machine)) {
             raw.awaitLeader();
-            ClientId stranger = ClientId.randomId();
+            ClientId otherClient = ClientId.randomId();
             for (int attempt = 0; attempt < 3; attempt++) {
                 RaftClientReply reply =
-                        raw.submit(stranger, 1, JournalCore.bytes("x")).get(5, TimeUnit.SECONDS);
+                        raw.submit(otherClient, 1, JournalCore.bytes("x")).get(5, TimeUnit.SECONDS);
                 assertThat(reply.isSuccess()).isFalse();
                 assertThat(reply.getException())
                         .isInstanceOf(StateMachineException.class)
@@ -120,12 +120,12 @@ class CallbackTrapsTest {
 
     @Test
     void aLogThatCannotBeWrittenStopsTheProcess() throws Exception {
-        try (Lent lent = new Lent()) {
-            CoreStateMachine machine = machine(new JournalCore(), lent.runtime().fatal());
+        try (TestRuntime runtime = new TestRuntime()) {
+            CoreStateMachine machine = machine(new JournalCore(), runtime.get().fatal());
 
             machine.notifyLogFailed(new IOException("No space left on device"), null);
 
-            assertThat(lent.stops()).singleElement().asString().contains("The Raft log failed");
+            assertThat(runtime.stops()).singleElement().asString().contains("The Raft log failed");
             assertThat(machine.takeSnapshot()).isEqualTo(RaftLog.INVALID_LOG_INDEX);
         }
     }

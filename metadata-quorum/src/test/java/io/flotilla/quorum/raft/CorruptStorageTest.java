@@ -155,7 +155,7 @@ class CorruptStorageTest {
 
     @Test
     void theRemedyRestoresTheQuorum(@TempDir Path nodes) throws IOException {
-        try (Quorum quorum = Quorum.of(3, nodes, Quorum.calm())) {
+        try (Quorum quorum = Quorum.of(3, nodes, Quorum.stableLeader())) {
             quorum.leader().apply("a");
             Member victim = quorum.followers().get(0);
             quorum.stop(victim);
@@ -164,11 +164,11 @@ class CorruptStorageTest {
             assertRefused(victim.config(), meta);
 
             MetadataRaft leader = quorum.leader().raft();
-            assertThat(leader.removeVoter(victim.id(), Quorum.TIMEOUT).join()).matches(QuorumChange::holds);
+            assertThat(leader.removeVoter(victim.id(), Quorum.TIMEOUT).join()).matches(QuorumChange::succeeded);
             Directories.delete(victim.config().directory());
             Voter voter = victim.config().voters().get(victim.id() - 1);
             Member rebuilt = quorum.join(voter);
-            assertThat(leader.addVoter(voter, voter.address()).join()).matches(QuorumChange::holds);
+            assertThat(leader.addVoter(voter, voter.address()).join()).matches(QuorumChange::succeeded);
 
             quorum.leader().apply("b");
             Await.until("it has caught up", () -> rebuilt.core().commands().equals(List.of("a", "b")));

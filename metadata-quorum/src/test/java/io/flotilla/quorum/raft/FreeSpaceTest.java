@@ -31,19 +31,19 @@ class FreeSpaceTest {
     void shortageReportsTheLimitAndEndsWithHysteresis() {
         FreeSpace space = new FreeSpace(directory, 80 * MIB);
 
-        space.judge(80 * MIB);
+        space.update(80 * MIB);
         assertThat(space.shortage()).isEmpty();
 
-        space.judge(79 * MIB);
+        space.update(79 * MIB);
         assertThat(space.shortage())
-                .hasValueSatisfying(told -> assertThat(told)
+                .hasValueSatisfying(logged -> assertThat(logged)
                         .contains("79 MiB")
                         .contains(directory.toString())
                         .contains("metadata.log.free.bytes.min (80 MiB)"));
 
-        space.judge(89 * MIB);
+        space.update(89 * MIB);
         assertThat(space.isShort()).isTrue();
-        space.judge(90 * MIB);
+        space.update(90 * MIB);
         assertThat(space.isShort()).isFalse();
     }
 
@@ -52,8 +52,8 @@ class FreeSpaceTest {
         FreeSpace enough = new FreeSpace(directory, 1);
         FreeSpace tooLittle = new FreeSpace(directory, NEVER_ENOUGH);
 
-        enough.look();
-        tooLittle.look();
+        enough.refresh();
+        tooLittle.refresh();
 
         assertThat(enough.isShort()).isFalse();
         assertThat(tooLittle.isShort()).isTrue();
@@ -64,28 +64,28 @@ class FreeSpaceTest {
         Path gone = directory.resolve("gone");
         FreeSpace space = new FreeSpace(gone, 1);
         Logger log = (Logger) LoggerFactory.getLogger(FreeSpace.class);
-        ListAppender<ILoggingEvent> told = new ListAppender<>();
-        told.start();
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.start();
         log.setLevel(Level.INFO);
-        log.addAppender(told);
+        log.addAppender(logged);
         try {
-            space.look();
-            space.look();
-            assertThat(told.list).extracting(ILoggingEvent::getLevel).containsExactly(Level.WARN);
+            space.refresh();
+            space.refresh();
+            assertThat(logged.list).extracting(ILoggingEvent::getLevel).containsExactly(Level.WARN);
 
             Files.createDirectory(gone);
-            space.look();
-            space.look();
-            assertThat(told.list).extracting(ILoggingEvent::getLevel).containsExactly(Level.WARN, Level.INFO);
+            space.refresh();
+            space.refresh();
+            assertThat(logged.list).extracting(ILoggingEvent::getLevel).containsExactly(Level.WARN, Level.INFO);
 
             Files.delete(gone);
-            space.look();
-            space.look();
-            assertThat(told.list)
+            space.refresh();
+            space.refresh();
+            assertThat(logged.list)
                     .extracting(ILoggingEvent::getLevel)
                     .containsExactly(Level.WARN, Level.INFO, Level.WARN);
         } finally {
-            log.detachAppender(told);
+            log.detachAppender(logged);
             log.setLevel(null); // inherit the level again
         }
     }
@@ -95,7 +95,7 @@ class FreeSpaceTest {
         FreeSpace space = new FreeSpace(directory, 80 * MIB);
         assertThat(space.isSavedBy(100 * MIB, 0)).isFalse(); // there is room
 
-        space.judge(40 * MIB);
+        space.update(40 * MIB);
         assertThat(space.isSavedBy(MIB, 0)).isTrue();
         assertThat(space.isSavedBy(MIB - 1, 0)).isFalse();
         assertThat(space.isSavedBy(2 * MIB, 16 * MIB)).isTrue();
@@ -118,7 +118,7 @@ class FreeSpaceTest {
             }
 
             Await.until("the first segment is gone", () -> firstLogIndex(quorum) > 0);
-            assertThat(member.apply("it goes on")).isEqualTo("21");
+            assertThat(member.apply("one more")).isEqualTo("21");
             assertThat(member.stops()).isEmpty();
         }
     }

@@ -11,18 +11,18 @@ import org.junit.jupiter.api.Test;
 /** Raft's notifications race and repeat; the listener gets strictly alternating ready and lost events. */
 class LeadershipEventsTest {
 
-    private final List<String> heard = new ArrayList<>();
+    private final List<String> delivered = new ArrayList<>();
     private final Queue<Runnable> pool = new ArrayDeque<>();
     private final LeadershipEvents events = new LeadershipEvents(
             new LeadershipListener() {
                 @Override
                 public void leaderReady(long term) {
-                    heard.add("ready " + term);
+                    delivered.add("ready " + term);
                 }
 
                 @Override
                 public void notLeader() {
-                    heard.add("lost");
+                    delivered.add("lost");
                 }
             },
             pool::add);
@@ -31,7 +31,7 @@ class LeadershipEventsTest {
     void lossWithoutLeadershipIsNotReported() {
         events.lost();
 
-        assertThat(heard()).isEmpty();
+        assertThat(delivered()).isEmpty();
     }
 
     @Test
@@ -41,7 +41,7 @@ class LeadershipEventsTest {
         events.lost();
         events.lost();
 
-        assertThat(heard()).containsExactly("ready 1", "lost");
+        assertThat(delivered()).containsExactly("ready 1", "lost");
     }
 
     @Test
@@ -49,7 +49,7 @@ class LeadershipEventsTest {
         events.ready(1);
         events.ready(4);
 
-        assertThat(heard()).containsExactly("ready 1", "lost", "ready 4");
+        assertThat(delivered()).containsExactly("ready 1", "lost", "ready 4");
     }
 
     @Test
@@ -58,7 +58,7 @@ class LeadershipEventsTest {
         events.reconcile(() -> 1);
         events.reconcile(() -> LeadershipEvents.NONE);
 
-        assertThat(heard()).containsExactly("ready 1", "lost");
+        assertThat(delivered()).containsExactly("ready 1", "lost");
     }
 
     @Test
@@ -66,7 +66,7 @@ class LeadershipEventsTest {
         events.reconcile(() -> 3);
         events.ready(3);
 
-        assertThat(heard()).containsExactly("ready 3");
+        assertThat(delivered()).containsExactly("ready 3");
     }
 
     @Test
@@ -75,13 +75,13 @@ class LeadershipEventsTest {
         events.lost();
         events.ready(1);
 
-        assertThat(heard()).containsExactly("ready 1", "lost");
+        assertThat(delivered()).containsExactly("ready 1", "lost");
     }
 
-    private List<String> heard() {
+    private List<String> delivered() {
         for (Runnable task = pool.poll(); task != null; task = pool.poll()) {
             task.run();
         }
-        return heard;
+        return delivered;
     }
 }

@@ -24,17 +24,17 @@ class LeadershipTest {
             Member old = quorum.leader();
             Member next = quorum.followers().get(0);
             long term = old.raft().status().term();
-            Await.until("told", () -> old.events().equals(List.of("ready " + term)));
+            Await.until("the leader is notified", () -> old.events().equals(List.of("ready " + term)));
 
             assertThat(old.raft()
                             .transferLeadership(next.id(), Quorum.TIMEOUT)
                             .join()
-                            .holds())
+                            .succeeded())
                     .isTrue();
 
-            Await.until("the old one knows", () -> old.events().equals(List.of("ready " + term, "lost")));
+            Await.until("the old leader is notified", () -> old.events().equals(List.of("ready " + term, "lost")));
             Await.until(
-                    "the new one knows",
+                    "the new leader is notified",
                     () -> next.events()
                             .equals(List.of("ready " + next.raft().status().term())));
             assertThat(quorum.leader()).isSameAs(next);
@@ -45,11 +45,11 @@ class LeadershipTest {
     @Test
     void isolatedLeaderStepsDownAndAcknowledgesNoWrites() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
-                Cuts cuts = new Cuts()) {
+                NetworkFaults network = new NetworkFaults()) {
             Member deposed = quorum.leader();
-            cuts.isolate(deposed.id());
+            network.isolate(deposed.id());
 
-            Await.until("told", () -> deposed.events().contains("lost"));
+            Await.until("the leader is notified", () -> deposed.events().contains("lost"));
 
             Await.until("it knows no leader", () -> !deposed.raft().isReady());
             assertThat(deposed.submit("x")).isNotInstanceOf(SubmitOutcome.Applied.class);
@@ -60,7 +60,7 @@ class LeadershipTest {
     @Test
     void followersLearnOfCommitsWithoutWaitingForAHeartbeat() throws Exception {
         // The heartbeat interval exceeds the test's timeout.
-        try (Quorum quorum = Quorum.patient(3, directory)) {
+        try (Quorum quorum = Quorum.withoutElectionTimeouts(3, directory)) {
             Member leader = quorum.leader();
             for (int number = 1; number <= 20; number++) {
                 leader.apply("command " + number);
@@ -75,29 +75,29 @@ class LeadershipTest {
 
     @Test
     void followerStartsAnElectionAtOnceWhenItsLeaderIsKnownDead() throws Exception {
-        try (Quorum quorum = Quorum.patient(3, directory)) {
+        try (Quorum quorum = Quorum.withoutElectionTimeouts(3, directory)) {
             Member old = quorum.leader();
             old.apply("a");
             List<Member> others = quorum.followers();
             Await.until(
-                    "all have it",
+                    "all voters have the entry",
                     () -> old.raft().status().members().stream()
                             .allMatch(member ->
                                     member.matchIndex() == old.raft().status().commitIndex()));
-            assertThat(others.get(0).raft().rankWithout(old.id())).isZero();
-            assertThat(others.get(1).raft().rankWithout(old.id())).isEqualTo(1);
-            assertThat(others.get(1).raft().standWithout(others.get(0).id()))
+            assertThat(others.get(0).raft().electionRank(old.id())).isZero();
+            assertThat(others.get(1).raft().electionRank(old.id())).isEqualTo(1);
+            assertThat(others.get(1).raft().startElection(others.get(0).id()))
                     .as("the given node is not the leader")
                     .isFalse();
-            assertThat(old.raft().standWithout(old.id()))
+            assertThat(old.raft().startElection(old.id()))
                     .as("the leader itself")
                     .isFalse();
 
             quorum.stop(old);
-            assertThat(others.get(1).raft().standWithout(old.id())).isTrue();
+            assertThat(others.get(1).raft().startElection(old.id())).isTrue();
 
             Await.until("the next one leads", () -> others.get(1).raft().isLeader());
-            assertThat(others.get(0).raft().standWithout(old.id()))
+            assertThat(others.get(0).raft().startElection(old.id()))
                     .as("another one leads by now")
                     .isFalse();
             assertThat(others.get(1).apply("b")).isEqualTo("2");
@@ -112,7 +112,7 @@ class LeadershipTest {
             long index = leader.raft().status().commitIndex();
 
             Await.until(
-                    "all have it",
+                    "all voters have the entry",
                     () -> leader.raft().status().members().stream().allMatch(member -> member.matchIndex() >= index));
             Await.until("it is applied", () -> {
                 QuorumStatus seen = leader.raft().status(); // the reply may precede the applied index
@@ -136,11 +136,11 @@ class LeadershipTest {
     @Test
     void failoverKeepsAllAcknowledgedCommands() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
-                Cuts cuts = new Cuts()) {
+                NetworkFaults network = new NetworkFaults()) {
             Member first = quorum.leader();
             first.apply("a");
             long cutAt = System.nanoTime();
-            cuts.isolate(first.id());
+            network.isolate(first.id());
             Await.until(
                     "another leader",
                     () -> quorum.members().stream()
@@ -150,7 +150,7 @@ class LeadershipTest {
             System.out.printf(
                     "metadata failover, leader cut off: %d ms to the next commit%n",
                     (System.nanoTime() - cutAt) / 1_000_000);
-            cuts.heal();
+            network.heal();
             Await.until("the first one follows", () -> first.core().commands().equals(List.of("a", "b")));
             assertThat(second.core().commands()).containsExactly("a", "b");
         }
@@ -163,16 +163,16 @@ class LeadershipTest {
     @Test
     void deposedLeaderIsReelectedIfItAloneHasTheNewestEntry() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
-                Cuts cuts = new Cuts()) {
+                NetworkFaults network = new NetworkFaults()) {
             Member first = quorum.leader();
             first.apply("a");
             Member follower = quorum.followers().get(0);
             quorum.stop(quorum.followers().get(1));
-            cuts.isolate(first.id());
+            network.isolate(first.id());
             assertThat(first.submit("b", Duration.ofMillis(200))).isInstanceOf(SubmitOutcome.Unknown.class);
             Await.until("it resigns", () -> first.events().contains("lost"));
             long healedAt = System.nanoTime();
-            cuts.heal();
+            network.heal();
 
             assertThat(quorum.leader()).isSameAs(first);
 
@@ -181,25 +181,26 @@ class LeadershipTest {
                     (System.nanoTime() - healedAt) / 1_000_000);
             assertThat(first.apply("c")).isEqualTo("3");
             Await.until(
-                    "the follower has it all", () -> follower.core().commands().equals(List.of("a", "b", "c")));
+                    "the follower has caught up",
+                    () -> follower.core().commands().equals(List.of("a", "b", "c")));
         }
     }
 
     @Test
     void aDivisionThatClosesItselfStopsTheProcess() throws Exception {
         RaftConfig config = Quorum.configOf(1, Quorum.freeVoters(1), directory);
-        try (Lent lent = new Lent()) {
-            Submissions submissions = new Submissions(lent.runtime().pool());
+        try (TestRuntime runtime = new TestRuntime()) {
+            Submissions submissions = new Submissions(runtime.get().pool());
             FreeSpace space = new FreeSpace(config.directory(), 0);
-            RaftNode node = new RaftStart(config, space, submissions, lent.runtime(), Clearance.GRANTED)
-                    .start(new JournalCore());
-            DiskMonitor disk = new DiskMonitor(config.directory(), node, space, lent.runtime());
-            try (Watchdog watchdog = new Watchdog(node, space, disk, timeout -> {}, lent.runtime(), config.tuning())) {
+            RaftNode node =
+                    new RaftStart(config, space, submissions, runtime.get(), JoinGate.OPEN).start(new JournalCore());
+            DiskMonitor disk = new DiskMonitor(config.directory(), node, space, runtime.get());
+            try (Watchdog watchdog = new Watchdog(node, space, disk, timeout -> {}, runtime.get(), config.tuning())) {
                 watchdog.start();
                 node.close(false); // as Ratis does by itself after a very long JVM pause
 
-                Await.until("the process is stopped", () -> !lent.stops().isEmpty());
-                assertThat(lent.stops())
+                Await.until("the process is stopped", () -> !runtime.stops().isEmpty());
+                assertThat(runtime.stops())
                         .singleElement()
                         .asString()
                         .contains("closed itself")

@@ -65,9 +65,9 @@ class LostDiskTrapTest {
     @Test
     void aFirstStartThatCannotFormatItsStorageCanBeRetried() throws Exception {
         RaftConfig config = Quorum.configOf(1, Quorum.freeVoters(1), directory);
-        Clearance blockStorage = () -> Files.createFile(config.groupDirectory());
-        try (Lent lent = new Lent()) {
-            assertThatThrownBy(() -> MetadataRaft.start(config, new JournalCore(), lent.runtime(), blockStorage))
+        JoinGate blockStorage = () -> Files.createFile(config.groupDirectory());
+        try (TestRuntime runtime = new TestRuntime()) {
+            assertThatThrownBy(() -> MetadataRaft.start(config, new JournalCore(), runtime.get(), blockStorage))
                     .hasMessageContaining("could not start");
         }
         Files.delete(config.groupDirectory());
@@ -81,9 +81,9 @@ class LostDiskTrapTest {
     @Test
     void aNodeThatCannotMarkItsStorageAsFormattedDoesNotVote() throws Exception {
         RaftConfig config = Quorum.configOf(1, Quorum.freeVoters(1), directory);
-        Clearance loseIdentity = () -> Files.delete(config.identityFile());
-        try (Lent lent = new Lent()) {
-            assertThatThrownBy(() -> MetadataRaft.start(config, new JournalCore(), lent.runtime(), loseIdentity))
+        JoinGate loseIdentity = () -> Files.delete(config.identityFile());
+        try (TestRuntime runtime = new TestRuntime()) {
+            assertThatThrownBy(() -> MetadataRaft.start(config, new JournalCore(), runtime.get(), loseIdentity))
                     .hasMessageContaining("disappeared while the node was starting");
         }
 

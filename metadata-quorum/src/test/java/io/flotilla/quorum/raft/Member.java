@@ -10,15 +10,15 @@ final class Member implements AutoCloseable {
 
     private final RaftConfig config;
     private final JournalCore core = new JournalCore();
-    private final Lent lent = new Lent();
+    private final TestRuntime runtime = new TestRuntime();
     private final MetadataRaft raft;
 
     private Member(RaftConfig config) throws IOException {
         this.config = config;
         try {
-            raft = MetadataRaft.start(config, core, lent.runtime());
+            raft = MetadataRaft.start(config, core, runtime.get());
         } catch (IOException | RuntimeException e) {
-            lent.close();
+            runtime.close();
             throw e;
         }
     }
@@ -44,15 +44,15 @@ final class Member implements AutoCloseable {
     }
 
     void hangDiskUntil(CompletableFuture<Boolean> thaw) {
-        lent.hangDiskUntil(thaw);
+        runtime.hangDiskUntil(thaw);
     }
 
     List<String> events() {
-        return lent.events();
+        return runtime.events();
     }
 
     List<String> stops() {
-        return lent.stops();
+        return runtime.stops();
     }
 
     SubmitOutcome submit(String command) {
@@ -75,6 +75,6 @@ final class Member implements AutoCloseable {
     @Override
     public void close() {
         raft.close();
-        lent.close();
+        runtime.close();
     }
 }

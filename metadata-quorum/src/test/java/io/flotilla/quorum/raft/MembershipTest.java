@@ -28,23 +28,25 @@ class MembershipTest {
     @Test
     void oneVoterBecomesThreeAndTheyOutliveTheFirst() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory, RaftTuning.defaults())) {
-            Member founder = quorum.leader();
-            founder.apply("a");
+            Member initial = quorum.leader();
+            initial.apply("a");
             List<Voter> joiners = Quorum.freeVoters(3).subList(1, 3);
             for (Voter joiner : joiners) {
                 Member joined = quorum.join(joiner);
                 assertThat(joined.raft().isReady()).isFalse();
                 assertThat(joined.raft().isVoter()).isFalse();
-                assertThat(add(founder, joiner)).isEqualTo(Verdict.DONE);
-                assertThat(add(founder, joiner)).isEqualTo(Verdict.NOT_NEEDED);
-                Await.until("it has everything", () -> joined.core().commands().equals(List.of("a")));
+                assertThat(add(initial, joiner)).isEqualTo(Verdict.DONE);
+                assertThat(add(initial, joiner)).isEqualTo(Verdict.NOT_NEEDED);
+                Await.until(
+                        "the voter has caught up",
+                        () -> joined.core().commands().equals(List.of("a")));
                 assertThat(joined.raft().isVoter()).isTrue();
             }
-            assertThat(founder.raft().status().voters())
+            assertThat(initial.raft().status().voters())
                     .extracting(MemberProgress::voter)
                     .containsAll(joiners);
 
-            quorum.stop(founder);
+            quorum.stop(initial);
 
             assertThat(quorum.leader().apply("b")).isEqualTo("2");
         }
@@ -54,10 +56,10 @@ class MembershipTest {
     @Test
     void restartedInitialVoterTakesTheVotersFromItsLog() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory, RaftTuning.defaults())) {
-            Member founder = quorum.leader();
+            Member initial = quorum.leader();
             for (Voter joiner : Quorum.freeVoters(3).subList(1, 3)) {
                 quorum.join(joiner);
-                assertThat(add(founder, joiner)).isEqualTo(Verdict.DONE);
+                assertThat(add(initial, joiner)).isEqualTo(Verdict.DONE);
             }
             quorum.stopAll();
 
@@ -108,7 +110,7 @@ class MembershipTest {
             assertThat(again.raft().isVoter()).isFalse();
 
             assertThat(add(leader, voter)).isEqualTo(Verdict.DONE);
-            Await.until("it has everything", () -> again.core().commands().equals(List.of("a", "b")));
+            Await.until("the voter has caught up", () -> again.core().commands().equals(List.of("a", "b")));
         }
     }
 
@@ -140,7 +142,7 @@ class MembershipTest {
             List<Member> followers = quorum.followers();
             quorum.stop(followers.get(0));
             Await.until(
-                    "it is missed",
+                    "the stopped voter is unresponsive",
                     () -> leader.raft().status().members().stream().anyMatch(member -> member.lastContactMs() > 2_500));
 
             QuorumChange refused = leader.raft()
@@ -185,7 +187,7 @@ class MembershipTest {
 
             quorum.stop(old);
             Await.until(
-                    "it is missed",
+                    "the stopped voter is unresponsive",
                     () -> next.raft().status().members().stream().anyMatch(member -> member.lastContactMs() > 2_500));
             assertThat(transfer(next, old.id())).isEqualTo(Verdict.REFUSED);
         }
@@ -197,9 +199,9 @@ class MembershipTest {
         ExecutorService client = Executors.newSingleThreadExecutor();
         try (Quorum quorum = Quorum.of(1, directory, RaftTuning.defaults())) {
             AtomicBoolean ending = new AtomicBoolean();
-            List<String> answered = new ArrayList<>();
+            List<String> acknowledged = new ArrayList<>();
             CompletableFuture<Void> load =
-                    CompletableFuture.runAsync(() -> submitUntil(ending, quorum, answered), client);
+                    CompletableFuture.runAsync(() -> submitUntil(ending, quorum, acknowledged), client);
 
             List<Voter> joiners = Quorum.freeVoters(5).subList(1, 5);
             for (Voter joiner : joiners) {
@@ -218,14 +220,14 @@ class MembershipTest {
             assertThat(leader.raft().status().voters())
                     .extracting(member -> member.voter().id())
                     .containsExactly(3, 4, 5);
-            assertThat(answered).isNotEmpty();
-            Set<String> lost = new LinkedHashSet<>(answered);
+            assertThat(acknowledged).isNotEmpty();
+            Set<String> lost = new LinkedHashSet<>(acknowledged);
             leader.core().commands().forEach(lost::remove);
             assertThat(lost).isEmpty();
             assertThat(leader.core().commands()).doesNotHaveDuplicates();
             for (Member member : quorum.members()) {
                 Await.until(
-                        "it has everything",
+                        "the voter has caught up",
                         () -> member.core().commands().equals(leader.core().commands()));
             }
         } finally {
@@ -245,12 +247,12 @@ class MembershipTest {
         CompletableFuture<QuorumChange> by(Member leader);
     }
 
-    private static void submitUntil(AtomicBoolean ending, Quorum quorum, List<String> answered) {
+    private static void submitUntil(AtomicBoolean ending, Quorum quorum, List<String> acknowledged) {
         for (int number = 0; !ending.get(); number++) {
             String command = "command-" + number;
             for (Member member : quorum.members()) {
                 if (member.raft().isLeader() && member.submit(command) instanceof SubmitOutcome.Applied) {
-                    answered.add(command);
+                    acknowledged.add(command);
                     break;
                 }
             }

@@ -50,7 +50,9 @@ class MetadataRaftTest {
     void followerRejectsACommandAndNamesTheLeader() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
             Member follower = quorum.followers().get(0);
-            Await.until("the follower knows", () -> follower.raft().leader().isPresent());
+            Await.until(
+                    "the follower knows the leader",
+                    () -> follower.raft().leader().isPresent());
 
             SubmitOutcome outcome = follower.submit("x");
 
@@ -65,9 +67,9 @@ class MetadataRaftTest {
     @Test
     void withoutAMajorityAnAppendedCommandIsUnknownAfterItsTimeout() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
-                Cuts cuts = new Cuts()) {
+                NetworkFaults network = new NetworkFaults()) {
             Member leader = quorum.leader();
-            cuts.isolate(leader.id());
+            network.isolate(leader.id());
 
             SubmitOutcome outcome = leader.submit("x", Duration.ofMillis(300));
 
@@ -79,12 +81,12 @@ class MetadataRaftTest {
     @Test
     void nodeWithoutClearanceNeitherListensNorVotes() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory);
-                Lent lent = new Lent()) {
+                TestRuntime runtime = new TestRuntime()) {
             quorum.leader().apply("a");
             RaftConfig config = quorum.leader().config();
             quorum.stop(quorum.leader());
 
-            assertThatThrownBy(() -> MetadataRaft.start(config, new JournalCore(), lent.runtime(), () -> {
+            assertThatThrownBy(() -> MetadataRaft.start(config, new JournalCore(), runtime.get(), () -> {
                         new ServerSocket(
                                         config.listen().getPort(),
                                         1,
@@ -95,7 +97,7 @@ class MetadataRaftTest {
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("its broker cannot start");
 
-            assertThat(lent.events()).isEmpty();
+            assertThat(runtime.events()).isEmpty();
             quorum.start(1);
             assertThat(quorum.leader().apply("b")).isEqualTo("2");
         }

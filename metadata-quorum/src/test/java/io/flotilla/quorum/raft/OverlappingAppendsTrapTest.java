@@ -46,7 +46,7 @@ class OverlappingAppendsTrapTest {
 
     @BeforeEach
     void configure(@TempDir Path directory) throws IOException {
-        config = Quorum.configOf(1, Quorum.freeVoters(3), directory, Quorum.calm());
+        config = Quorum.configOf(1, Quorum.freeVoters(3), directory, Quorum.stableLeader());
         channel = NettyChannelBuilder.forAddress(config.listen()).usePlaintext().build();
     }
 

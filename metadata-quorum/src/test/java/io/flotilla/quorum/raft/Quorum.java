@@ -44,11 +44,11 @@ final class Quorum implements AutoCloseable {
      * Starts a quorum whose election timeouts exceed the test's timeout. A split first vote would take as long to
      * resolve, so that attempt is discarded and repeated.
      */
-    static Quorum patient(int size, Path directory) throws IOException {
-        RaftTuning patient =
+    static Quorum withoutElectionTimeouts(int size, Path directory) throws IOException {
+        RaftTuning withoutElectionTimeouts =
                 new RaftTuning(new RaftTuning.ElectionTiming(120_000, 240_000), RaftTuning.SnapshotPolicy.defaults());
         for (int attempt = 1; ; attempt++) {
-            Quorum quorum = started(size, directory.resolve("attempt-" + attempt), patient);
+            Quorum quorum = started(size, directory.resolve("attempt-" + attempt), withoutElectionTimeouts);
             try {
                 quorum.leader();
                 return quorum;
@@ -74,7 +74,7 @@ final class Quorum implements AutoCloseable {
     }
 
     /** Timeouts long enough that a busy machine causes no election, for tests that need a stable leader. */
-    static RaftTuning calm() {
+    static RaftTuning stableLeader() {
         return new RaftTuning(new RaftTuning.ElectionTiming(1_500, 3_000), RaftTuning.SnapshotPolicy.defaults());
     }
 
@@ -107,7 +107,7 @@ final class Quorum implements AutoCloseable {
 
     /** Starts a node that is not an initial voter; the leader must still add it. */
     Member join(Voter voter) throws IOException {
-        return join(voter, NodeIdentity.foundingQuorum(CLUSTER));
+        return join(voter, NodeIdentity.initialQuorumId(CLUSTER));
     }
 
     Member join(Voter voter, UUID quorumId) throws IOException {

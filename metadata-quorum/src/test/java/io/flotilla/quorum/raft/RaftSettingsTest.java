@@ -42,7 +42,7 @@ class RaftSettingsTest {
         "raft.server.write.element-limit, 4096",
         "raft.server.write.byte-limit, 16MB",
     })
-    void aSettingIsAsDesigned(String key, String value) {
+    void settingHasItsPinnedValue(String key, String value) {
         assertThat(properties().get(key)).isEqualTo(value);
     }
 

@@ -60,7 +60,7 @@ final class RawRatis implements AutoCloseable {
                         .setAddress(voter.address())
                         .build())
                 .toList();
-        RatisProcess.tame();
+        RatisProcess.disableExit();
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(Integer.toString(config.self().nodeId())))
                 .setGroup(RaftGroup.valueOf(groupId, peers))

@@ -87,8 +87,8 @@ class SnapshotsTest {
     void snapshotThatIsWrittenSynchronouslyIsStillPublished() throws Exception {
         SnapshotPolicy everyInstant = new SnapshotPolicy(1_000_000, Long.MAX_VALUE, 200, 0);
         RaftConfig config = Quorum.configOf(1, Quorum.freeVoters(1), directory, Quorum.tuning(1, everyInstant));
-        try (Lent lent = new Lent()) {
-            RaftRuntime usual = lent.runtime();
+        try (TestRuntime runtime = new TestRuntime()) {
+            RaftRuntime usual = runtime.get();
             RaftRuntime direct = new RaftRuntime(
                     MoreExecutors.newDirectExecutorService(), usual.timer(), usual.fatal(), usual.leadership());
             try (MetadataRaft raft = MetadataRaft.start(config, new JournalCore(), direct)) {

@@ -21,7 +21,7 @@ class StalledLeaderTest {
 
     @Test
     void stalledLeaderStepsDownAndCatchesUpWhenItsDiskRecovers() throws Exception {
-        try (Quorum quorum = Quorum.of(3, directory, Quorum.calm())) {
+        try (Quorum quorum = Quorum.of(3, directory, Quorum.stableLeader())) {
             Member hung = quorum.leader();
             CompletableFuture<Boolean> thaw = new CompletableFuture<>();
             try {

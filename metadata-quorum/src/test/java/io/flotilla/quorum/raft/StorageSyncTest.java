@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the order of the JVM's actual fsyncs, Ratis's included, as Flight Recorder reports them. */
 class StorageSyncTest {
-    private static final String GROUP = "raft/" + NodeIdentity.foundingQuorum(Quorum.CLUSTER);
+    private static final String GROUP = "raft/" + NodeIdentity.initialQuorumId(Quorum.CLUSTER);
     private static final SnapshotPolicy NEVER = new SnapshotPolicy(1_000_000, Long.MAX_VALUE, 3_600_000, 0);
     private static final SnapshotPolicy ALWAYS = new SnapshotPolicy(1, 1, 200, 0);
 
@@ -35,7 +35,7 @@ class StorageSyncTest {
     @Test
     void bothVotesAreDurableBeforeTheLeaderWritesItsLog() throws IOException {
         startRecording();
-        Quorum.of(2, directory, Quorum.calm()).close();
+        Quorum.of(2, directory, Quorum.stableLeader()).close();
 
         List<String> election = fsyncs().stream()
                 .takeWhile(path -> !path.contains("log_inprogress"))
@@ -84,7 +84,7 @@ class StorageSyncTest {
             QuorumChange change =
                     quorum.leader().raft().addVoter(added, "127.0.0.1:9093").join();
 
-            assertThat(change.holds()).as(change.detail()).isTrue();
+            assertThat(change.succeeded()).as(change.detail()).isTrue();
             String group = "node-2/" + GROUP;
             assertThat(fsyncs().stream().takeWhile(path -> !path.startsWith(group + "/current/log_")))
                     .map(path ->

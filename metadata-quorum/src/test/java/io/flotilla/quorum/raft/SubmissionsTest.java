@@ -26,7 +26,7 @@ class SubmissionsTest {
 
     @Test
     void commandThatTimesOutBeforeTheAppendIsNeverAppended() {
-        command.giveUp(Reason.TIMED_OUT, "late");
+        command.abandon(Reason.TIMED_OUT, "late");
 
         assertThat(command.beginAppend(TERM)).isFalse();
         assertThat(reason()).isEqualTo(Reason.TIMED_OUT);
@@ -36,7 +36,7 @@ class SubmissionsTest {
     void commandThatTimesOutAfterTheAppendIsUnknown() {
         assertThat(command.beginAppend(TERM)).isTrue();
 
-        command.giveUp(Reason.TIMED_OUT, "late");
+        command.abandon(Reason.TIMED_OUT, "late");
 
         assertThat(outcome()).isInstanceOf(Unknown.class);
     }
@@ -46,8 +46,8 @@ class SubmissionsTest {
         Submission appended = submissions.open();
         assertThat(appended.beginAppend(TERM)).isTrue();
 
-        Replies.settleIfNotAppended(command, null, notLeader());
-        Replies.settleIfNotAppended(appended, null, notLeader());
+        Replies.completeIfNotAppended(command, null, notLeader());
+        Replies.completeIfNotAppended(appended, null, notLeader());
 
         assertThat(reason()).isEqualTo(Reason.NOT_LEADER);
         assertThat(appended.outcome()).isNotDone();
@@ -83,7 +83,7 @@ class SubmissionsTest {
     void installedSnapshotMakesAppendedCommandsUnknown() {
         assertThat(command.beginAppend(TERM)).isTrue();
 
-        submissions.historySkippedTo(TERM);
+        submissions.snapshotInstalled(TERM);
 
         assertThat(outcome()).isInstanceOf(Unknown.class);
     }
@@ -92,8 +92,8 @@ class SubmissionsTest {
     void firstOutcomeWins() {
         assertThat(command.beginAppend(TERM)).isTrue();
 
-        command.settle(new Applied(JournalCore.bytes("reply"), TERM, 1));
-        command.giveUp(Reason.TIMED_OUT, "late");
+        command.complete(new Applied(JournalCore.bytes("reply"), TERM, 1));
+        command.abandon(Reason.TIMED_OUT, "late");
         submissions.termReached(TERM + 1);
 
         assertThat(outcome()).isInstanceOf(Applied.class);
@@ -118,9 +118,9 @@ class SubmissionsTest {
         assertThat(submissions.find(ClientId.randomId(), command.callId())).isNull();
     }
 
-    private Reason refusedAfter(Throwable trouble) {
+    private Reason refusedAfter(Throwable error) {
         Submission submission = submissions.open();
-        Replies.settleIfNotAppended(submission, null, trouble);
+        Replies.completeIfNotAppended(submission, null, error);
         return ((Refused) submission.outcome().join()).reason();
     }
 

@@ -43,7 +43,7 @@ class TornTailTrapTest {
     }
 
     @BeforeEach
-    void aDirectoryOfItsOwnWithoutTheSnapshotThatOnlyAnOrderlyStopLeaves() throws IOException {
+    void copyTemplateWithoutTheShutdownSnapshot() throws IOException {
         Directories.copy(prepared, directory);
         config = Quorum.configOf(1, voters, directory);
         Path snapshots = config.groupDirectory().resolve("sm");

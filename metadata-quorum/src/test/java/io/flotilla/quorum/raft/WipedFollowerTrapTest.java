@@ -106,8 +106,8 @@ class WipedFollowerTrapTest {
     @SuppressWarnings("try") // The restarted follower only has to be running.
     void aRejectedHeartbeatMakesTheLeaderResendItsLog() throws Exception {
         List<Voter> voters = Quorum.freeVoters(2);
-        RaftConfig first = Quorum.configOf(1, voters, directory.resolve("1"), Quorum.calm());
-        RaftConfig second = Quorum.configOf(2, voters, directory.resolve("2"), Quorum.calm());
+        RaftConfig first = Quorum.configOf(1, voters, directory.resolve("1"), Quorum.stableLeader());
+        RaftConfig second = Quorum.configOf(2, voters, directory.resolve("2"), Quorum.stableLeader());
         try (RawRatis one = RawRatis.start(first, new RawRatis.Journal());
                 RawRatis two = RawRatis.start(second, new RawRatis.Journal())) {
             Await.until("a leader", Duration.ofSeconds(30), () -> one.leads() || two.leads());
@@ -126,6 +126,6 @@ class WipedFollowerTrapTest {
 
     private static RawRatis start(int id, List<Voter> voters, Path home, RawRatis.Journal journal) throws Exception {
         return RawRatis.startWithStockReplication(
-                Quorum.configOf(id, voters, home.resolve("" + id), Quorum.calm()), journal);
+                Quorum.configOf(id, voters, home.resolve("" + id), Quorum.stableLeader()), journal);
     }
 }

@@ -14,7 +14,7 @@ import io.flotilla.proto.internal.v1.LostReplica;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.NewTopic;
 import io.flotilla.proto.v1.ReplicaAssignment;
-import io.flotilla.quorum.liveness.ProbeAnswer;
+import io.flotilla.quorum.liveness.ProbeResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,10 +61,10 @@ class ActiveControllerTest {
         broker.beat();
 
         assertThat(controller.broker(1).fenced()).isFalse();
-        assertThat(broker.lastAnswer().getFenced())
+        assertThat(broker.lastResponse().getFenced())
                 .as("the response is pushed at once")
                 .isFalse();
-        assertThat(broker.lastAnswer().getRevision())
+        assertThat(broker.lastResponse().getRevision())
                 .isEqualTo(controller.image().revision());
     }
 
@@ -74,7 +74,7 @@ class ActiveControllerTest {
         TestBroker victim = new TestBroker(controller, 4, 1).register().connect();
         victim.beat();
         TopicId topic = topic("orders", 4, 1, 2);
-        controller.probes.put(4, ProbeAnswer.REFUSED);
+        controller.probes.put(4, ProbeResult.REFUSED);
 
         victim.die();
         controller.after(60);
@@ -88,7 +88,7 @@ class ActiveControllerTest {
     @Test
     void aBrokerThatAnswersTheProbeOnlyLostItsStream() {
         List<TestBroker> brokers = serving(3);
-        controller.probes.put(3, ProbeAnswer.ALIVE);
+        controller.probes.put(3, ProbeResult.ALIVE);
 
         brokers.get(2).die();
         controller.after(500);
@@ -108,7 +108,9 @@ class ActiveControllerTest {
 
         beatFor(others, 200);
         assertThat(controller.broker(3).fenced()).isTrue();
-        assertThat(brokers.get(2).lastAnswer().getFenced()).as("told unasked").isTrue();
+        assertThat(brokers.get(2).lastResponse().getFenced())
+                .as("the response is pushed")
+                .isTrue();
         assertThat(controller.probed).isEmpty();
 
         brokers.get(2).beat();
@@ -117,7 +119,7 @@ class ActiveControllerTest {
 
     @Test
     void aControllerThatMostLiveBrokersCannotReachResignsInsteadOfFencingThem() {
-        beatFor(onlyOneOfThreeReaches(ProbeAnswer.ALIVE), 4000);
+        beatFor(onlyOneOfThreeReaches(ProbeResult.ALIVE), 4000);
 
         assertThat(controller.image().brokers().eligible()).hasSize(3);
         assertThat(controller.resignations).isEqualTo(1);
@@ -125,7 +127,7 @@ class ActiveControllerTest {
 
     @Test
     void ifResigningFailsItFencesAndTriesAgainLater() {
-        List<TestBroker> local = onlyOneOfThreeReaches(ProbeAnswer.ALIVE);
+        List<TestBroker> local = onlyOneOfThreeReaches(ProbeResult.ALIVE);
 
         beatFor(local, 30_000);
         assertThat(controller.image().brokers().eligible()).hasSize(1);
@@ -137,7 +139,7 @@ class ActiveControllerTest {
 
     @Test
     void aNewTermDoesNotResignAgainBeforeBrokersHaveReachedIt() {
-        beatFor(onlyOneOfThreeReaches(ProbeAnswer.ALIVE), 4000);
+        beatFor(onlyOneOfThreeReaches(ProbeResult.ALIVE), 4000);
         controller.deposed();
 
         controller.elected().after(3100);
@@ -148,7 +150,7 @@ class ActiveControllerTest {
 
     @Test
     void brokersThatDoNotAnswerProbesAreFencedOnTime() {
-        beatFor(onlyOneOfThreeReaches(ProbeAnswer.NO_ANSWER), 3100);
+        beatFor(onlyOneOfThreeReaches(ProbeResult.NO_RESPONSE), 3100);
 
         assertThat(controller.image().brokers().eligible()).hasSize(1);
         assertThat(controller.resignations).isZero();
@@ -157,7 +159,7 @@ class ActiveControllerTest {
     @Test
     void aMinorityThatCannotReachTheControllerIsFenced() {
         controller.hasSuccessor = true;
-        controller.probes.put(3, ProbeAnswer.ALIVE);
+        controller.probes.put(3, ProbeResult.ALIVE);
 
         beatFor(serving(3).subList(0, 2), 3100);
 
@@ -167,15 +169,15 @@ class ActiveControllerTest {
 
     @Test
     void aPausedControllerDoesNotResign() {
-        onlyOneOfThreeReaches(ProbeAnswer.ALIVE);
+        onlyOneOfThreeReaches(ProbeResult.ALIVE);
 
-        controller.standsStill(60_000);
+        controller.pause(60_000);
         controller.after(2000);
 
         assertThat(controller.resignations).isZero();
     }
 
-    private List<TestBroker> onlyOneOfThreeReaches(ProbeAnswer others) {
+    private List<TestBroker> onlyOneOfThreeReaches(ProbeResult others) {
         controller.hasSuccessor = true;
         controller.probes.put(2, others);
         controller.probes.put(3, others);
@@ -186,7 +188,7 @@ class ActiveControllerTest {
     void controllerPauseFencesNoBroker() {
         List<TestBroker> brokers = serving(3);
 
-        controller.standsStill(60_000);
+        controller.pause(60_000);
         controller.after(1000);
         brokers.forEach(TestBroker::beat);
 
@@ -199,16 +201,16 @@ class ActiveControllerTest {
     void brokerEpochAheadOfTheControllerGetsNotControllerInsteadOfStaleEpoch() {
         TestBroker broker = TestBroker.serving(controller, 1);
 
-        HeartbeatResponse answer = broker.send(broker.state().setBrokerEpoch(1000));
+        HeartbeatResponse response = broker.send(broker.state().setBrokerEpoch(1000));
 
-        assertThat(answer.getError().getReason()).isEqualTo(ErrorCode.NOT_CONTROLLER.name());
+        assertThat(response.getError().getReason()).isEqualTo(ErrorCode.NOT_CONTROLLER.name());
         assertThat(broker.ended()).isTrue();
     }
 
     @Test
     void newControllerFencesDeadBrokersByProbeAndSilentOnesByTimeout() {
         List<TestBroker> brokers = serving(3);
-        controller.probes.put(3, ProbeAnswer.REFUSED);
+        controller.probes.put(3, ProbeResult.REFUSED);
         controller.deposed();
         assertThat(brokers).allMatch(TestBroker::ended);
 
@@ -219,7 +221,9 @@ class ActiveControllerTest {
         controller.after(100);
 
         assertThat(controller.broker(3).fenced()).isTrue();
-        assertThat(controller.broker(2).fenced()).as("only silent").isFalse();
+        assertThat(controller.broker(2).fenced())
+                .as("its probes were inconclusive")
+                .isFalse();
         beatFor(brokers.subList(0, 1), 3000);
         assertThat(controller.broker(2).fenced()).isTrue();
     }
@@ -246,14 +250,16 @@ class ActiveControllerTest {
 
         assertThat(partition(topic).leader()).isEqualTo(2);
         assertThat(partition(topic).isr()).containsExactly(2, 3);
-        assertThat(leaver.lastAnswer().getMayShutDown()).isFalse();
+        assertThat(leaver.lastResponse().getMayShutDown()).isFalse();
         brokers.get(1).beat();
         brokers.get(2).send(brokers.get(2).state().setAppliedRevision(before));
-        assertThat(leaver.lastAnswer().getMayShutDown()).isFalse();
+        assertThat(leaver.lastResponse().getMayShutDown()).isFalse();
 
         brokers.get(2).beat();
 
-        assertThat(leaver.lastAnswer().getMayShutDown()).as("told unasked").isTrue();
+        assertThat(leaver.lastResponse().getMayShutDown())
+                .as("the response is pushed")
+                .isTrue();
         leaver.die();
         assertThat(controller.broker(1).fenced()).as("without probes").isTrue();
         assertThat(controller.probed).isEmpty();
@@ -267,13 +273,13 @@ class ActiveControllerTest {
         TestBroker again = new TestBroker(controller, 1, 2).register().connect();
         assertThat(partition(topic).elr()).containsExactly(1);
 
-        HeartbeatResponse answer = again.send(again.state()
+        HeartbeatResponse response = again.send(again.state()
                 .addLostReplicas(LostReplica.newBuilder()
                         .setTopicId(Ids.bytes(topic))
                         .setLogRevision(
                                 partition(topic).replica(1).orElseThrow().logRevision())));
 
-        assertThat(answer.getFenced()).isFalse();
+        assertThat(response.getFenced()).isFalse();
         assertThat(partition(topic).elr()).isEmpty();
         List<CommandCase> last = controller.submitted.stream()
                 .map(command -> command.getCommandCase())
@@ -287,10 +293,10 @@ class ActiveControllerTest {
         TestBroker earlier = TestBroker.serving(controller, 1);
         new TestBroker(controller, 1, 2).register();
 
-        HeartbeatResponse answer = earlier.beat();
+        HeartbeatResponse response = earlier.beat();
 
-        assertThat(answer.getError().getReason()).isEqualTo(ErrorCode.STALE_BROKER_EPOCH.name());
-        assertThat(answer.getFenced()).isTrue();
+        assertThat(response.getError().getReason()).isEqualTo(ErrorCode.STALE_BROKER_EPOCH.name());
+        assertThat(response.getFenced()).isTrue();
     }
 
     @Test
@@ -298,10 +304,10 @@ class ActiveControllerTest {
         TestBroker odd = TestBroker.serving(controller, 1);
         TestBroker other = TestBroker.serving(controller, 2);
 
-        HeartbeatResponse answer = odd.send(
+        HeartbeatResponse response = odd.send(
                 odd.state().addLostReplicas(LostReplica.newBuilder().setTopicId(ByteString.copyFromUtf8("short"))));
 
-        assertThat(answer.getError().getReason()).isEqualTo(ErrorCode.INVALID_REQUEST.name());
+        assertThat(response.getError().getReason()).isEqualTo(ErrorCode.INVALID_REQUEST.name());
         assertThat(other.beat().hasError()).isFalse();
     }
 
@@ -310,11 +316,11 @@ class ActiveControllerTest {
         controller.deposed();
         TestBroker broker = new TestBroker(controller, 1, 1).connect();
 
-        HeartbeatResponse answer = broker.beat();
+        HeartbeatResponse response = broker.beat();
 
-        assertThat(answer.getError().getReason()).isEqualTo(ErrorCode.NOT_CONTROLLER.name());
-        assertThat(answer.getError().getLeader().getBrokerId()).isEqualTo(2);
-        assertThat(answer.getError().getLeader().getEndpoint()).isEqualTo("two:9093");
+        assertThat(response.getError().getReason()).isEqualTo(ErrorCode.NOT_CONTROLLER.name());
+        assertThat(response.getError().getLeader().getBrokerId()).isEqualTo(2);
+        assertThat(response.getError().getLeader().getEndpoint()).isEqualTo("two:9093");
         assertThat(broker.ended()).isTrue();
     }
 

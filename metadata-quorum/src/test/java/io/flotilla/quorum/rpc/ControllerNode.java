@@ -17,7 +17,7 @@ import io.flotilla.quorum.feed.CommittedMetadata;
 import io.flotilla.quorum.feed.FeedConfig;
 import io.flotilla.quorum.feed.MetadataFeed;
 import io.flotilla.quorum.liveness.LivenessConfig;
-import io.flotilla.quorum.liveness.ProbeAnswer;
+import io.flotilla.quorum.liveness.ProbeResult;
 import io.flotilla.quorum.raft.QuorumStatus;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
 import io.flotilla.quorum.raft.Voter;
@@ -44,7 +44,7 @@ final class ControllerNode implements AutoCloseable {
 
     final List<Command> submitted = new ArrayList<>();
     /** The probe result by broker id; NO_ANSWER by default. */
-    final Map<Integer, ProbeAnswer> probes = new TreeMap<>();
+    final Map<Integer, ProbeResult> probes = new TreeMap<>();
 
     /** Whether another voter could take over. */
     boolean hasSuccessor;
@@ -141,7 +141,7 @@ final class ControllerNode implements AutoCloseable {
     }
 
     /** Advances the clock without ticks, as in a process pause. */
-    void standsStill(long ms) {
+    void pause(long ms) {
         nowNanos += ms * MS;
     }
 
@@ -188,9 +188,9 @@ final class ControllerNode implements AutoCloseable {
         }
     }
 
-    private CompletableFuture<ProbeAnswer> probe(BrokerRegistration broker) {
+    private CompletableFuture<ProbeResult> probe(BrokerRegistration broker) {
         probed.add(broker.brokerId());
-        return CompletableFuture.completedFuture(probes.getOrDefault(broker.brokerId(), ProbeAnswer.NO_ANSWER));
+        return CompletableFuture.completedFuture(probes.getOrDefault(broker.brokerId(), ProbeResult.NO_RESPONSE));
     }
 
     private QuorumStatus status() {

@@ -20,7 +20,7 @@ import io.flotilla.quorum.command.ControllerState;
 import io.flotilla.quorum.command.DeltaListener;
 import io.flotilla.quorum.feed.CommittedMetadata;
 import io.flotilla.quorum.liveness.LivenessConfig;
-import io.flotilla.quorum.liveness.ProbeAnswer;
+import io.flotilla.quorum.liveness.ProbeResult;
 import io.flotilla.quorum.raft.LeadershipListener;
 import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.quorum.raft.NodeIdentity;
@@ -64,9 +64,9 @@ class ControllerOnRaftTest {
             node.awaitIdentity();
             CommandResult registered = node.submit(registration());
             assertThat(registered.getRegisterBroker().getBrokerEpoch()).isEqualTo(2);
-            FlotillaError refusal = CallFailures.error(catchThrowable(() ->
+            FlotillaError rejection = CallFailures.error(catchThrowable(() ->
                     node.submit(Command.newBuilder().setTerm(1_000_000).setNoop(NoopCommand.getDefaultInstance()))));
-            assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
+            assertThat(rejection.code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
             before = node.metadata.image();
         }
 
@@ -84,15 +84,15 @@ class ControllerOnRaftTest {
             node.awaitIdentity();
             node.awaitShortage();
 
-            FlotillaError refusal = CallFailures.error(catchThrowable(() -> node.submit(Command.newBuilder()
+            FlotillaError rejection = CallFailures.error(catchThrowable(() -> node.submit(Command.newBuilder()
                     .setCreateTopics(CreateTopicsCommand.newBuilder()
                             .addTopics(TopicToCreate.newBuilder().setName("orders"))))));
             CommandResult registered = node.submit(registration());
 
-            assertThat(refusal.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
-            assertThat(refusal.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-            assertThat(refusal.retryAfterMs()).isPositive();
-            assertThat(refusal.message())
+            assertThat(rejection.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
+            assertThat(rejection.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+            assertThat(rejection.retryAfterMs()).isPositive();
+            assertThat(rejection.message())
                     .contains(directory.toString())
                     .contains("metadata.log.free.bytes.min")
                     .contains("Free space there");
@@ -116,11 +116,11 @@ class ControllerOnRaftTest {
         RaftCommands commands = new RaftCommands(
                 new ControllerHints(Map.of(), () -> MetadataImage.EMPTY, OptionalInt::empty), Duration.ofSeconds(1));
 
-        FlotillaError refusal = CallFailures.error(catchThrowable(
+        FlotillaError rejection = CallFailures.error(catchThrowable(
                 () -> commands.submit(Command.getDefaultInstance()).join()));
 
-        assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
-        assertThat(refusal.retryAfterMs()).isPositive();
+        assertThat(rejection.code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
+        assertThat(rejection.retryAfterMs()).isPositive();
     }
 
     private static int freePort() throws IOException {
@@ -153,7 +153,7 @@ class ControllerOnRaftTest {
                             : member.get().leader());
             commands = new RaftCommands(hints, Duration.ofSeconds(10));
             SystemClock clock = new SystemClock();
-            Prober prober = broker -> CompletableFuture.completedFuture(ProbeAnswer.NO_ANSWER);
+            Prober prober = broker -> CompletableFuture.completedFuture(ProbeResult.NO_RESPONSE);
             ActiveController active = new ActiveController(
                     new ActiveController.Ports(
                             loop, clock, commands, prober, metadata, hints, UUID::randomUUID, commands::resign),
@@ -215,7 +215,7 @@ class ControllerOnRaftTest {
         void awaitShortage() throws InterruptedException {
             CountDownLatch noticed = new CountDownLatch(1);
             timer.scheduleWithFixedDelay(
-                    () -> member.get().spaceShortage().ifPresent(told -> noticed.countDown()),
+                    () -> member.get().spaceShortage().ifPresent(shortage -> noticed.countDown()),
                     0,
                     10,
                     TimeUnit.MILLISECONDS);

@@ -37,7 +37,7 @@ import io.flotilla.proto.v1.NewTopic;
 import io.flotilla.proto.v1.QuorumNode;
 import io.flotilla.proto.v1.ReplicaAssignment;
 import io.flotilla.proto.v1.TopicToDelete;
-import io.flotilla.quorum.liveness.ProbeAnswer;
+import io.flotilla.quorum.liveness.ProbeResult;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -84,14 +84,14 @@ class ControllerServiceTest {
     void inactiveControllerRejectsRequestsWithAHint() {
         controller.deposed();
 
-        FlotillaError refusal = StatusErrors.ofFailure(catchThrowable(() -> create("orders")));
+        FlotillaError rejection = StatusErrors.ofFailure(catchThrowable(() -> create("orders")));
         RegisterBrokerResponse registered = controller
                 .calls()
                 .registerBroker(new TestBroker(controller, 1, 1).registration().build());
 
-        assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
-        assertThat(refusal.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-        assertThat(refusal.leader().orElseThrow().endpoint()).isEqualTo("two:9093");
+        assertThat(rejection.code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
+        assertThat(rejection.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(rejection.leader().orElseThrow().endpoint()).isEqualTo("two:9093");
         assertThat(registered.getError().getReason()).isEqualTo(ErrorCode.NOT_CONTROLLER.name());
         assertThat(registered.getError().getLeader().getBrokerId()).isEqualTo(2);
     }
@@ -99,7 +99,7 @@ class ControllerServiceTest {
     @Test
     void aRunningBrokerIsNotReplacedByACloneOfItsDisks() {
         TestBroker broker = TestBroker.serving(controller, 1);
-        controller.probes.put(1, ProbeAnswer.ALIVE);
+        controller.probes.put(1, ProbeResult.ALIVE);
 
         assertIsRejectedForGood(new TestBroker(controller, 1, 2).registration().setPreviousBrokerEpoch(broker.epoch()));
         assertThat(controller.broker(1).epoch()).isEqualTo(broker.epoch());
@@ -110,10 +110,10 @@ class ControllerServiceTest {
         new TestBroker(controller, 1, 1).register();
         RegisterBrokerRequest.Builder other =
                 new TestBroker(controller, 1, 2).registration().clearLogDirs();
-        controller.probes.put(1, ProbeAnswer.ALIVE);
+        controller.probes.put(1, ProbeResult.ALIVE);
         assertIsRejectedForGood(other);
 
-        controller.probes.put(1, ProbeAnswer.NO_ANSWER);
+        controller.probes.put(1, ProbeResult.NO_RESPONSE);
 
         assertThat(controller.calls().registerBroker(other.build()).hasError()).isFalse();
     }
@@ -123,21 +123,21 @@ class ControllerServiceTest {
         TestBroker original = new TestBroker(controller, 1, 1).register();
         RegisterBrokerRequest.Builder duplicate =
                 new TestBroker(controller, 1, 2).registration().clearLogDirs();
-        controller.probes.put(1, ProbeAnswer.REFUSED);
+        controller.probes.put(1, ProbeResult.REFUSED);
         assertThat(controller.calls().registerBroker(duplicate.build()).hasError())
                 .isFalse();
         RegisterBrokerRequest restarted = new TestBroker(controller, 1, 3)
                 .registration()
                 .setPreviousBrokerEpoch(original.epoch())
                 .build();
-        controller.probes.put(1, ProbeAnswer.ALIVE);
+        controller.probes.put(1, ProbeResult.ALIVE);
 
         var error = controller.calls().registerBroker(restarted).getError();
 
         assertThat(error.getReason()).isEqualTo(ErrorCode.DUPLICATE_BROKER_REGISTRATION.name());
         assertThat(error.getMessage()).contains("127.0.0.1:9501").doesNotContain("empty log.dirs");
         assertThat(error.hasRetryAfter()).isTrue();
-        controller.probes.put(1, ProbeAnswer.REFUSED);
+        controller.probes.put(1, ProbeResult.REFUSED);
         var superseded =
                 controller.calls().registerBroker(original.registration().build());
         assertThat(superseded.getError().hasRetryAfter()).isTrue();
@@ -231,23 +231,23 @@ class ControllerServiceTest {
         assertThat(quorum.getMetadataRevision()).isEqualTo(controller.image().revision());
 
         controller.deposed();
-        FlotillaError refusal = StatusErrors.ofFailure(catchThrowable(
+        FlotillaError rejection = StatusErrors.ofFailure(catchThrowable(
                 () -> controller.calls().describeQuorum(ControllerServiceDescribeQuorumRequest.getDefaultInstance())));
-        assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
+        assertThat(rejection.code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
     }
 
     @Test
     void theFeedIsServedByAnyNode() {
         TestBroker.serving(controller, 1);
-        List<FollowResponse> heard = follow("c1");
+        List<FollowResponse> received = follow("c1");
         controller.deposed();
         controller.feed().controllerChanged();
 
-        assertThat(heard.get(0).getSnapshot().getRevision())
+        assertThat(received.get(0).getSnapshot().getRevision())
                 .isEqualTo(controller.image().revision());
-        FollowResponse news = heard.get(heard.size() - 1);
-        assertThat(news.getProgress().getActiveControllerId()).isEqualTo(2);
-        assertThat(news.getProgress().getActiveControllerEndpoint()).isEqualTo("two:9093");
+        FollowResponse latest = received.get(received.size() - 1);
+        assertThat(latest.getProgress().getActiveControllerId()).isEqualTo(2);
+        assertThat(latest.getProgress().getActiveControllerEndpoint()).isEqualTo("two:9093");
     }
 
     @Test
@@ -280,11 +280,11 @@ class ControllerServiceTest {
     void unknownOperationTypeIsRejected() {
         TestBroker.serving(controller, 1);
 
-        FlotillaError refusal = StatusErrors.ofFailure(
+        FlotillaError rejection = StatusErrors.ofFailure(
                 catchThrowable(() -> controller.calls().administer(AdministerRequest.getDefaultInstance())));
 
-        assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
-        assertThat(refusal.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(rejection.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(rejection.outcome()).isEqualTo(Outcome.NOT_APPLIED);
     }
 
     @Test
@@ -340,13 +340,13 @@ class ControllerServiceTest {
     }
 
     private List<FollowResponse> follow(String clusterId) {
-        List<FollowResponse> heard = new ArrayList<>();
+        List<FollowResponse> received = new ArrayList<>();
         controller
                 .feeds()
                 .follow(FollowRequest.newBuilder().setClusterId(clusterId).build(), new StreamObserver<>() {
                     @Override
                     public void onNext(FollowResponse message) {
-                        heard.add(message);
+                        received.add(message);
                     }
 
                     @Override
@@ -359,7 +359,7 @@ class ControllerServiceTest {
                         // As above.
                     }
                 });
-        return heard;
+        return received;
     }
 
     private CreateTopicsResponse create(String topic) {

@@ -89,24 +89,24 @@ class ExplanationServiceTest {
 
     @Test
     void unknownPartitionOrInactiveControllerReturnsAnError() {
-        assertThat(refusal("orders", 7).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-        assertThat(refusal("nowhere", 0).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+        assertThat(rejection("orders", 7).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+        assertThat(rejection("nowhere", 0).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
         leads = false;
-        assertThat(refusal("orders", 0).code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
+        assertThat(rejection("orders", 0).code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
     }
 
     private ExplainPartitionResponse explain(String topic, int partition) {
-        Answer answer = ask(topic, partition);
-        assertThat(answer.failures).isEmpty();
-        return answer.responses.get(0).getResponse();
+        Observer observer = send(topic, partition);
+        assertThat(observer.failures).isEmpty();
+        return observer.responses.get(0).getResponse();
     }
 
-    private FlotillaError refusal(String topic, int partition) {
-        return StatusErrors.ofFailure(ask(topic, partition).failures.get(0));
+    private FlotillaError rejection(String topic, int partition) {
+        return StatusErrors.ofFailure(send(topic, partition).failures.get(0));
     }
 
-    private Answer ask(String topic, int partition) {
-        Answer answer = new Answer();
+    private Observer send(String topic, int partition) {
+        Observer observer = new Observer();
         ControllerHints hints = new ControllerHints(Map.of(), controller.metadata::image, OptionalInt::empty);
         new ExplanationService(decisions, () -> leads, hints)
                 .explainPartition(
@@ -115,11 +115,11 @@ class ExplanationServiceTest {
                                         .setTopic(topic)
                                         .setPartition(partition))
                                 .build(),
-                        answer);
-        return answer;
+                        observer);
+        return observer;
     }
 
-    private static final class Answer implements StreamObserver<ExplanationServiceExplainPartitionResponse> {
+    private static final class Observer implements StreamObserver<ExplanationServiceExplainPartitionResponse> {
         private final List<ExplanationServiceExplainPartitionResponse> responses = new ArrayList<>();
         private final List<Throwable> failures = new ArrayList<>();
 

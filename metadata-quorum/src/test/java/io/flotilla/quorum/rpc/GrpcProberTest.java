@@ -10,7 +10,7 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.flotilla.proto.internal.v1.WhoAreYouRequest;
 import io.flotilla.proto.internal.v1.WhoAreYouResponse;
-import io.flotilla.quorum.liveness.ProbeAnswer;
+import io.flotilla.quorum.liveness.ProbeResult;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.NettyChannelBuilder;
@@ -29,17 +29,17 @@ import org.junit.jupiter.api.Test;
 
 /** Uses real sockets, because the form of a refused connection depends on the network stack. */
 class GrpcProberTest {
-    private static final IncarnationId RUN = new IncarnationId(new UUID(1, 1));
-    private static final IncarnationId NEXT_RUN = new IncarnationId(new UUID(1, 2));
+    private static final IncarnationId INCARNATION = new IncarnationId(new UUID(1, 1));
+    private static final IncarnationId NEXT_INCARNATION = new IncarnationId(new UUID(1, 2));
 
     /** A long timeout, because the test JVM starts cold. */
     private final Prober prober = new GrpcProber(GrpcProberTest::channel, 60_000);
 
     @Test
     void registeredIncarnationIsAlive() throws Exception {
-        Server server = server(RUN);
+        Server server = server(INCARNATION);
         try {
-            assertThat(probe(server.getPort())).isEqualTo(ProbeAnswer.ALIVE);
+            assertThat(probe(server.getPort())).isEqualTo(ProbeResult.ALIVE);
         } finally {
             server.shutdownNow();
         }
@@ -47,9 +47,9 @@ class GrpcProberTest {
 
     @Test
     void otherIncarnationAtTheEndpointIsDetected() throws Exception {
-        Server server = server(NEXT_RUN);
+        Server server = server(NEXT_INCARNATION);
         try {
-            assertThat(probe(server.getPort())).isEqualTo(ProbeAnswer.ANOTHER_INCARNATION);
+            assertThat(probe(server.getPort())).isEqualTo(ProbeResult.ANOTHER_INCARNATION);
         } finally {
             server.shutdownNow();
         }
@@ -62,7 +62,7 @@ class GrpcProberTest {
             port = closed.getLocalPort();
         }
 
-        assertThat(probe(port)).isEqualTo(ProbeAnswer.REFUSED);
+        assertThat(probe(port)).isEqualTo(ProbeResult.REFUSED);
     }
 
     @Test
@@ -70,7 +70,7 @@ class GrpcProberTest {
         try (ServerSocket frozen = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Prober impatient = new GrpcProber(GrpcProberTest::channel, 50);
 
-            assertThat(answer(impatient, at(frozen.getLocalPort()))).isEqualTo(ProbeAnswer.NO_ANSWER);
+            assertThat(probeResult(impatient, at(frozen.getLocalPort()))).isEqualTo(ProbeResult.NO_RESPONSE);
         }
     }
 
@@ -78,7 +78,7 @@ class GrpcProberTest {
     void warmUpNeedsNoServerAndAMissingListenerIsInconclusive() throws Exception {
         prober.prepare();
 
-        assertThat(answer(prober, broker(Map.of()))).isEqualTo(ProbeAnswer.NO_ANSWER);
+        assertThat(probeResult(prober, broker(Map.of()))).isEqualTo(ProbeResult.NO_RESPONSE);
     }
 
     @Test
@@ -93,7 +93,7 @@ class GrpcProberTest {
             });
             reset.start();
 
-            assertThat(probe(dying.getLocalPort())).isEqualTo(ProbeAnswer.NO_ANSWER);
+            assertThat(probe(dying.getLocalPort())).isEqualTo(ProbeResult.NO_RESPONSE);
             reset.join();
         }
     }
@@ -102,17 +102,17 @@ class GrpcProberTest {
     void unresolvableHostIsInconclusive() throws Exception {
         BrokerRegistration nowhere = broker(Map.of("INTERNAL", new Endpoint("no-such-host.invalid", 9093)));
 
-        assertThat(answer(prober, nowhere)).isEqualTo(ProbeAnswer.NO_ANSWER);
+        assertThat(probeResult(prober, nowhere)).isEqualTo(ProbeResult.NO_RESPONSE);
     }
 
-    private static Server server(IncarnationId run) throws IOException {
+    private static Server server(IncarnationId incarnation) throws IOException {
         return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .addService(new ProbeServiceGrpc.ProbeServiceImplBase() {
                     @Override
                     public void whoAreYou(WhoAreYouRequest request, StreamObserver<WhoAreYouResponse> observer) {
                         observer.onNext(WhoAreYouResponse.newBuilder()
                                 .setBrokerId(1)
-                                .setIncarnation(Ids.bytes(run))
+                                .setIncarnation(Ids.bytes(incarnation))
                                 .build());
                         observer.onCompleted();
                     }
@@ -127,11 +127,11 @@ class GrpcProberTest {
                 .build();
     }
 
-    private ProbeAnswer probe(int port) throws Exception {
-        return answer(prober, at(port));
+    private ProbeResult probe(int port) throws Exception {
+        return probeResult(prober, at(port));
     }
 
-    private static ProbeAnswer answer(Prober prober, BrokerRegistration broker) throws Exception {
+    private static ProbeResult probeResult(Prober prober, BrokerRegistration broker) throws Exception {
         return prober.probe(broker).get(90, TimeUnit.SECONDS);
     }
 
@@ -142,7 +142,7 @@ class GrpcProberTest {
     private static BrokerRegistration broker(Map<String, Endpoint> listeners) {
         return new BrokerRegistration(
                 1,
-                RUN,
+                INCARNATION,
                 5,
                 Optional.empty(),
                 listeners,

@@ -58,7 +58,7 @@ class QuorumChangesTest {
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(1);
     private final CountDownLatch leads = new CountDownLatch(1);
     private MetadataRaft raft;
-    private CompletableFuture<IntroduceResponse> newcomer = new CompletableFuture<>();
+    private CompletableFuture<IntroduceResponse> joiningNode = new CompletableFuture<>();
     private QuorumChanges changes;
 
     @BeforeEach
@@ -91,7 +91,7 @@ class QuorumChangesTest {
                         }));
         assertThat(leads.await(20, TimeUnit.SECONDS)).isTrue();
         changes = new QuorumChanges(
-                raft, new ControllerHints(Map.of(), () -> MetadataImage.EMPTY, raft::leader), node -> newcomer);
+                raft, new ControllerHints(Map.of(), () -> MetadataImage.EMPTY, raft::leader), node -> joiningNode);
     }
 
     @AfterEach
@@ -112,27 +112,27 @@ class QuorumChangesTest {
 
     @Test
     void nonVoterCannotLeadOrBeRemovedAndTheLastVoterStays() {
-        assertThat(refusal(changes.transfer(7, FIRST)).code()).isEqualTo(ErrorCode.VOTER_NOT_FOUND);
+        assertThat(rejection(changes.transfer(7, FIRST)).code()).isEqualTo(ErrorCode.VOTER_NOT_FOUND);
         assertThat(changes.remove(7, FIRST).toCompletableFuture().join().state())
                 .as("a retry cannot tell that the first attempt removed it")
                 .isEqualTo(QuorumChangeState.QUORUM_CHANGE_STATE_NOT_NEEDED);
-        assertThat(refusal(changes.remove(1, FIRST)).code()).isEqualTo(ErrorCode.POLICY_VIOLATION);
+        assertThat(rejection(changes.remove(1, FIRST)).code()).isEqualTo(ErrorCode.POLICY_VIOLATION);
     }
 
     @Test
     void addedNodeMustHaveTheRequestedIdAndThisQuorumId() {
-        newcomer.complete(introduction(3, raft.quorumId()));
-        assertThat(refusal(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("belongs to node 3, not node 2");
+        joiningNode.complete(introduction(3, raft.quorumId()));
+        assertThat(rejection(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("belongs to node 3, not node 2");
 
-        newcomer = CompletableFuture.completedFuture(introduction(2, UUID.randomUUID()));
-        assertThat(refusal(changes.add(2, "127.0.0.1:9", SECOND)).message()).contains("pre-recovery quorum");
+        joiningNode = CompletableFuture.completedFuture(introduction(2, UUID.randomUUID()));
+        assertThat(rejection(changes.add(2, "127.0.0.1:9", SECOND)).message()).contains("pre-recovery quorum");
 
-        newcomer = CompletableFuture.completedFuture(
+        joiningNode = CompletableFuture.completedFuture(
                 introduction(2, raft.quorumId()).toBuilder().addVoters(2).build());
-        assertThat(refusal(changes.add(2, "127.0.0.1:9", FIFTH)).message()).contains("bootstrapped its own quorum");
+        assertThat(rejection(changes.add(2, "127.0.0.1:9", FIFTH)).message()).contains("bootstrapped its own quorum");
 
-        assertThat(refusal(changes.add(2, "nowhere", THIRD)).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
-        assertThat(refusal(changes.add(2, "", FOURTH)).message()).contains("INTERNAL listener of node 2");
+        assertThat(rejection(changes.add(2, "nowhere", THIRD)).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(rejection(changes.add(2, "", FOURTH)).message()).contains("INTERNAL listener of node 2");
     }
 
     @Test
@@ -140,32 +140,32 @@ class QuorumChangesTest {
         QuorumChanges.Step waiting =
                 changes.add(2, "127.0.0.1:9", FIRST).toCompletableFuture().join();
         assertThat(waiting.state()).isEqualTo(QuorumChangeState.QUORUM_CHANGE_STATE_UNDER_WAY);
-        assertThat(refusal(changes.remove(1, SECOND)).message()).contains("the addition of node 2 is in progress");
+        assertThat(rejection(changes.remove(1, SECOND)).message()).contains("the addition of node 2 is in progress");
 
-        newcomer.complete(introduction(3, raft.quorumId()));
-        assertThat(refusal(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("belongs to node 3");
+        joiningNode.complete(introduction(3, raft.quorumId()));
+        assertThat(rejection(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("belongs to node 3");
     }
 
     /** Otherwise an operator who fixed the cause would keep getting the old error. */
     @Test
     void newRequestIdDoesNotGetTheErrorOfAnEarlierAttempt() {
-        newcomer.complete(introduction(3, raft.quorumId()));
-        assertThat(refusal(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("belongs to node 3");
+        joiningNode.complete(introduction(3, raft.quorumId()));
+        assertThat(rejection(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("belongs to node 3");
 
-        newcomer = CompletableFuture.completedFuture(introduction(4, raft.quorumId()));
-        assertThat(refusal(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("belongs to node 3");
-        assertThat(refusal(changes.add(2, "127.0.0.1:9", SECOND)).message()).contains("belongs to node 4");
+        joiningNode = CompletableFuture.completedFuture(introduction(4, raft.quorumId()));
+        assertThat(rejection(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("belongs to node 3");
+        assertThat(rejection(changes.add(2, "127.0.0.1:9", SECOND)).message()).contains("belongs to node 4");
     }
 
     @Test
     void aControllerIntroducesItselfToItsOwnClusterOnly() {
-        Introduction introduction = new Introduction(
-                new Introduction.Self("c1", 1, Endpoint.parse("127.0.0.1:9094"), raft.quorumId()),
+        IntroduceHandler introduction = new IntroduceHandler(
+                new IntroduceHandler.Self("c1", 1, Endpoint.parse("127.0.0.1:9094"), raft.quorumId()),
                 new CommittedMetadata(),
                 raft::status,
                 raft::hasLog);
 
-        IntroduceResponse self = introduction.to(asking("c1"));
+        IntroduceResponse self = introduction.handle(requestFrom("c1"));
 
         assertThat(self.getVotersList()).containsExactly(1);
         assertThat(self.getFounded()).isFalse();
@@ -173,11 +173,11 @@ class QuorumChangesTest {
         assertThat(self.getRemembering())
                 .as("the term's own entry is in the log, and no metadata yet")
                 .isTrue();
-        assertThat(catchThrowable(() -> introduction.to(asking("c2"))))
+        assertThat(catchThrowable(() -> introduction.handle(requestFrom("c2"))))
                 .hasMessageContaining("controller of cluster c1, not of c2");
     }
 
-    private static IntroduceRequest asking(String cluster) {
+    private static IntroduceRequest requestFrom(String cluster) {
         return IntroduceRequest.newBuilder().setClusterId(cluster).setNodeId(2).build();
     }
 
@@ -190,7 +190,7 @@ class QuorumChangesTest {
                 .build();
     }
 
-    private static FlotillaError refusal(CompletionStage<QuorumChanges.Step> change) {
+    private static FlotillaError rejection(CompletionStage<QuorumChanges.Step> change) {
         return CallFailures.error(
                 catchThrowable(() -> change.toCompletableFuture().join()));
     }

@@ -21,7 +21,7 @@ import java.util.UUID;
 /** A broker process as the controller sees it, over gRPC. */
 final class TestBroker {
     final int id;
-    final List<HeartbeatResponse> answers = new ArrayList<>();
+    final List<HeartbeatResponse> responses = new ArrayList<>();
     private final ControllerNode controller;
     private final IncarnationId incarnation;
     private long epoch;
@@ -76,8 +76,8 @@ final class TestBroker {
             }
 
             @Override
-            public void onNext(HeartbeatResponse answer) {
-                answers.add(answer);
+            public void onNext(HeartbeatResponse response) {
+                responses.add(response);
             }
 
             @Override
@@ -117,14 +117,14 @@ final class TestBroker {
     }
 
     HeartbeatResponse send(HeartbeatRequest.Builder state) {
-        int before = answers.size();
+        int before = responses.size();
         stream.onNext(state.build());
-        assertThat(answers).hasSizeGreaterThan(before);
-        return answers.get(answers.size() - 1);
+        assertThat(responses).hasSizeGreaterThan(before);
+        return responses.get(responses.size() - 1);
     }
 
-    HeartbeatResponse lastAnswer() {
-        return answers.get(answers.size() - 1);
+    HeartbeatResponse lastResponse() {
+        return responses.get(responses.size() - 1);
     }
 
     /** The process dies: its connections are reset. */

@@ -14,7 +14,7 @@ import java.util.UUID;
 /** One decided change to the metadata. An image changes only by applying records in order. */
 public sealed interface MetadataRecord {
     /** Sets the cluster id at bootstrap, or a new history id after a recovery. */
-    record ClusterNamed(String clusterId, String historyId) implements MetadataRecord {}
+    record ClusterIdSet(String clusterId, String historyId) implements MetadataRecord {}
 
     /** The cluster's feature level changed. */
     record FeatureLevelSet(int level) implements MetadataRecord {}
@@ -53,5 +53,5 @@ public sealed interface MetadataRecord {
     record ProducerIdsReserved(long next) implements MetadataRecord {}
 
     /** Caches the response to an administrative request, for retries. */
-    record RequestAnswered(UUID requestId, byte[] answer) implements MetadataRecord {}
+    record ResponseCached(UUID requestId, byte[] response) implements MetadataRecord {}
 }

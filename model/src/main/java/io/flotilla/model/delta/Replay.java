@@ -4,12 +4,12 @@ import io.flotilla.model.delta.MetadataRecord.AclSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerRemoved;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
-import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
+import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
-import io.flotilla.model.delta.MetadataRecord.RequestAnswered;
+import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
@@ -83,11 +83,11 @@ public final class Replay {
             return image.withSecurity(image.security().withQuota(set.key(), set.value()));
         } else if (record instanceof ProducerIdsReserved reserved) {
             return image.withNextProducerId(reserved.next());
-        } else if (record instanceof RequestAnswered answered) {
-            return image.withRequests(image.requests().with(answered.requestId(), answered.answer()));
+        } else if (record instanceof ResponseCached cached) {
+            return image.withRequests(image.requests().with(cached.requestId(), cached.response()));
         } else if (record instanceof FeatureLevelSet set) {
             return image.withFeatureLevel(set.level());
-        } else if (record instanceof ClusterNamed named) {
+        } else if (record instanceof ClusterIdSet named) {
             return image.withCluster(named.clusterId(), named.historyId());
         }
         throw new IllegalArgumentException("unknown record " + record);

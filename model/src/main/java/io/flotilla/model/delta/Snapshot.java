@@ -3,12 +3,12 @@ package io.flotilla.model.delta;
 import io.flotilla.model.delta.MetadataRecord.AclSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
-import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
+import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
-import io.flotilla.model.delta.MetadataRecord.RequestAnswered;
+import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
@@ -29,7 +29,7 @@ public final class Snapshot {
     /** Hands every record of the image to the sink, in an order that can be replayed. */
     public static void records(MetadataImage image, Consumer<MetadataRecord> sink) {
         if (image.bootstrapped()) {
-            sink.accept(new ClusterNamed(image.clusterId(), image.historyId()));
+            sink.accept(new ClusterIdSet(image.clusterId(), image.historyId()));
             sink.accept(new FeatureLevelSet(image.featureLevel()));
         }
         for (BrokerRegistration broker : image.brokers().all()) {
@@ -48,8 +48,8 @@ public final class Snapshot {
         security.quotas().forEach((key, value) -> sink.accept(new QuotaSet(key, OptionalLong.of(value))));
         sink.accept(new ProducerIdsReserved(image.nextProducerId()));
         for (UUID request : image.requests().oldestFirst()) {
-            sink.accept(new RequestAnswered(
-                    request, image.requests().answer(request).orElseThrow()));
+            sink.accept(new ResponseCached(
+                    request, image.requests().response(request).orElseThrow()));
         }
     }
 

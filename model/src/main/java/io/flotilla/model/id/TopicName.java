@@ -10,7 +10,7 @@ public final class TopicName {
     private TopicName() {}
 
     /** Returns an error message if the name is illegal. */
-    public static Optional<String> defect(String name) {
+    public static Optional<String> validate(String name) {
         if (name.isEmpty()) {
             return Optional.of("a topic name must not be empty");
         }

@@ -92,7 +92,7 @@ public enum BrokerConfigKey {
     }
 
     /** Why a key cannot be set or unset for a broker, or for all; empty when it can. */
-    public static Optional<String> defectOfKey(int broker, String key) {
+    public static Optional<String> validateKey(int broker, String key) {
         Optional<BrokerConfigKey> known = named(key);
         if (known.isEmpty()) {
             return Optional.of("broker config '" + key + "' cannot be updated dynamically; dynamic configs: "
@@ -112,7 +112,7 @@ public enum BrokerConfigKey {
     }
 
     /** Validates the value of a known key, and returns the error message if it is invalid. */
-    public static Optional<String> defectOfValue(String key, String value) {
-        return named(key).flatMap(known -> known.validValues.defect(key, value));
+    public static Optional<String> validateValue(String key, String value) {
+        return named(key).flatMap(known -> known.validValues.validate(key, value));
     }
 }

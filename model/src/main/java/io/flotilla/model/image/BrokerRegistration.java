@@ -19,8 +19,8 @@ import java.util.TreeMap;
  * @param listeners endpoints by listener name, in the order of the names
  * @param features feature levels that the process supports
  * @param logDirs its log directories
- * @param earlierRuns the last {@link #EARLIER_RUNS_MAX} previous incarnations, oldest first; their delayed requests are
- *     rejected
+ * @param previousIncarnations the last {@link #PREVIOUS_INCARNATIONS_MAX} previous incarnations, oldest first; their
+ *     delayed requests are rejected
  * @param fenced a fenced broker leads nothing and is in no ISR
  * @param shuttingDown the broker is in controlled shutdown: it gets no new leadership and joins no ISR
  * @param directoryMissing a log directory of a previous incarnation is missing, and this one has not served yet; an
@@ -34,7 +34,7 @@ public record BrokerRegistration(
         Map<String, Endpoint> listeners,
         FeatureRange features,
         List<DirectoryId> logDirs,
-        List<IncarnationId> earlierRuns,
+        List<IncarnationId> previousIncarnations,
         boolean fenced,
         boolean shuttingDown,
         boolean directoryMissing) {
@@ -43,12 +43,12 @@ public record BrokerRegistration(
     /** Name of the listener for brokers and controllers. */
     public static final String INTERNAL_LISTENER = "INTERNAL";
     /** No request stays in flight across this many restarts. */
-    public static final int EARLIER_RUNS_MAX = 16;
+    public static final int PREVIOUS_INCARNATIONS_MAX = 16;
 
     public BrokerRegistration {
         listeners = Collections.unmodifiableMap(new TreeMap<>(listeners));
         logDirs = List.copyOf(logDirs);
-        earlierRuns = List.copyOf(earlierRuns);
+        previousIncarnations = List.copyOf(previousIncarnations);
     }
 
     /** Whether it may lead and be in an ISR. */
@@ -78,7 +78,7 @@ public record BrokerRegistration(
                 listeners,
                 features,
                 logDirs,
-                earlierRuns,
+                previousIncarnations,
                 nowFenced,
                 nowShuttingDown,
                 nowDirectoryMissing);

@@ -42,14 +42,14 @@ public record MetadataImage(
             SecurityImage.EMPTY);
 
     /** The revisions that a recovery from a lost majority skips; more than are ever used between two recoveries. */
-    public static final long REVISIONS_OF_A_RECOVERY = 1L << 32;
+    public static final long REVISIONS_PER_RECOVERY = 1L << 32;
 
     /** Leader and partition epochs that a recovery skips; 2,000 recoveries fit into an int. */
-    public static final int EPOCHS_OF_A_RECOVERY = 1 << 20;
+    public static final int EPOCHS_PER_RECOVERY = 1 << 20;
 
     /** The number of recoveries from a lost majority before a revision; -1 for revision -1. */
     public static long recoveriesBefore(long revision) {
-        return Math.floorDiv(revision, REVISIONS_OF_A_RECOVERY);
+        return Math.floorDiv(revision, REVISIONS_PER_RECOVERY);
     }
 
     public boolean bootstrapped() {

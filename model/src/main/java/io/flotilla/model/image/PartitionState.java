@@ -60,14 +60,14 @@ public record PartitionState(
     }
 
     /** Whether a log of this revision is the broker's current one, so that its loss is not recorded yet (R8, R19). */
-    public boolean countsOnLog(int brokerId, long logRevision) {
+    public boolean isCurrentLog(int brokerId, long logRevision) {
         return replica(brokerId)
                 .filter(replica -> replica.logRevision() <= logRevision)
                 .isPresent();
     }
 
     /** The replicas from before the current reassignment; all replicas if there is none. */
-    public List<Integer> origin() {
+    public List<Integer> originalReplicas() {
         return replicaIds().stream().filter(id -> !plan.adding().contains(id)).toList();
     }
 

@@ -8,22 +8,22 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePVector;
 
 /** Cached responses to the latest administrative requests, so that a retry with the same id gets the same response. */
-public record RequestsImage(PVector<UUID> oldestFirst, PMap<UUID, byte[]> answers) {
+public record RequestsImage(PVector<UUID> oldestFirst, PMap<UUID, byte[]> responses) {
     public static final int COUNT_MAX = 1000;
 
     public static final RequestsImage EMPTY = new RequestsImage(TreePVector.empty(), TreePMap.empty());
 
-    public Optional<byte[]> answer(UUID requestId) {
-        return Optional.ofNullable(answers.get(requestId));
+    public Optional<byte[]> response(UUID requestId) {
+        return Optional.ofNullable(responses.get(requestId));
     }
 
     /** Caches a response, and evicts the oldest when the cache is full. */
-    public RequestsImage with(UUID requestId, byte[] answer) {
-        if (answers.containsKey(requestId)) {
+    public RequestsImage with(UUID requestId, byte[] response) {
+        if (responses.containsKey(requestId)) {
             return this;
         }
         PVector<UUID> order = oldestFirst.plus(requestId);
-        PMap<UUID, byte[]> kept = answers.plus(requestId, answer);
+        PMap<UUID, byte[]> kept = responses.plus(requestId, response);
         while (order.size() > COUNT_MAX) {
             kept = kept.minus(order.get(0));
             order = order.minus(0);

@@ -108,7 +108,7 @@ public enum TopicConfigKey {
     }
 
     /** Why the key cannot be set or deleted at this feature level, where some voters may not know it; else empty. */
-    public static Optional<String> defectOfKey(int featureLevel, String key) {
+    public static Optional<String> validateKey(int featureLevel, String key) {
         Optional<TopicConfigKey> known = named(key);
         if (known.isEmpty()) {
             return Optional.of("unknown topic config '" + key + "'; the configs that have an effect: "
@@ -125,13 +125,13 @@ public enum TopicConfigKey {
      *
      * @param configs the topic's other configs
      */
-    public static Optional<String> defect(int featureLevel, String key, String value, Map<String, String> configs) {
-        return defectOfKey(featureLevel, key)
-                .or(() -> named(key).flatMap(known -> known.defectOfValue(featureLevel, value, configs)));
+    public static Optional<String> validate(int featureLevel, String key, String value, Map<String, String> configs) {
+        return validateKey(featureLevel, key)
+                .or(() -> named(key).flatMap(known -> known.validateValue(featureLevel, value, configs)));
     }
 
-    private Optional<String> defectOfValue(int level, String value, Map<String, String> configs) {
-        Optional<String> invalid = validValues.defect(key, value);
+    private Optional<String> validateValue(int level, String value, Map<String, String> configs) {
+        Optional<String> invalid = validValues.validate(key, value);
         if (invalid.isPresent()) {
             return invalid;
         }

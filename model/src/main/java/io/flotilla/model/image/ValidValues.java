@@ -38,7 +38,7 @@ public record ValidValues(ConfigType type, String description, Predicate<String>
     }
 
     /** The error message for an invalid value; empty for a valid one. */
-    Optional<String> defect(String key, String value) {
+    Optional<String> validate(String key, String value) {
         return contains(value) ? Optional.empty() : Optional.of(key + "=" + value + ": must be " + description);
     }
 

@@ -112,13 +112,13 @@ public final class BatchCheck {
             var field = BatchLayout.fixedField(number);
             byte tag = buffer.get(body + field.tagPosition());
             if (tag != field.tag()) {
-                return notCanonical("at byte " + field.tagPosition() + " of the body stands " + hex(tag)
+                return notCanonical("at byte " + field.tagPosition() + " of the body is " + hex(tag)
                         + " instead of the tag " + hex(field.tag()) + " of field " + number + " " + field.name());
             }
         }
         byte tag = buffer.get(body + BatchLayout.PAYLOAD_TAG);
         if (tag != BatchLayout.PAYLOAD_TAG_BYTE) {
-            return notCanonical("at byte " + BatchLayout.PAYLOAD_TAG + " of the body stands " + hex(tag)
+            return notCanonical("at byte " + BatchLayout.PAYLOAD_TAG + " of the body is " + hex(tag)
                     + " instead of the tag 0x7a of field 15 payload");
         }
         int at = body + BatchLayout.PAYLOAD_LENGTH;

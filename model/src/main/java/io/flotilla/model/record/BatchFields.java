@@ -47,7 +47,7 @@ final class BatchFields {
         var buffer = ByteBuffer.wrap(bytes);
         writePrefix(buffer, start, payloadLength);
         var batch = BatchView.at(buffer, start);
-        BatchPatch.sign(batch);
+        BatchPatch.updateCrc(batch);
         BatchPatch.assignFields(batch, 0, 0, 0);
     }
 

@@ -12,7 +12,7 @@ public final class BatchPatch {
         assignFields(batch, baseOffset, leaderEpoch, appendTimeMs);
         if (batch.isKafkaEncoded()) {
             KafkaBatch.assign(batch.payload(), baseOffset, leaderEpoch);
-            sign(batch);
+            updateCrc(batch);
         }
     }
 
@@ -49,7 +49,7 @@ public final class BatchPatch {
         if (batch.isKafkaEncoded()) {
             KafkaBatch.setMaxTimestamp(batch.payload(), appendTimeMs, true);
         }
-        sign(batch);
+        updateCrc(batch);
     }
 
     /**
@@ -62,7 +62,7 @@ public final class BatchPatch {
         LittleEndian.writeLong(buffer, body + BatchLayout.PRODUCER_ID, producerId);
         LittleEndian.writeInt(buffer, body + BatchLayout.PRODUCER_EPOCH, producerEpoch);
         LittleEndian.writeInt(buffer, body + BatchLayout.BASE_SEQUENCE, baseSequence);
-        sign(batch);
+        updateCrc(batch);
     }
 
     /** Raises the base offset of an empty batch, for a log that already holds its first offsets. */
@@ -70,7 +70,7 @@ public final class BatchPatch {
         int delta = (int) (emptied.lastOffset() - baseOffset);
         assign(emptied, baseOffset, emptied.leaderEpoch(), emptied.appendTimeMs());
         LittleEndian.writeInt(emptied.buffer(), emptied.bodyPosition() + BatchLayout.LAST_OFFSET_DELTA, delta);
-        sign(emptied);
+        updateCrc(emptied);
     }
 
     /**
@@ -80,17 +80,17 @@ public final class BatchPatch {
     public static void endAt(BatchView batch, long lastOffset) {
         int delta = (int) (lastOffset - batch.baseOffset());
         LittleEndian.writeInt(batch.buffer(), batch.bodyPosition() + BatchLayout.LAST_OFFSET_DELTA, delta);
-        sign(batch);
+        updateCrc(batch);
     }
 
     /** Sets {@code max_timestamp_ms} and recomputes {@code crc}, which the caller has checked. */
     static void maxTimestamp(BatchView batch, long timestampMs) {
         LittleEndian.writeLong(batch.buffer(), batch.bodyPosition() + BatchLayout.MAX_TIMESTAMP_MS, timestampMs);
-        sign(batch);
+        updateCrc(batch);
     }
 
     /** Recomputes {@code crc}. */
-    static void sign(BatchView batch) {
+    static void updateCrc(BatchView batch) {
         int body = batch.bodyPosition();
         LittleEndian.writeInt(
                 batch.buffer(),

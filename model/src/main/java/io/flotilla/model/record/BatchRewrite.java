@@ -50,7 +50,7 @@ public final class BatchRewrite {
      *     base timestamp, and the records' deltas are adjusted
      * @return null if the result would exceed the batch size limit
      */
-    public static @Nullable ByteBuffer keeping(BatchView batch, BitSet kept, long deleteHorizonMs) {
+    public static @Nullable ByteBuffer retainRecords(BatchView batch, BitSet kept, long deleteHorizonMs) {
         boolean horizon = deleteHorizonMs != NO_HORIZON;
         long baseTimestampMs = horizon ? deleteHorizonMs : batch.baseTimestampMs();
         var target = new Target(batch.uncompressedSize());

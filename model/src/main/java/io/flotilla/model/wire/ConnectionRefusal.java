@@ -9,7 +9,7 @@ public final class ConnectionRefusal {
     private ConnectionRefusal() {}
 
     /** Whether a cause is a refused connection. Netty throws a subclass of the JDK's exception, with the same text. */
-    public static boolean isBehind(Throwable failure) {
+    public static boolean caused(Throwable failure) {
         for (@Nullable Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException) {
                 String message = cause.getMessage();

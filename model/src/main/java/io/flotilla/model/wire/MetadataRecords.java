@@ -5,12 +5,12 @@ import io.flotilla.model.delta.MetadataRecord.AclSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerRemoved;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
-import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
+import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
-import io.flotilla.model.delta.MetadataRecord.RequestAnswered;
+import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
@@ -81,13 +81,13 @@ public final class MetadataRecords {
             message.setClientQuota(SecurityMessages.toMessage(set.key(), set.value()));
         } else if (record instanceof ProducerIdsReserved reserved) {
             message.setProducerIds(ProducerIdsRecord.newBuilder().setNextProducerId(reserved.next()));
-        } else if (record instanceof RequestAnswered answered) {
+        } else if (record instanceof ResponseCached cached) {
             message.setRequest(RequestRecord.newBuilder()
-                    .setRequestId(ByteString.copyFrom(new TopicId(answered.requestId()).bytes()))
-                    .setAnswer(ByteString.copyFrom(answered.answer())));
+                    .setRequestId(ByteString.copyFrom(new TopicId(cached.requestId()).bytes()))
+                    .setAnswer(ByteString.copyFrom(cached.response())));
         } else if (record instanceof FeatureLevelSet set) {
             message.setFeatureLevel(FeatureLevelRecord.newBuilder().setLevel(set.level()));
-        } else if (record instanceof ClusterNamed named) {
+        } else if (record instanceof ClusterIdSet named) {
             message.setCluster(
                     ClusterRecord.newBuilder().setClusterId(named.clusterId()).setHistoryId(named.historyId()));
         }
@@ -102,7 +102,7 @@ public final class MetadataRecords {
     public static io.flotilla.model.delta.MetadataRecord ofMessage(MetadataRecord message) {
         return switch (message.getRecordCase()) {
             case CLUSTER ->
-                new ClusterNamed(
+                new ClusterIdSet(
                         message.getCluster().getClusterId(),
                         message.getCluster().getHistoryId());
             case FEATURE_LEVEL -> new FeatureLevelSet(message.getFeatureLevel().getLevel());
@@ -126,7 +126,7 @@ public final class MetadataRecords {
             case PRODUCER_IDS ->
                 new ProducerIdsReserved(message.getProducerIds().getNextProducerId());
             case REQUEST ->
-                new RequestAnswered(
+                new ResponseCached(
                         requestId(message.getRequest().getRequestId()),
                         message.getRequest().getAnswer().toByteArray());
             case RECORD_NOT_SET ->
@@ -230,7 +230,7 @@ public final class MetadataRecords {
                 .setDirectoryMissing(broker.directoryMissing());
         new TreeMap<>(broker.listeners()).forEach((name, endpoint) -> message.putListeners(name, endpoint.toString()));
         broker.logDirs().forEach(dir -> message.addLogDirs(Ids.bytes(dir)));
-        broker.earlierRuns().forEach(run -> message.addEarlierRuns(Ids.bytes(run)));
+        broker.previousIncarnations().forEach(run -> message.addEarlierRuns(Ids.bytes(run)));
         return message.build();
     }
 

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerRemoved;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
-import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
+import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
-import io.flotilla.model.delta.MetadataRecord.RequestAnswered;
+import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
@@ -38,7 +38,7 @@ class SnapshotTest {
     private static final UUID REQUEST = new UUID(7, 7);
 
     private static final List<MetadataRecord> HISTORY = List.of(
-            new ClusterNamed("c1", "h1"),
+            new ClusterIdSet("c1", "h1"),
             new FeatureLevelSet(1),
             new BrokerSet(broker(1, true)),
             new BrokerSet(broker(2, false)),
@@ -59,7 +59,7 @@ class SnapshotTest {
             new TopicConfigSet(ORDERS, "segment.bytes", Optional.empty()),
             new BrokerRemoved(3),
             new ProducerIdsReserved(2000),
-            new RequestAnswered(REQUEST, new byte[] {1, 2}));
+            new ResponseCached(REQUEST, new byte[] {1, 2}));
 
     @Test
     void replayingAllRecordsEqualsLoadingTheSnapshot() {
@@ -77,7 +77,7 @@ class SnapshotTest {
         assertThat(loaded.brokerConfigs().cordons(1)).isFalse();
         assertThat(loaded.topics().named("gone")).isEmpty();
         assertThat(loaded.brokers().byId().keySet()).containsExactly(1, 2);
-        assertThat(loaded.requests().answer(REQUEST)).hasValue(new byte[] {1, 2});
+        assertThat(loaded.requests().response(REQUEST)).hasValue(new byte[] {1, 2});
     }
 
     @Test

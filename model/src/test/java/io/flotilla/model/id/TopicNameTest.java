@@ -10,19 +10,19 @@ class TopicNameTest {
     @ParameterizedTest
     @ValueSource(strings = {"orders", "a", "A.b_c-9", "...", "__consumer_offsets"})
     void kafkaTopicNamesAreLegal(String name) {
-        assertThat(TopicName.defect(name)).isEmpty();
+        assertThat(TopicName.validate(name)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", ".", "..", "a b", "a/b", "ü", "a\u0000", "../etc"})
     void emptyReservedOrUnsafeNamesAreRejected(String name) {
-        assertThat(TopicName.defect(name)).isPresent();
+        assertThat(TopicName.validate(name)).isPresent();
     }
 
     @Test
     void theLengthIsBounded() {
-        assertThat(TopicName.defect("x".repeat(TopicName.LENGTH_MAX))).isEmpty();
-        assertThat(TopicName.defect("x".repeat(TopicName.LENGTH_MAX + 1)))
+        assertThat(TopicName.validate("x".repeat(TopicName.LENGTH_MAX))).isEmpty();
+        assertThat(TopicName.validate("x".repeat(TopicName.LENGTH_MAX + 1)))
                 .hasValueSatisfying(text -> assertThat(text).contains("250").contains("249"));
     }
 }

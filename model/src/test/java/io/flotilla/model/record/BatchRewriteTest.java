@@ -24,9 +24,9 @@ class BatchRewriteTest {
         var batch = stored(codec, 40);
         var kept = new BitSet();
         IntStream.of(3, 17, 18, 38).forEach(kept::set);
-        var rewritten = view(Objects.requireNonNull(BatchRewrite.keeping(batch, kept, BatchRewrite.NO_HORIZON)));
+        var rewritten = view(Objects.requireNonNull(BatchRewrite.retainRecords(batch, kept, BatchRewrite.NO_HORIZON)));
 
-        assertSound(rewritten);
+        assertValid(rewritten);
         assertThat(rewritten.baseOffset()).isEqualTo(1_000);
         assertThat(rewritten.lastOffset()).isEqualTo(1_039);
         assertThat(rewritten.lastSequence()).isEqualTo(batch.lastSequence());
@@ -43,13 +43,14 @@ class BatchRewriteTest {
         var batch = stored(codec, 40);
         var kept = new BitSet();
         kept.set(0, 40);
-        var rewritten = view(Objects.requireNonNull(BatchRewrite.keeping(batch, kept, TIME_MS + 86_400_000)));
-        assertSound(rewritten);
+        var rewritten = view(Objects.requireNonNull(BatchRewrite.retainRecords(batch, kept, TIME_MS + 86_400_000)));
+        assertValid(rewritten);
         assertThat(rewritten.deleteHorizonMs()).isEqualTo(TIME_MS + 86_400_000);
         assertThat(texts(rewritten)).isEqualTo(texts(batch));
 
-        var without = view(Objects.requireNonNull(BatchRewrite.keeping(rewritten, kept, BatchRewrite.NO_HORIZON)));
-        assertSound(without);
+        var without =
+                view(Objects.requireNonNull(BatchRewrite.retainRecords(rewritten, kept, BatchRewrite.NO_HORIZON)));
+        assertValid(without);
         assertThat(without.deleteHorizonMs()).isEqualTo(-1);
         assertThat(texts(without)).isEqualTo(texts(batch));
     }
@@ -58,7 +59,7 @@ class BatchRewriteTest {
     void emptiedBatchKeepsItsProducerState() {
         var batch = stored(Codec.ZSTD, 40);
         var emptied = view(BatchRewrite.emptied(batch));
-        assertSound(emptied);
+        assertValid(emptied);
         assertThat(texts(emptied)).isEmpty();
         assertThat(emptied.nextOffset()).isEqualTo(batch.nextOffset());
         assertThat(emptied.producerId()).isEqualTo(7);
@@ -70,11 +71,11 @@ class BatchRewriteTest {
     @Test
     void fillerOffsetRangeCanBeChangedAtBothEnds() {
         var filler = view(BatchRewrite.filler(stored(Codec.NONE, 40), 2_000_000));
-        assertSound(filler);
+        assertValid(filler);
         assertThat(filler.isFiller()).isTrue();
         BatchPatch.endAt(filler, 3_000_000);
         BatchPatch.beginAt(filler, 2_500_000);
-        assertSound(filler);
+        assertValid(filler);
         assertThat(filler.baseOffset()).isEqualTo(2_500_000);
         assertThat(filler.lastOffset()).isEqualTo(3_000_000);
         assertThat(filler.leaderEpoch()).isEqualTo(5);
@@ -87,7 +88,7 @@ class BatchRewriteTest {
         assertThat(defect.message()).contains("record_count is 0");
     }
 
-    private static void assertSound(BatchView batch) {
+    private static void assertValid(BatchView batch) {
         assertThat(BatchCheck.stored(batch.buffer(), batch.position(), batch.end()))
                 .isNull();
     }

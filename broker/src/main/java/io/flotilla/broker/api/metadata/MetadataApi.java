@@ -55,7 +55,7 @@ public final class MetadataApi {
     public CompletableFuture<MetadataServiceDescribeResponse> describe(
             MetadataServiceDescribeRequest request, CallContext caller) {
         for (TopicRef topic : request.getTopicsList()) {
-            Optional<FlotillaError> denied = TopicName.defect(topic.getName()).isPresent()
+            Optional<FlotillaError> denied = TopicName.validate(topic.getName()).isPresent()
                     ? Optional.empty()
                     : authorizer.check(caller, DESCRIBE, Resource.topic(topic.getName()));
             if (denied.isPresent()) {

@@ -99,7 +99,7 @@ public final class Sieve {
         if (count == batch.recordCount() && horizonToBe == horizonMs) {
             return asItIs(batch);
         }
-        var rewritten = BatchRewrite.keeping(batch, kept, horizonToBe);
+        var rewritten = BatchRewrite.retainRecords(batch, kept, horizonToBe);
         return rewritten == null ? asItIs(batch) : new Sifted(rewritten);
     }
 

@@ -175,7 +175,7 @@ public final class FollowerReplica implements ReplicaRole {
      */
     private void refuseTruncationAfterRecovery(long offset) {
         PartitionLog log = context.log();
-        int firstEpochSinceRecovery = leaderEpoch() - leaderEpoch() % MetadataImage.EPOCHS_OF_A_RECOVERY;
+        int firstEpochSinceRecovery = leaderEpoch() - leaderEpoch() % MetadataImage.EPOCHS_PER_RECOVERY;
         long firstRemoved = Math.max(offset, log.logStart());
         if (firstRemoved < log.endOffsetForEpoch(firstEpochSinceRecovery - 1).endOffset()) {
             throw new CorruptLogException(

@@ -144,8 +144,8 @@ record BatchConversion(long offset, int bytesMax, int batchBytesMax) {
         while (true) {
             BitSet kept = new BitSet();
             kept.set(first, first + count);
-            ByteBuffer part =
-                    DecompressionLimit.run(batch, () -> BatchRewrite.keeping(batch, kept, BatchRewrite.NO_HORIZON));
+            ByteBuffer part = DecompressionLimit.run(
+                    batch, () -> BatchRewrite.retainRecords(batch, kept, BatchRewrite.NO_HORIZON));
             if (part != null && (count == 1 || part.remaining() <= batchBytesMax)) {
                 checkFits(part.remaining());
                 BatchPatch.endAt(BatchView.at(part, 0), batch.baseOffset() + first + count - 1);

@@ -106,7 +106,7 @@ public final class GrpcFailureProbe implements FailureProbe {
 
                     @Override
                     public void onFailure(Throwable failure) {
-                        found.accept(ConnectionRefusal.isBehind(failure));
+                        found.accept(ConnectionRefusal.caused(failure));
                         channel.shutdownNow();
                     }
                 },

@@ -3,7 +3,7 @@ package io.flotilla.broker.rpc.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.model.delta.MetadataRecord.ClusterNamed;
+import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.Replay;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
@@ -27,7 +27,7 @@ class ReplicaAdmissionTest {
     void startingBrokerReturnsARetriableErrorInsteadOfAClusterIdMismatch() {
         assertThat(refusalOf("c1")).isEqualTo(ErrorCode.LEADER_NOT_AVAILABLE);
 
-        image = Replay.all(image, List.of(new ClusterNamed("c1", "h1")));
+        image = Replay.all(image, List.of(new ClusterIdSet("c1", "h1")));
         admission.checkCluster("c1");
         assertThat(refusalOf("c2")).isEqualTo(ErrorCode.INCONSISTENT_CLUSTER_ID);
     }

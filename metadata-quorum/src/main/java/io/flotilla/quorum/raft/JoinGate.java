@@ -4,9 +4,9 @@ import java.io.IOException;
 
 /** Delays joining the quorum, after the storage checks, until the node is allowed to join. */
 @FunctionalInterface
-public interface Clearance {
+public interface JoinGate {
     /** Joins without waiting. */
-    Clearance GRANTED = () -> {};
+    JoinGate OPEN = () -> {};
 
     /**
      * Called once on the starting thread, before Ratis opens the storage. Until it returns, the node does not listen,

@@ -15,7 +15,7 @@ import java.util.UUID;
  * @param quorumId the id of the new quorum
  * @param backup name of the directory that receives the old storage
  */
-record RecoveryMark(UUID quorumId, String backup) {
+record RecoveryMarker(UUID quorumId, String backup) {
 
     private static final String FILE = "recovery.properties";
 
@@ -27,7 +27,7 @@ record RecoveryMark(UUID quorumId, String backup) {
         }
     }
 
-    static Optional<RecoveryMark> read(Path directory) throws IOException {
+    static Optional<RecoveryMarker> read(Path directory) throws IOException {
         Path file = directory.resolve(FILE);
         if (!Files.exists(file)) {
             return Optional.empty();
@@ -39,7 +39,7 @@ record RecoveryMark(UUID quorumId, String backup) {
         String quorum = properties.getProperty("quorum.id", "");
         String backup = properties.getProperty("backup", "");
         try {
-            return Optional.of(new RecoveryMark(UUID.fromString(quorum), backup));
+            return Optional.of(new RecoveryMarker(UUID.fromString(quorum), backup));
         } catch (IllegalArgumentException e) {
             throw new StorageRefusedException(file + " is corrupt: quorum.id is '" + quorum + "'. Keep a copy of "
                     + directory + " and report it.");

@@ -4,11 +4,11 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 
 /** Reports the connectivity state of an idle gRPC channel. */
-final class GrpcLine implements Line {
+final class GrpcMonitoredConnection implements MonitoredConnection {
     private final ManagedChannel channel;
 
     /** Takes ownership of the channel. */
-    GrpcLine(ManagedChannel channel) {
+    GrpcMonitoredConnection(ManagedChannel channel) {
         this.channel = channel;
     }
 

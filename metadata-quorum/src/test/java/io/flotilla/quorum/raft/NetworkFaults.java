@@ -6,14 +6,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.util.CodeInjectionForTesting;
 
 /** Injects network partitions within this JVM: Raft requests fail on arrival, in both directions. */
-final class Cuts implements AutoCloseable {
+final class NetworkFaults implements AutoCloseable {
 
     private static final List<String> CALLS = List.of("RaftServerImpl.appendEntries", "RaftServerImpl.requestVote");
 
     private final Set<String> isolated = ConcurrentHashMap.newKeySet();
     private volatile boolean everywhere;
 
-    Cuts() {
+    NetworkFaults() {
         for (String call : CALLS) {
             CodeInjectionForTesting.put(call, (local, remote, args) -> {
                 if (everywhere || isolated.contains("" + local) != isolated.contains("" + remote)) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Holds the directory's lock from {@link #open} to {@link #close}.
  */
-public final class LostMajority implements AutoCloseable {
+public final class LostMajorityRecovery implements AutoCloseable {
 
     private static final String STAGED = "raft.recovered";
     private static final String RAFT = "raft";
@@ -33,7 +33,7 @@ public final class LostMajority implements AutoCloseable {
     private MetaProperties meta;
     private @Nullable StoredLog log;
 
-    private LostMajority(Path directory, DirectoryLock lock, MetaProperties meta) {
+    private LostMajorityRecovery(Path directory, DirectoryLock lock, MetaProperties meta) {
         this.directory = directory;
         this.lock = lock;
         this.meta = meta;
@@ -63,20 +63,20 @@ public final class LostMajority implements AutoCloseable {
      *
      * @throws StorageRefusedException if it is in use or does not belong to a voter
      */
-    public static LostMajority open(Path directory) throws IOException {
+    public static LostMajorityRecovery open(Path directory) throws IOException {
         Path identity = directory.resolve(RaftConfig.IDENTITY_FILE);
         Optional<MetaProperties> meta;
         try {
             meta = MetaProperties.read(identity);
-        } catch (StorageRefusedException damaged) { // its message advises wiping the directory
-            throw new StorageRefusedException(identity + " cannot be read. " + StoredLog.KEEP);
+        } catch (StorageRefusedException corrupt) { // its message advises wiping the directory
+            throw new StorageRefusedException(identity + " cannot be read. " + StoredLog.BACKUP_ADVICE);
         }
         if (meta.isEmpty() || !meta.get().formatted()) {
             throw new StorageRefusedException("There is no metadata log in " + directory + ": " + identity
                     + (meta.isEmpty() ? " does not exist" : " shows that this node never voted")
                     + ". Specify the node's metadata.log.dir, or __metadata in the first of its log.dirs.");
         }
-        return new LostMajority(directory, DirectoryLock.take(directory), meta.get());
+        return new LostMajorityRecovery(directory, DirectoryLock.take(directory), meta.get());
     }
 
     /**
@@ -85,13 +85,13 @@ public final class LostMajority implements AutoCloseable {
      * @return the backup of the old storage; empty if no recovery was in progress
      */
     public Optional<Path> finishInterrupted() throws IOException {
-        Optional<RecoveryMark> mark = RecoveryMark.read(directory);
-        return mark.isPresent() ? Optional.of(finish(mark.get())) : Optional.empty();
+        Optional<RecoveryMarker> marker = RecoveryMarker.read(directory);
+        return marker.isPresent() ? Optional.of(finish(marker.get())) : Optional.empty();
     }
 
     /** Replays the whole log into the core, including entries that may not have been committed. */
     public Survivor replay(ReplicatedCore core) throws IOException {
-        RecoveryMark.refuseUnfinished(directory);
+        RecoveryMarker.refuseUnfinished(directory);
         Path group = directory.resolve(RAFT).resolve(meta.identity().quorumId().toString());
         long writtenAtMs = lastWrittenMs(group.resolve("current"));
         StorageSync.undoInterruptedInstall(group);
@@ -103,7 +103,7 @@ public final class LostMajority implements AutoCloseable {
         log = read;
         return new Survivor(
                 meta.identity(),
-                read.voters().stream().map(LostMajority::voter).toList(),
+                read.voters().stream().map(LostMajorityRecovery::voter).toList(),
                 read.term(),
                 read.index(),
                 writtenAtMs);
@@ -132,7 +132,7 @@ public final class LostMajority implements AutoCloseable {
      * @param state the initial state, captured from the replayed core
      * @return the backup of the old storage
      */
-    public Path found(UUID quorumId, CapturedState state) throws IOException {
+    public Path createQuorum(UUID quorumId, CapturedState state) throws IOException {
         StoredLog read = Objects.requireNonNull(log, "the log must be replayed first");
         Path staged = directory.resolve(STAGED);
         StoragePreflight.deleteRecursively(staged);
@@ -142,17 +142,19 @@ public final class LostMajority implements AutoCloseable {
         Path snapshot = machine.resolve("snapshot." + read.term() + "_" + read.index());
         Path temporary = SnapshotFiles.temporary(snapshot);
         SnapshotFiles.publish(temporary, snapshot, SnapshotFiles.write(temporary, state));
-        DurableFiles.replace(current.resolve("raft-meta.conf"), alone(read).toByteArray());
+        DurableFiles.replace(
+                current.resolve("raft-meta.conf"),
+                singleVoterConfiguration(read).toByteArray());
         DurableFiles.replace(current.resolve("raft-meta"), "term=" + (read.termMax() + 1) + "\nvotedFor=\n");
         DurableFiles.syncDirectory(group);
         DurableFiles.syncDirectory(staged);
-        RecoveryMark mark = new RecoveryMark(quorumId, freeName());
-        mark.write(directory);
-        return finish(mark);
+        RecoveryMarker marker = new RecoveryMarker(quorumId, freeName());
+        marker.write(directory);
+        return finish(marker);
     }
 
     /** Returns a configuration with only this node, at its previous endpoint. */
-    private LogEntryProto alone(StoredLog read) throws StorageRefusedException {
+    private LogEntryProto singleVoterConfiguration(StoredLog read) throws StorageRefusedException {
         String self = Integer.toString(meta.identity().nodeId());
         RaftPeerProto peer = read.voters().stream()
                 .filter(voter -> voter.getId().toStringUtf8().equals(self))
@@ -168,10 +170,10 @@ public final class LostMajority implements AutoCloseable {
     }
 
     /** Every step is idempotent, so an interrupted recovery can run this again. */
-    private Path finish(RecoveryMark mark) throws IOException {
+    private Path finish(RecoveryMarker marker) throws IOException {
         Path raft = directory.resolve(RAFT);
         Path staged = directory.resolve(STAGED);
-        Path backup = directory.resolve(mark.backup());
+        Path backup = directory.resolve(marker.backup());
         if (Files.exists(staged)) {
             if (Files.exists(raft)) {
                 Files.move(raft, backup);
@@ -183,9 +185,9 @@ public final class LostMajority implements AutoCloseable {
             Files.move(staged, raft);
             DurableFiles.syncDirectory(directory);
         }
-        meta = meta.recoveredIn(mark.quorumId());
+        meta = meta.recoveredIn(marker.quorumId());
         meta.write(directory.resolve(RaftConfig.IDENTITY_FILE));
-        RecoveryMark.delete(directory);
+        RecoveryMarker.delete(directory);
         return backup;
     }
 

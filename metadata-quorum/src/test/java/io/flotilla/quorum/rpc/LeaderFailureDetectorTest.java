@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** When a voter concludes that the leader's process is dead. */
-class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
+class LeaderFailureDetectorTest implements Clock, LeaderFailureDetector.Candidate {
     private static final Optional<Location> LEADER = Optional.of(new Location(3, "127.0.0.1:9093"));
 
     private long nowNanos;
@@ -22,15 +22,15 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
     private boolean up = true;
     private boolean refuses;
     private int rank;
-    private int looks;
-    private final List<String> lines = new ArrayList<>();
-    private final List<Integer> stoodWithout = new ArrayList<>();
-    private final LeaderWatch watch =
-            new LeaderWatch(this, () -> leader, this, new LeaderWatch.Eyes(this::line, this::looked));
+    private int probes;
+    private final List<String> connectionEvents = new ArrayList<>();
+    private final List<Integer> elections = new ArrayList<>();
+    private final LeaderFailureDetector detector = new LeaderFailureDetector(
+            this, () -> leader, this, new LeaderFailureDetector.Network(this::connect, this::probe));
 
-    private Line line(Endpoint endpoint) {
-        lines.add("opened " + endpoint);
-        return new Line() {
+    private MonitoredConnection connect(Endpoint endpoint) {
+        connectionEvents.add("opened " + endpoint);
+        return new MonitoredConnection() {
             @Override
             public boolean isUp() {
                 return up;
@@ -38,36 +38,36 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
 
             @Override
             public void close() {
-                lines.add("closed " + endpoint);
+                connectionEvents.add("closed " + endpoint);
             }
         };
     }
 
-    private CompletableFuture<Boolean> looked(Endpoint endpoint) {
-        looks++;
+    private CompletableFuture<Boolean> probe(Endpoint endpoint) {
+        probes++;
         return CompletableFuture.completedFuture(refuses);
     }
 
     private void pass(long ms) {
         for (long left = ms; left > 0; left -= 10) {
             nowNanos += TimeUnit.MILLISECONDS.toNanos(10);
-            watch.tick();
+            detector.tick();
         }
     }
 
     @Test
     void closedConnectionAndTwoRefusedProbesStartOneElection() {
         pass(1_000);
-        assertThat(looks).isZero();
+        assertThat(probes).isZero();
         up = false;
         refuses = true;
         pass(40);
-        assertThat(stoodWithout).isEmpty();
+        assertThat(elections).isEmpty();
         pass(60);
-        assertThat(stoodWithout).containsExactly(3);
+        assertThat(elections).containsExactly(3);
         pass(5_000);
-        assertThat(stoodWithout).containsExactly(3);
-        assertThat(looks).isEqualTo(2);
+        assertThat(elections).containsExactly(3);
+        assertThat(probes).isEqualTo(2);
     }
 
     @Test
@@ -76,13 +76,13 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
         up = false;
         for (int i = 0; i < 20; i++) {
             refuses = i % 2 == 0;
-            int before = looks;
-            while (looks == before && nowNanos < TimeUnit.SECONDS.toNanos(10)) {
+            int before = probes;
+            while (probes == before && nowNanos < TimeUnit.SECONDS.toNanos(10)) {
                 pass(10);
             }
         }
-        assertThat(stoodWithout).isEmpty();
-        assertThat(looks).isEqualTo(10);
+        assertThat(elections).isEmpty();
+        assertThat(probes).isEqualTo(10);
     }
 
     @Test
@@ -92,7 +92,7 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
         pass(300);
         refuses = true;
         pass(300);
-        assertThat(stoodWithout).containsExactly(3);
+        assertThat(elections).containsExactly(3);
     }
 
     @Test
@@ -100,8 +100,8 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
         up = false;
         refuses = true;
         pass(10_000);
-        assertThat(looks).isZero();
-        assertThat(stoodWithout).isEmpty();
+        assertThat(probes).isZero();
+        assertThat(elections).isEmpty();
     }
 
     @Test
@@ -112,7 +112,7 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
         pass(20);
         up = true;
         pass(1_000);
-        assertThat(stoodWithout).isEmpty();
+        assertThat(elections).isEmpty();
     }
 
     @Test
@@ -122,11 +122,12 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
         up = false;
         refuses = true;
         pass(200);
-        assertThat(stoodWithout).isEmpty();
+        assertThat(elections).isEmpty();
         leader = Optional.of(new Location(1, "127.0.0.1:9193"));
         pass(1_000);
-        assertThat(stoodWithout).isEmpty();
-        assertThat(lines).containsExactly("opened 127.0.0.1:9093", "closed 127.0.0.1:9093", "opened 127.0.0.1:9193");
+        assertThat(elections).isEmpty();
+        assertThat(connectionEvents)
+                .containsExactly("opened 127.0.0.1:9093", "closed 127.0.0.1:9093", "opened 127.0.0.1:9193");
     }
 
     @Test
@@ -136,7 +137,7 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
         up = false;
         refuses = true;
         pass(350);
-        assertThat(stoodWithout).containsExactly(3);
+        assertThat(elections).containsExactly(3);
     }
 
     @Test
@@ -144,18 +145,18 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
         pass(10);
         follower = false;
         pass(10);
-        assertThat(lines).containsExactly("opened 127.0.0.1:9093", "closed 127.0.0.1:9093");
+        assertThat(connectionEvents).containsExactly("opened 127.0.0.1:9093", "closed 127.0.0.1:9093");
     }
 
     @Test
     void closedDetectorSendsNoProbes() {
         pass(10);
-        watch.close();
+        detector.close();
         up = false;
         refuses = true;
         pass(1_000);
-        assertThat(lines).containsExactly("opened 127.0.0.1:9093", "closed 127.0.0.1:9093");
-        assertThat(looks).isZero();
+        assertThat(connectionEvents).containsExactly("opened 127.0.0.1:9093", "closed 127.0.0.1:9093");
+        assertThat(probes).isZero();
     }
 
     @Override
@@ -164,13 +165,13 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
     }
 
     @Override
-    public int rankWithout(int gone) {
+    public int electionRank(int failedLeader) {
         return rank;
     }
 
     @Override
-    public boolean standWithout(int gone) {
-        stoodWithout.add(gone);
+    public boolean startElection(int failedLeader) {
+        elections.add(failedLeader);
         return true;
     }
 
@@ -181,6 +182,6 @@ class LeaderWatchTest implements Clock, LeaderWatch.Candidate {
 
     @Override
     public long wallMs() {
-        throw new AssertionError("the time of day is nobody's business here");
+        throw new AssertionError("the wall clock must not be used");
     }
 }

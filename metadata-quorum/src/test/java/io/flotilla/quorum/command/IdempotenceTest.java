@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * A command with an unknown outcome may be retried at any time through any leader, after Raft's retry cache has
  * expired. So every command type must be idempotent, and a new type needs a case here.
  */
-class RepetitionTest {
+class IdempotenceTest {
     private final TestCluster cluster = TestCluster.of(3);
     private final TopicId topic = cluster.topic("orders", Map.of(), 1, 2, 3);
 
@@ -83,7 +83,7 @@ class RepetitionTest {
                                 .setClusterId("c1")
                                 .setHistoryId("h2")
                                 .setFeatureLevel(1));
-            case REGISTER_BROKER -> TestCluster.register(cluster.newRun(2, false));
+            case REGISTER_BROKER -> TestCluster.register(cluster.newIncarnation(2, false));
             case FENCE_BROKERS ->
                 Command.newBuilder()
                         .setFenceBrokers(FenceBrokersCommand.newBuilder()

@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Describes this controller to nodes that are about to bootstrap or join a quorum. Thread-safe. */
-public final class Introduction {
+public final class IntroduceHandler {
     private final Self self;
     private final CommittedMetadata metadata;
     private final Supplier<QuorumStatus> status;
@@ -27,7 +27,8 @@ public final class Introduction {
     public record Self(String clusterId, int nodeId, Endpoint raftEndpoint, UUID quorumId) {}
 
     /** @param hasLog whether this node's log holds anything, applied or not */
-    public Introduction(Self self, CommittedMetadata metadata, Supplier<QuorumStatus> status, BooleanSupplier hasLog) {
+    public IntroduceHandler(
+            Self self, CommittedMetadata metadata, Supplier<QuorumStatus> status, BooleanSupplier hasLog) {
         this.self = self;
         this.metadata = metadata;
         this.status = status;
@@ -35,11 +36,11 @@ public final class Introduction {
     }
 
     /** Throws a FlotillaException with INCONSISTENT_CLUSTER_ID if the caller belongs to another cluster. */
-    IntroduceResponse to(IntroduceRequest asker) {
-        if (!asker.getClusterId().equals(self.clusterId())) {
+    IntroduceResponse handle(IntroduceRequest caller) {
+        if (!caller.getClusterId().equals(self.clusterId())) {
             throw FlotillaError.notApplied(
                             ErrorCode.INCONSISTENT_CLUSTER_ID,
-                            "this is a controller of cluster " + self.clusterId() + ", not of " + asker.getClusterId()
+                            "this is a controller of cluster " + self.clusterId() + ", not of " + caller.getClusterId()
                                     + "; check cluster.id and controller.quorum.bootstrap.servers")
                     .exception();
         }
@@ -53,7 +54,7 @@ public final class Introduction {
                 .setRevision(image.revision())
                 .setFounded(image.bootstrapped())
                 .setRemembering(!image.bootstrapped() && hasLog.getAsBoolean())
-                .setKnowsAsker(hasMet(asker.getNodeId(), now, image));
+                .setKnowsAsker(hasSeen(caller.getNodeId(), now, image));
         now.voters().forEach(voter -> response.addVoters(voter.voter().id()));
         return response.build();
     }
@@ -61,7 +62,7 @@ public final class Introduction {
     /**
      * A combined node stays registered as a broker; a controller-only node is known only by its replication progress.
      */
-    private static boolean hasMet(int node, QuorumStatus now, MetadataImage image) {
+    private static boolean hasSeen(int node, QuorumStatus now, MetadataImage image) {
         return image.brokers().broker(node).isPresent()
                 || now.members().stream()
                         .anyMatch(member ->

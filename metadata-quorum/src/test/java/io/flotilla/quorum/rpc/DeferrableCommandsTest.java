@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Which commands are deferred while the metadata disk is low on space. */
-class GrowthTest {
+class DeferrableCommandsTest {
     private static final ConfigChange SET =
             ConfigChange.newBuilder().setKey("retention.ms").setValue("1").build();
     private static final ConfigChange DELETED =
@@ -21,15 +21,15 @@ class GrowthTest {
 
     @Test
     void reassignmentCanWaitButItsCancellationCannot() {
-        assertThat(Growth.canWait(moves(List.of(4)))).isTrue();
-        assertThat(Growth.canWait(moves(List.of(), List.of(4)))).isTrue();
-        assertThat(Growth.canWait(moves(List.of(), List.of()))).isFalse();
+        assertThat(DeferrableCommands.canWait(moves(List.of(4)))).isTrue();
+        assertThat(DeferrableCommands.canWait(moves(List.of(), List.of(4)))).isTrue();
+        assertThat(DeferrableCommands.canWait(moves(List.of(), List.of()))).isFalse();
     }
 
     @Test
     void settingAConfigCanWaitButDeletingItCannot() {
-        assertThat(Growth.canWait(configs(DELETED, SET))).isTrue();
-        assertThat(Growth.canWait(configs(DELETED))).isFalse();
+        assertThat(DeferrableCommands.canWait(configs(DELETED, SET))).isTrue();
+        assertThat(DeferrableCommands.canWait(configs(DELETED))).isFalse();
     }
 
     @SafeVarargs

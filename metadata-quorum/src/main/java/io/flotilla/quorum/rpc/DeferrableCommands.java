@@ -5,8 +5,8 @@ import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.v1.ConfigChange;
 
 /** Classifies commands by whether they can be rejected while the metadata disk is low on space. */
-final class Growth {
-    private Growth() {}
+final class DeferrableCommands {
+    private DeferrableCommands() {}
 
     /**
      * Whether the command only grows the metadata. Registration, fencing, elections, ISR changes and producer ids are

@@ -18,7 +18,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Dynamic configs and partition creation. */
-class OperatorsTest {
+class AlterConfigsAndPartitionsTest {
     private final TestCluster cluster = TestCluster.of(4);
     private final TopicId topic = cluster.topic("orders", Map.of("min.insync.replicas", "3"), 1, 2, 3);
 
@@ -60,7 +60,7 @@ class OperatorsTest {
                 .setValue("2");
         long revision = cluster.image().revision();
 
-        assertThat(refusal(mixed).getReason()).isEqualTo("INVALID_CONFIG");
+        assertThat(rejection(mixed).getReason()).isEqualTo("INVALID_CONFIG");
         assertThat(cluster.image().revision()).isEqualTo(revision);
     }
 
@@ -77,7 +77,7 @@ class OperatorsTest {
                 .getAlterationsBuilder(0)
                 .getChangesBuilder(0)
                 .setValue("-1");
-        assertThat(refusal(validated).getReason()).isEqualTo("INVALID_CONFIG");
+        assertThat(rejection(validated).getReason()).isEqualTo("INVALID_CONFIG");
     }
 
     @Test
@@ -97,20 +97,21 @@ class OperatorsTest {
 
     @Test
     void invalidBrokerConfigsAreRejectedWithAdvice() {
-        assertThat(refusal(Operations.brokerConfig(1, "log.dirs", "/x")).getMessage())
+        assertThat(rejection(Operations.brokerConfig(1, "log.dirs", "/x")).getMessage())
                 .contains("log.dirs", "server.properties", "cordoned.log.dirs");
-        assertThat(refusal(Operations.brokerConfig(1, "num.partitions", "3")).getMessage())
+        assertThat(rejection(Operations.brokerConfig(1, "num.partitions", "3")).getMessage())
                 .contains("is a cluster-wide config");
-        assertThat(refusal(Operations.brokerConfig(-1, "cordoned.log.dirs", "*"))
+        assertThat(rejection(Operations.brokerConfig(-1, "cordoned.log.dirs", "*"))
                         .getMessage())
                 .contains("is a per-broker config");
-        assertThat(refusal(Operations.brokerConfig(1, "cordoned.log.dirs", "/data"))
+        assertThat(rejection(Operations.brokerConfig(1, "cordoned.log.dirs", "/data"))
                         .getReason())
                 .isEqualTo("INVALID_CONFIG");
-        assertThat(refusal(Operations.brokerConfig(1, "follower.replication.throttled.rate", "0"))
+        assertThat(rejection(Operations.brokerConfig(1, "follower.replication.throttled.rate", "0"))
                         .getReason())
                 .isEqualTo("INVALID_CONFIG");
-        assertThat(refusal(Operations.brokerConfig(9, "cordoned.log.dirs", "*")).getReason())
+        assertThat(rejection(Operations.brokerConfig(9, "cordoned.log.dirs", "*"))
+                        .getReason())
                 .isEqualTo("BROKER_ID_NOT_REGISTERED");
         assertThat(cluster.image().brokerConfigs()).isEqualTo(BrokerConfigsImage.EMPTY);
     }
@@ -156,7 +157,7 @@ class OperatorsTest {
         assertThat(result.hasError()).as("%s", result).isFalse();
     }
 
-    private Error refusal(AdministrativeOperation.Builder operation) {
+    private Error rejection(AdministrativeOperation.Builder operation) {
         return Operations.run(cluster, operation)
                 .getAlterConfigs()
                 .getResults(0)
@@ -234,9 +235,10 @@ class OperatorsTest {
     @SafeVarargs
     private static AdministrativeOperation.Builder assigned(List<Integer>... replicas) {
         AdministrativeOperation.Builder operation = Operations.partitions("orders", 1 + replicas.length);
-        NewPartitions.Builder wish = operation.getCreatePartitionsBuilder().getTopicsBuilder(0);
+        NewPartitions.Builder requested = operation.getCreatePartitionsBuilder().getTopicsBuilder(0);
         for (int i = 0; i < replicas.length; i++) {
-            wish.addAssignments(AddedPartition.newBuilder().setPartition(1 + i).addAllBrokerIds(replicas[i]));
+            requested.addAssignments(
+                    AddedPartition.newBuilder().setPartition(1 + i).addAllBrokerIds(replicas[i]));
         }
         return operation;
     }

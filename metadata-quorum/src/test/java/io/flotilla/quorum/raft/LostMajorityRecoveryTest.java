@@ -3,7 +3,7 @@ package io.flotilla.quorum.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.quorum.raft.LostMajority.Survivor;
+import io.flotilla.quorum.raft.LostMajorityRecovery.Survivor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Recovery of a new quorum from the one surviving voter of three. */
 @Tag("slow")
-class LostMajorityTest {
+class LostMajorityRecoveryTest {
 
     @TempDir
     Path directory;
@@ -43,8 +43,11 @@ class LostMajorityTest {
 
             for (Voter joiner : Quorum.freeVoters(5).subList(3, 5)) {
                 Member joined = quorum.join(joiner, id);
-                assertThat(survivor.raft().addVoter(joiner, "").join().holds()).isTrue();
-                Await.until("it has everything", () -> joined.core().commands().equals(List.of("a", "b", "c")));
+                assertThat(survivor.raft().addVoter(joiner, "").join().succeeded())
+                        .isTrue();
+                Await.until(
+                        "the new voter has caught up",
+                        () -> joined.core().commands().equals(List.of("a", "b", "c")));
             }
         }
     }
@@ -76,7 +79,7 @@ class LostMajorityTest {
     /** The entry may have been committed, so it must be kept. */
     @Test
     void anEntryThatOnlyTheSurvivorHasIsKept() throws Exception {
-        try (Quorum quorum = Quorum.of(3, directory, Quorum.calm())) {
+        try (Quorum quorum = Quorum.of(3, directory, Quorum.stableLeader())) {
             Member leader = quorum.leader();
             leader.apply("a");
             int id = leader.id();
@@ -103,7 +106,7 @@ class LostMajorityTest {
         }
 
         JournalCore core = new JournalCore();
-        try (LostMajority lost = LostMajority.open(directory.resolve("node-1"))) {
+        try (LostMajorityRecovery lost = LostMajorityRecovery.open(directory.resolve("node-1"))) {
             Survivor survivor = lost.replay(core);
 
             assertThat(survivor.isAlone()).isTrue();
@@ -122,12 +125,12 @@ class LostMajorityTest {
             Path backup = home.resolve("raft.before-recovery-1");
             // Simulates a crash between the two renames: the old storage is moved away, the new one is still staged.
             Files.move(home.resolve("raft"), home.resolve("raft.recovered"));
-            new RecoveryMark(id, "raft.before-recovery-1").write(home);
+            new RecoveryMarker(id, "raft.before-recovery-1").write(home);
 
             assertThatThrownBy(() -> quorum.start(1))
                     .isInstanceOf(StorageRefusedException.class)
                     .hasMessageContaining("metadata-quorum recover again");
-            try (LostMajority lost = LostMajority.open(home)) {
+            try (LostMajorityRecovery lost = LostMajorityRecovery.open(home)) {
                 assertThat(lost.finishInterrupted()).contains(backup);
             }
 
@@ -139,11 +142,11 @@ class LostMajorityTest {
     @Test
     void aDirectoryInUseOrWithoutALogIsRefused() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory)) {
-            assertThatThrownBy(() -> LostMajority.open(quorum.config(1).directory()))
+            assertThatThrownBy(() -> LostMajorityRecovery.open(quorum.config(1).directory()))
                     .isInstanceOf(StorageRefusedException.class)
                     .hasMessageContaining("is in use by another process");
         }
-        assertThatThrownBy(() -> LostMajority.open(directory.resolve("nowhere")))
+        assertThatThrownBy(() -> LostMajorityRecovery.open(directory.resolve("nowhere")))
                 .isInstanceOf(StorageRefusedException.class)
                 .hasMessageContaining("There is no metadata log");
         assertThat(directory.resolve("nowhere")).doesNotExist();
@@ -152,13 +155,13 @@ class LostMajorityTest {
     private static UUID recover(Path home, int voters) throws Exception {
         UUID id = UUID.randomUUID();
         JournalCore core = new JournalCore();
-        try (LostMajority lost = LostMajority.open(home)) {
+        try (LostMajorityRecovery lost = LostMajorityRecovery.open(home)) {
             Survivor survivor = lost.replay(core);
             assertThat(survivor.voters()).hasSize(voters);
             assertThat(survivor.isAlone()).isFalse();
-            assertThat(lost.found(id, core.capture())).isDirectory();
+            assertThat(lost.createQuorum(id, core.capture())).isDirectory();
         }
-        try (LostMajority again = LostMajority.open(home)) {
+        try (LostMajorityRecovery again = LostMajorityRecovery.open(home)) {
             assertThat(again.replay(new JournalCore()).isAlone()).isTrue();
         }
         return id;
@@ -175,7 +178,8 @@ class LostMajorityTest {
     private static void awaitAll(Quorum quorum, List<String> commands) {
         for (Member member : quorum.members()) {
             Await.until(
-                    "everybody has everything", () -> member.core().commands().equals(commands));
+                    "all voters have applied the commands",
+                    () -> member.core().commands().equals(commands));
         }
     }
 }

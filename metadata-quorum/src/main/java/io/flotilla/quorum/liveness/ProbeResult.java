@@ -1,7 +1,7 @@
 package io.flotilla.quorum.liveness;
 
 /** What a probe of a broker's endpoint found. */
-public enum ProbeAnswer {
+public enum ProbeResult {
     /** The connection was refused: the registered process is dead. */
     REFUSED(true, "its endpoint refuses connections"),
     /** Another incarnation responded: the registered process is dead. */
@@ -9,19 +9,19 @@ public enum ProbeAnswer {
     /** The registered incarnation responded. */
     ALIVE(false, "it answers"),
     /** Inconclusive: a timeout, an unreachable host, a DNS failure or a local error. */
-    NO_ANSWER(false, "its endpoint does not answer");
+    NO_RESPONSE(false, "its endpoint does not answer");
 
-    private final boolean proof;
+    private final boolean provesDead;
     private final String finding;
 
-    ProbeAnswer(boolean proof, String finding) {
-        this.proof = proof;
+    ProbeResult(boolean provesDead, String finding) {
+        this.provesDead = provesDead;
         this.finding = finding;
     }
 
     /** Whether the registered process is dead, provided that a second probe agrees. */
-    public boolean proof() {
-        return proof;
+    public boolean provesDead() {
+        return provesDead;
     }
 
     /** A description for log messages. */

@@ -20,14 +20,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Sends Introduce requests to joining nodes, each on a new connection. Thread-safe; nothing to close. */
-public final class GrpcNewcomers implements QuorumChanges.Newcomers {
+public final class GrpcIntroduceClient implements QuorumChanges.IntroduceClient {
     private static final long TIMEOUT_MS = 1_000;
 
     private final Function<Endpoint, ManagedChannel> channels;
     private final IntroduceRequest introduction;
 
     /** @param channels opens a channel to an endpoint without blocking; it is shut down here */
-    public GrpcNewcomers(Function<Endpoint, ManagedChannel> channels, String clusterId, int nodeId) {
+    public GrpcIntroduceClient(Function<Endpoint, ManagedChannel> channels, String clusterId, int nodeId) {
         this.channels = channels;
         this.introduction = IntroduceRequest.newBuilder()
                 .setClusterId(clusterId)
@@ -36,8 +36,8 @@ public final class GrpcNewcomers implements QuorumChanges.Newcomers {
     }
 
     @Override
-    public CompletionStage<IntroduceResponse> ask(Endpoint node) {
-        CompletableFuture<IntroduceResponse> answer = new CompletableFuture<>();
+    public CompletionStage<IntroduceResponse> introduce(Endpoint node) {
+        CompletableFuture<IntroduceResponse> result = new CompletableFuture<>();
         ManagedChannel channel = channels.apply(node);
         ListenableFuture<IntroduceResponse> response = QuorumServiceGrpc.newFutureStub(channel)
                 .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
@@ -47,21 +47,21 @@ public final class GrpcNewcomers implements QuorumChanges.Newcomers {
                 response,
                 new FutureCallback<>() {
                     @Override
-                    public void onSuccess(@Nullable IntroduceResponse who) {
-                        answer.complete(Objects.requireNonNull(who, "response"));
+                    public void onSuccess(@Nullable IntroduceResponse identity) {
+                        result.complete(Objects.requireNonNull(identity, "response"));
                     }
 
                     @Override
                     public void onFailure(Throwable failure) {
-                        answer.completeExceptionally(unheard(node, failure).exception());
+                        result.completeExceptionally(toError(node, failure).exception());
                     }
                 },
                 MoreExecutors.directExecutor());
-        return answer;
+        return result;
     }
 
     /** Not retriable: the operator must start the node or correct the endpoint. */
-    private static FlotillaError unheard(Endpoint node, Throwable failure) {
+    private static FlotillaError toError(Endpoint node, Throwable failure) {
         FlotillaError error = StatusErrors.ofFailure(failure);
         if (error.code() == ErrorCode.INCONSISTENT_CLUSTER_ID) {
             return error;

@@ -6,7 +6,7 @@ import java.util.Collections;
 import java.util.Iterator;
 
 /** One subscriber's position and unsent messages. Owned by the feed's executor. */
-final class Watch {
+final class Subscriber {
     final FeedSink sink;
     final int brokerId;
     /** Empty if the subscriber has no metadata yet. */
@@ -16,9 +16,9 @@ final class Watch {
     /** The unsent chunks of the current delta or snapshot. */
     Iterator<FollowResponse> pending = Collections.emptyIterator();
     /** Whether anything was sent since the last tick. */
-    boolean spokenTo;
+    boolean sentSinceTick;
 
-    Watch(FollowRequest request, FeedSink sink) {
+    Subscriber(FollowRequest request, FeedSink sink) {
         this.sink = sink;
         this.brokerId = request.getBrokerId();
         this.historyId = request.getHistoryId();
