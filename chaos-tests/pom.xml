@@ -9,14 +9,14 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
   <artifactId>flotilla-chaos-tests</artifactId>
-  <description>Rules over the whole house, multi-process tests, chaos harness.</description>
+  <description>The chaos harness, process tests and architecture rules.</description>
 
   <properties>
     <skipProcessTests>false</skipProcessTests>
     <test.process.tags>process</test.process.tags>
-    <!-- The scenarios need a container engine and minutes: scripts/test.sh asks for them. -->
+    <!-- The scenarios need a container engine and take minutes; scripts/test.sh enables them. -->
     <skipChaosTests>true</skipChaosTests>
-    <!-- The load generators run for long enough to be worth the second compiler. -->
+    <!-- The load generators run long enough to benefit from the C2 compiler. -->
     <test.jvm.arguments>-Xmx1g</test.jvm.arguments>
     <chaos.lib>${project.build.directory}/flotilla/lib</chaos.lib>
   </properties>
@@ -31,7 +31,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Beside the distribution, where the launcher looks for it: nothing of the product depends on it. -->
+        <!-- The launcher finds the jar here. It is not part of the distribution. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration><outputDirectory>${chaos.lib}</outputDirectory></configuration>
@@ -68,7 +68,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <executions>
           <execution>
-            <!-- What starts processes runs after packaging, on the distribution that cli has assembled. -->
+            <!-- Process tests run after packaging, on the distribution that cli has assembled. -->
             <id>process-tests</id>
             <phase>integration-test</phase>
             <goals><goal>test</goal></goals>
@@ -80,7 +80,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- What starts containers comes last, on an image of the same distribution. -->
+            <!-- Container tests run last, on an image of the same distribution. -->
             <id>chaos-tests</id>
             <phase>integration-test</phase>
             <goals><goal>test</goal></goals>
@@ -110,7 +110,7 @@
       <id>test-sources</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>
-        <!-- Built first, whatever is asked for: the rules of the house are about its classes, too. Nothing imports it. -->
+        <!-- Not imported. It must be built first, because the architecture rules also check its classes. -->
         <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-bench</artifactId><version>${project.version}</version><scope>test</scope></dependency>
         <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-test-kit</artifactId><scope>test</scope></dependency>
         <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Hosts with a real sshd on this machine, and an operator beside them: network namespaces on a bridge of their own, each
-# with its own processes, host name, /root and /tmp. Needs root; nothing outside DIR and the namespaces is touched.
+# Creates hosts with a real sshd, and an operator host, as network namespaces on a private bridge. Each host has its own
+# processes, host name, /root and /tmp. Needs root; changes nothing outside DIR and the namespaces.
 #
-# Usage: ssh-hosts.sh possible                    says what is missing here, and fails, when there is something
-#        ssh-hosts.sh up DIR PREFIX N             makes the network for host1 to hostN and the operator, and the keys
-#        ssh-hosts.sh host DIR PREFIX NUMBER      is that host until it is killed, and with it all that runs on it
+# Usage: ssh-hosts.sh possible                    fails with a message if this machine lacks a requirement
+#        ssh-hosts.sh up DIR PREFIX N             creates the network and the keys for host1 to hostN and the operator
+#        ssh-hosts.sh host DIR PREFIX NUMBER      runs that host; killing it kills all processes on the host
 #        ssh-hosts.sh operator DIR PREFIX COMMAND...
 #        ssh-hosts.sh down PREFIX N
 set -euo pipefail
@@ -49,7 +49,7 @@ up() {
   done
 }
 
-# hosts_file OWN COUNT: as Debian writes it, a host's own name is a loopback address.
+# hosts_file OWN COUNT: as on Debian, a host's own name resolves to a loopback address.
 hosts_file() {
   local n
   echo "127.0.0.1 localhost"
@@ -77,7 +77,7 @@ host() {
   exec ip netns exec "$2-$3" unshare --mount --pid --fork --kill-child --mount-proc --uts bash -c '
     set -euo pipefail
     hostname "$2"
-    # The folder itself may be below what is covered next.
+    # The folder may be under /tmp or /root, which the mounts below hide.
     mount --bind "$1" /mnt
     mount -t tmpfs tmpfs /run
     mkdir -m 755 /run/sshd

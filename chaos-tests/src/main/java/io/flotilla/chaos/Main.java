@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Entry of the chaos command, which the launcher runs as {@code flotilla chaos}. */
+/** The entry point of {@code flotilla chaos}. */
 @Command(
         name = "chaos",
         description = "Run fault scenarios against a real cluster and check the results.",
@@ -33,7 +33,7 @@ import picocli.CommandLine.Command;
 public final class Main {
     private Main() {}
 
-    /** Exits with 0 when the story held, 1 when it did not, 2 for wrong usage. */
+    /** Exits with 0 if the check passed, 1 if it failed, and 2 on a usage error. */
     public static void main(String[] args) {
         System.exit(commandLine().execute(args));
     }

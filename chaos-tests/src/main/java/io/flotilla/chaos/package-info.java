@@ -1,4 +1,4 @@
-/** The chaos command: runs stories against a real cluster and judges what came out. */
+/** The chaos command: runs fault scenarios against a real cluster and checks the results. */
 @NullMarked
 package io.flotilla.chaos;
 

@@ -37,7 +37,7 @@ final class AdminScript extends KafkaScript {
     private static final String FIRST = "admin-a";
     private static final String SECOND = "admin-b";
 
-    /** More than one controller command takes. */
+    /** More entries than fit in one controller command. */
     private static final int MANY = 1_001;
 
     AdminScript() {

@@ -39,7 +39,7 @@ class ClientIdTest {
     }
 
     @Test
-    void fromTheJavaClient() {
+    void javaClientIdIsPreserved() {
         try (Consumer consumer = new Consumer(NODE.config(Map.of("group.id", "java", "client.id", CLIENT_ID)))) {
             consumer.subscribe(List.of(TOPIC));
             while (consumer.assignment().isEmpty()) {
@@ -50,7 +50,7 @@ class ClientIdTest {
     }
 
     @Test
-    void fromKafkasClient() {
+    void kafkaClientIdIsPreserved() {
         Map<String, Object> config = Map.of(
                 "bootstrap.servers",
                 NODE.address(1),
@@ -70,7 +70,7 @@ class ClientIdTest {
     }
 
     @Test
-    void fromAStubWhoseCallTheGatewayForwards() throws Exception {
+    void stubClientIdIsPreservedThroughTheGateway() throws Exception {
         Metadata headers = new Metadata();
         headers.put(
                 Metadata.Key.of("flotilla-client-id-bin", Metadata.BINARY_BYTE_MARSHALLER), CLIENT_ID.getBytes(UTF_8));

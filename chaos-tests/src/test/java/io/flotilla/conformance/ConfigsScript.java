@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class ConfigsScript extends KafkaScript {
     private static final ConfigResource TOPIC = new ConfigResource(ConfigResource.Type.TOPIC, "configs");
 
-    /** Each key of a topic gets each of these. */
+    /** Every topic config is tried with each of these values. */
     private static final List<String> PROBES = List.of("", "x", "-3", "-2", "-1", "0", " +1 ", "4", "False", "1048576");
 
     private static final String VALUES = """

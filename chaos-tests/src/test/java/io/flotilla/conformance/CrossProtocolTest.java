@@ -78,7 +78,7 @@ class CrossProtocolTest {
             .maxInboundMessageSize(Integer.MAX_VALUE)
             .build();
 
-    /** What distinguishes a record here; all its headers are alike. */
+    /** The sizes that identify a record in this test; all its headers are equal. */
     private record Shape(int valueBytes, int headers, int headerKeyBytes) {
         static final Shape SMALL = new Shape(1, 0, 0);
 

@@ -21,7 +21,7 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 
-/** How partitions share a fetch response, and what readers get while they are over their quota. */
+/** How partitions share a fetch response, and the responses to readers that are over their quota. */
 final class FetchScript extends KafkaScript {
     private static final String TOPIC = "fetch-full";
     private static final int PARTITIONS = 5;
@@ -56,7 +56,7 @@ final class FetchScript extends KafkaScript {
         transcript.add("without the quota, batches: " + batches(fetch(1)));
     }
 
-    /** Each partition gets more than one fetch may take from it. */
+    /** Fills each partition with more than one fetch can return. */
     private void fill() throws Exception {
         admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 1)))
                 .all()

@@ -18,7 +18,10 @@ import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.jspecify.annotations.Nullable;
 
-/** Fetch sessions (KIP-227). A partition reads "topic-index logStart..highWatermark", then its records' offsets. */
+/**
+ * Fetch sessions (KIP-227). The transcript shows a partition as "topic-index logStart..highWatermark", followed by its
+ * records' offsets.
+ */
 final class FetchSessionScript extends KafkaScript {
     private static final int PARTITIONS = 3;
 
@@ -166,7 +169,7 @@ final class FetchSessionScript extends KafkaScript {
         }
     }
 
-    /** With one record in each partition. */
+    /** Creates a topic with one record in each partition. */
     private String create(String topic) throws Exception {
         admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) 1)))
                 .all()

@@ -17,13 +17,13 @@ class KafkaConformanceTest {
 
     @ParameterizedTest
     @MethodSource("io.flotilla.conformance.KafkaScript#all")
-    void theTranscriptIsKafkas(KafkaScript script) throws Exception {
+    void transcriptMatchesKafka(KafkaScript script) throws Exception {
         assertThat(script.runAgainst(NODE.address(1))).containsExactlyElementsOf(script.expected());
         assertThat(NODE.log()).noneMatch(line -> line.startsWith("[ERROR]"));
     }
 
     @Test
-    void theTranscriptBelowMinIsrIsKafkas() throws Exception {
+    void transcriptBelowMinIsrMatchesKafka() throws Exception {
         var layout = new ClusterLayout(List.of(1), List.of(1), List.of(1, 2), false);
         try (KafkaFixture cluster = KafkaFixture.of(layout, Map.of())) {
             var script = new MinIsrScript(cluster.start().node(2)::shutDown);

@@ -107,7 +107,7 @@ class KafkaDataPathTest {
     }
 
     @Test
-    void aBackloggedPartitionGetsWhatTheOthersDoNotNeed() throws IOException {
+    void backloggedPartitionUsesTheSpaceThatOthersLeave() throws IOException {
         fill("skewed", 10, 1, KafkaRequests.records(CompressionType.NONE, 10));
         for (int i = 0; i < 12; i++) {
             produce("skewed", 0, KafkaRequests.records(CompressionType.NONE, 100_000));

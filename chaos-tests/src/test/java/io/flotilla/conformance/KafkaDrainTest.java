@@ -22,7 +22,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A connection that the broker closes first sends the response to every request that it has started. */
+/** Before the broker closes a connection, it responds to every request that it has started. */
 class KafkaDrainTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final int PRODUCE_VERSION = 9;

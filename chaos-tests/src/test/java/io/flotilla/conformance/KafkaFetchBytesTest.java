@@ -204,7 +204,7 @@ class KafkaFetchBytesTest {
 
     @ParameterizedTest
     @EnumSource
-    void aSegmentThatIsRemovedUnderStalledReadersLivesUntilTheLastHasGone(Removal removal) throws IOException {
+    void removedSegmentStaysOpenUntilItsLastStalledReaderIsDone(Removal removal) throws IOException {
         create(
                 "stalled-" + removal,
                 Map.of(
@@ -258,7 +258,7 @@ class KafkaFetchBytesTest {
         }
     }
 
-    /** The size tells the file from a later one with the same inode. */
+    /** The size distinguishes the file from a later one with the same inode. */
     private record FileId(Object key, long size) {
         static Optional<FileId> of(Path file) {
             try {

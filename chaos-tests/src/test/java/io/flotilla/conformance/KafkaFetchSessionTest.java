@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.LoggerFactory;
 
-/** Fetch sessions where {@link FetchSessionScript} cannot go: replicas, ACLs, limits and Kafka's own consumer. */
+/** Fetch session cases that {@link FetchSessionScript} cannot cover: replicas, ACLs, limits and Kafka's consumer. */
 class KafkaFetchSessionTest {
     private static final int LEADER = 1;
     private static final int FOLLOWER = 2;

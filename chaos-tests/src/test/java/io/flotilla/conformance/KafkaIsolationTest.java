@@ -26,7 +26,7 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What a broker tells Kafka clients after it has lost first the controller and then its peer. */
+/** A broker's responses to Kafka clients after it has lost first the controller and then its peer. */
 class KafkaIsolationTest {
     private static final int CONTROLLER = 1;
     private static final List<Integer> BROKERS = List.of(2, 3);

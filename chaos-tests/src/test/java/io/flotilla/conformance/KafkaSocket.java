@@ -19,7 +19,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.requests.RequestUtils;
 
-/** A Kafka connection that sends exactly what a test asks for. */
+/** A raw Kafka connection that sends requests exactly as the test builds them. */
 public final class KafkaSocket implements AutoCloseable {
     private static final String CLIENT_ID = "test\nERROR forged line";
 

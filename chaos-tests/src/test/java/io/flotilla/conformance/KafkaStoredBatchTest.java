@@ -47,7 +47,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a segment holds after a Kafka produce request. */
+/** The batches that a Kafka produce request leaves in the segment. */
 class KafkaStoredBatchTest {
     @RegisterExtension
     static final KafkaFixture NODE = KafkaFixture.ofNodes(1);

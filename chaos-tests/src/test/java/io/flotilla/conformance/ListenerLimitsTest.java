@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Idle and silent connections neither use up descriptors nor lock out probes and nodes. */
+/** Idle and silent connections neither exhaust descriptors nor lock out health probes and other nodes. */
 @Tag("slow")
 class ListenerLimitsTest {
     @RegisterExtension
@@ -61,7 +61,7 @@ class ListenerLimitsTest {
     @ParameterizedTest
     @CsvSource({"INTERNAL, flotilla.v1.LogService/ListOffsets", "Raft, ratis.grpc.RaftServerProtocolService/requestVote"
     })
-    void silentConnectionsGiveWayToNodesAndTimeOut(String listener, String method) throws IOException {
+    void silentConnectionsAreEvictedForNodesAndTimeOut(String listener, String method) throws IOException {
         int port = listener.equals("Raft")
                 ? NODE.layout().raftPort(1)
                 : NODE.layout().internalPort(1);

@@ -62,7 +62,7 @@ public final class MinIsrScript extends KafkaScript {
         listOffsets("latest", -1);
     }
 
-    /** Their addresses by id. */
+    /** The brokers' addresses by id. */
     private Map<Integer, String> brokers() {
         return Futures.getUnchecked(admin.describeCluster().nodes()).stream()
                 .collect(Collectors.toMap(Node::id, node -> node.host() + ":" + node.port()));

@@ -57,7 +57,7 @@ final class SessionClient implements AutoCloseable {
         }
     }
 
-    /** Makes a name stand for this id. Otherwise it keeps the id that it had when it was first used. */
+    /** Maps a topic name to this id. By default a name keeps the id that it had on first use. */
     SessionClient alias(String topic, Uuid topicId) {
         topicIds.put(topic, topicId);
         return this;

@@ -27,20 +27,20 @@ import java.util.zip.GZIPInputStream;
 import net.jpountz.lz4.LZ4FrameInputStream;
 import org.xerial.snappy.Snappy;
 
-/** Batches as clients send them: checked, taken apart, and made canonical. */
+/** Fuzzes the parsing, canonicalization and validation of produced batches. */
 public final class BatchFuzz {
     private static final int BODY_MIN = 2;
 
     private BatchFuzz() {}
 
-    /** The entry point that Jazzer knows by its name. */
+    /** Jazzer's entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         read(input);
         canonicalize(input);
         validate(ByteBuffer.wrap(input.clone()));
     }
 
-    /** What the leader accepts, the codec libraries, protobuf and RecordReader all read, with the same result. */
+    /** If the leader accepts a batch, the codec libraries, protobuf and RecordReader must all read the same records. */
     private static void validate(ByteBuffer request) {
         if (BatchCheck.prefix(request, 0, request.limit(), request.limit()) != null) {
             return;
@@ -94,7 +94,7 @@ public final class BatchFuzz {
             try {
                 readAll(batch);
             } catch (CorruptBatchException typed) {
-                // What the inside of a payload announces is checked by who reads it.
+                // Expected: the header check does not cover the payload.
             }
         }
     }
@@ -115,7 +115,7 @@ public final class BatchFuzz {
         }
     }
 
-    /** What was made canonical stays as it is when that is done again. */
+    /** Canonicalization must be idempotent. */
     private static void canonicalize(byte[] input) {
         var outcome = BatchCanonicalizer.canonicalize(ByteBuffer.wrap(input), 0, input.length);
         if (outcome instanceof BatchCanonicalizer.Outcome.Canonical canonical
@@ -125,12 +125,12 @@ public final class BatchFuzz {
             var again = BatchCanonicalizer.canonicalize(entry, body, entry.limit());
             if (!(again instanceof BatchCanonicalizer.Outcome.Canonical second)
                     || !second.entry().equals(entry)) {
-                throw new AssertionError("a canonical batch is made another one: " + again);
+                throw new AssertionError("canonicalization is not idempotent: " + again);
             }
         }
     }
 
-    /** Behind the tag and the length, whose last byte has no continuation bit. */
+    /** The position after the tag and the varint length. */
     private static int bodyOf(ByteBuffer entry) {
         int at = 1;
         while (entry.get(at) < 0) {
@@ -139,7 +139,7 @@ public final class BatchFuzz {
         return at + 1;
     }
 
-    /** Good batches of every codec, each alone, with and without its tag and length, and together. */
+    /** A valid batch of every codec, with and without its tag and length, and the batches of other libraries. */
     static List<byte[]> seeds() {
         List<byte[]> seeds = new ArrayList<>();
         for (Codec codec : Codec.values()) {

@@ -5,30 +5,30 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Every target on its seeds and on thousands of mutations of them; scripts/fuzz.sh looks for more. */
+/** Runs every fuzz target on its seeds and on thousands of mutations. scripts/fuzz.sh runs them under Jazzer. */
 class FuzzTargetsTest {
-    /** Of each target; -Dflotilla.fuzz.inputs for more. */
+    /** The number of mutated inputs per target. */
     private static final int INPUTS = Integer.getInteger("flotilla.fuzz.inputs", 3_000);
 
     private static final long SEED = Long.getLong("flotilla.fuzz.seed", 1);
 
     @Test
-    void batches() {
+    void batchDecodersSurviveMutations() {
         hold(BatchFuzz::fuzzerTestOneInput, BatchFuzz.seeds());
     }
 
     @Test
-    void kafkaBatches() {
+    void kafkaBatchDecodersSurviveMutations() {
         hold(KafkaFuzz::fuzzerTestOneInput, KafkaFuzz.seeds());
     }
 
     @Test
-    void logDirectories() {
+    void logRecoverySurvivesMutations() {
         hold(LogFuzz::fuzzerTestOneInput, LogFuzz.seeds());
     }
 
     @Test
-    void commandsAndSnapshots() {
+    void controllerSurvivesMutatedCommandsAndSnapshots() {
         hold(MetadataFuzz::fuzzerTestOneInput, MetadataFuzz.seeds());
     }
 

@@ -35,7 +35,7 @@ public final class KafkaFuzz {
     private record Content(
             long offset, long timestampMs, ByteBuffer key, ByteBuffer value, List<RecordHeader> headers) {}
 
-    /** The entry point that Jazzer knows by its name. */
+    /** Jazzer's entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         VALIDATOR.validate(ByteBuffer.wrap(input.clone()));
         if (input.length < KafkaBatch.HEADER_BYTES) {

@@ -30,9 +30,9 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * A log directory one of whose files holds other bytes: it is refused, or opened and says what is damaged, and the next
- * start finds what this one left. The first byte of an input chooses the file, the second whether its checksum is made
- * right, as only a bug or malice would; the rest is the file.
+ * Replaces one file of a log directory. Opening the directory must fail cleanly or report any corruption, and a second
+ * start must find the same state. The first input byte selects the file, the second whether to fix its checksum, and
+ * the rest is the content.
  */
 public final class LogFuzz {
     private static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(1, 1)), 0);
@@ -44,7 +44,7 @@ public final class LogFuzz {
 
     private LogFuzz() {}
 
-    /** The entry point that Jazzer knows by its name. */
+    /** Jazzer's entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         if (input.length < 2) {
             return;
@@ -70,7 +70,7 @@ public final class LogFuzz {
         }
     }
 
-    /** Files that only spare reading: whatever they say, the log is what its batches are. */
+    /** Index files and other derived files, whose content must not change the log. */
     private static boolean isCompanion(String file) {
         return file.contains("/") && !file.endsWith(".log");
     }
@@ -79,20 +79,20 @@ public final class LogFuzz {
         try {
             new LogDump(disk, true, entry -> {}).dump(file);
         } catch (InvalidLogDirectoryException | IllegalArgumentException typed) {
-            // says what is wrong with the file, or that nobody knows how to show it
+            // Expected for a corrupt file, or one that has no dump format.
         }
         if (file.contains("/")) {
             LogVerification.of(disk, file.substring(0, file.indexOf('/')));
         }
     }
 
-    /** What a start finds, after all of it was read. */
+    /** Opens the directory, reads the whole log and describes the result. */
     private static String open(SimulatedDisk disk) {
         LogDirectory directory;
         try {
             directory = LogDirectory.open(disk, SETTINGS, Runnable::run, failure -> {});
         } catch (InvalidLogDirectoryException | DiskException typed) {
-            return "a refusal";
+            return "a rejected directory";
         }
         if (!directory.logs().contains(PARTITION) || directory.lost().contains(PARTITION)) {
             return "no log";
@@ -101,7 +101,7 @@ public final class LogFuzz {
         try {
             readAll(log);
         } catch (CorruptLogException typed) {
-            // A start does not read what it has an index of: who reads it, finds the damage.
+            // Startup skips indexed ranges, so a read can be the first to find the corruption.
         }
         return "a log from " + log.logStart() + " to " + log.logEnd() + ", damage " + (log.corruption() != null);
     }
@@ -112,14 +112,14 @@ public final class LogFuzz {
             try (var slice = log.view().read(offset, 1 << 20, Long.MAX_VALUE)) {
                 slice.copy();
                 if (slice.nextOffset() <= offset) {
-                    throw new AssertionError("a read at " + offset + " of " + log.logEnd() + " does not go on");
+                    throw new AssertionError("a read at " + offset + " of " + log.logEnd() + " makes no progress");
                 }
                 offset = slice.nextOffset();
             }
         }
     }
 
-    /** A directory with a log of several segments and all of their companion files. */
+    /** A valid directory with a log of several segments and their index files. */
     private static SimulatedDisk sound() {
         SimulatedDisk disk = new SimulatedDisk("/data");
         LogDirectory directory = LogDirectory.open(disk, SETTINGS, Runnable::run, failure -> {});
@@ -167,7 +167,7 @@ public final class LogFuzz {
         return files;
     }
 
-    /** Every file as it is, with its checksum left alone and made right. */
+    /** Every valid file, with and without the flag that fixes its checksum. */
     static List<byte[]> seeds() {
         List<byte[]> seeds = new ArrayList<>();
         for (int file = 0; file < FILES.size(); file++) {

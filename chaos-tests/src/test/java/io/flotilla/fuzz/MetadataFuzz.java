@@ -29,9 +29,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Commands and snapshots of the controller. The first byte of an input says which: a command is applied on the state of
- * a small cluster and answered, whatever it is, and that state can be captured and loaded; a snapshot is refused, or
- * loads a state that does the same.
+ * Fuzzes controller commands and snapshots; the first input byte selects which. Any command applied to a small cluster
+ * must get a valid result, and a snapshot must be rejected or load. The resulting state must survive a snapshot round
+ * trip.
  */
 public final class MetadataFuzz {
     private static final int TERM = 3;
@@ -43,7 +43,7 @@ public final class MetadataFuzz {
 
     private MetadataFuzz() {}
 
-    /** The entry point that Jazzer knows by its name. */
+    /** Jazzer's entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         if (input.length == 0) {
             return;
@@ -66,10 +66,10 @@ public final class MetadataFuzz {
         try {
             again.load(new ByteArrayInputStream(captured(state)));
         } catch (IOException e) {
-            throw new AssertionError("what was captured cannot be loaded", e);
+            throw new AssertionError("the snapshot cannot be loaded", e);
         }
         if (!again.image().equals(state.image())) {
-            throw new AssertionError("what was captured loads as another image");
+            throw new AssertionError("the snapshot loads as a different image");
         }
     }
 
@@ -77,7 +77,7 @@ public final class MetadataFuzz {
         try {
             CommandResult.parseFrom(reply);
         } catch (IOException e) {
-            throw new AssertionError("an answer that cannot be read", e);
+            throw new AssertionError("the command result cannot be parsed", e);
         }
     }
 
@@ -107,7 +107,7 @@ public final class MetadataFuzz {
         public void loaded(MetadataImage image) {}
     }
 
-    /** What makes a cluster of one broker with a topic. */
+    /** The commands that create a cluster with one broker and one topic. */
     private static List<byte[]> commands() {
         var register = RegisterBrokerRequest.newBuilder()
                 .setClusterId("c1")
@@ -146,7 +146,7 @@ public final class MetadataFuzz {
         return command.build().toByteArray();
     }
 
-    /** Commands that are accepted or refused, and a snapshot. */
+    /** Valid and rejected commands, and a snapshot. */
     static List<byte[]> seeds() {
         List<byte[]> seeds = new ArrayList<>();
         COMMANDS.forEach(command -> seeds.add(seed(COMMAND, command)));

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
-/** Spoils bytes as disks, networks and bad programs do; the same seed does the same. */
+/** Mutates inputs with bit flips, truncation, splicing and boundary values. Deterministic for a seed. */
 final class Mutation {
     private static final byte[] TELLING = {0, 1, -1, 127, -128, 10, 0x20};
 
@@ -44,11 +44,11 @@ final class Mutation {
             case 4 -> {
                 return joined(Arrays.copyOf(bytes, at), any());
             }
-            case 5 -> { // a stretch is missing
+            case 5 -> { // delete a range
                 int end = Math.min(bytes.length, at + 1 + random.nextInt(12));
                 return joined(Arrays.copyOf(bytes, at), Arrays.copyOfRange(bytes, end, bytes.length));
             }
-            default -> { // a length or a count of eight bytes that is as large as can be
+            default -> { // an extreme eight-byte length or count
                 int end = Math.min(bytes.length, at + 8);
                 Arrays.fill(bytes, at, end, (byte) -1);
                 bytes[at] = random.nextBoolean() ? 127 : (byte) -1;

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** Writes a target's seeds where Jazzer looks for inputs: from nothing it finds no batch, let alone a log. */
+/** Writes a target's seed corpus for Jazzer, which would not find a valid batch or log on its own. */
 final class SeedFiles {
     private static final Map<String, List<byte[]>> SEEDS = Map.of(
             "batch",
@@ -20,7 +20,7 @@ final class SeedFiles {
 
     private SeedFiles() {}
 
-    /** @param args the target, and the folder, which exists */
+    /** @param args the target's name and an existing folder */
     public static void main(String[] args) throws IOException {
         List<byte[]> seeds = SEEDS.get(args[0]);
         for (int number = 0; number < seeds.size(); number++) {

@@ -1,7 +1,7 @@
 /**
- * What hostile or spoiled bytes do to whoever decodes them: nothing but what he says. A target takes bytes and throws
- * only when that does not hold; {@code scripts/fuzz.sh} has Jazzer look for such bytes, and the tests mutate good ones
- * by a seed. Knows public types only.
+ * Fuzz targets for the decoders, which may fail only with their documented errors. A target throws if that does not
+ * hold. {@code scripts/fuzz.sh} runs the targets under Jazzer, and the tests run them on seeded mutations. Uses only
+ * public types.
  */
 @NullMarked
 package io.flotilla.fuzz;

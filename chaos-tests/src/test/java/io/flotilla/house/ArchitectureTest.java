@@ -7,11 +7,11 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Holds the import rules and the purity rules over the main classes of all modules. */
+/** Checks the import and purity rules on the main classes of all modules. */
 class ArchitectureTest {
     private static final JavaClasses CLASSES = House.mainClasses();
 
-    /** The packages of ARCHITECTURE.md; a rule about an empty one would hold of nothing. */
+    /** The packages of ARCHITECTURE.md. A rule about an empty package would pass vacuously. */
     private static final List<String> EXPECTED = List.of(
             "io.flotilla.proto.v1",
             "io.flotilla.proto.internal.v1",
@@ -111,7 +111,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void modulesPointDown() {
+    void modulesDependOnlyOnLowerLayers() {
         ImportRules.MODULES_POINT_DOWN.check(CLASSES);
     }
 
@@ -126,7 +126,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void grpcStaysAtTheEdge() {
+    void onlyAdaptersImportGrpc() {
         ImportRules.GRPC_AT_THE_EDGE.check(CLASSES);
     }
 
@@ -156,27 +156,27 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheCommandPrints() {
+    void onlyCommandsPrintToStdout() {
         ImportRules.CONSOLE_FOR_THE_COMMAND.check(CLASSES);
     }
 
     @Test
-    void pureCodeSpeaksThePureVocabulary() {
+    void pureCodeUsesOnlyAllowedTypes() {
         PurityRules.PURE_VOCABULARY.check(CLASSES);
     }
 
     @Test
-    void pureCodeHasNoLockedMethods() {
+    void pureCodeHasNoSynchronizedMethods() {
         PurityRules.NO_LOCKED_METHODS.check(CLASSES);
     }
 
     @Test
-    void pureCodeDrawsNoChance() {
+    void pureCodeUsesNoUnseededRandomness() {
         PurityRules.NO_CHANCE.check(CLASSES);
     }
 
     @Test
-    void pureCodeKeepsItsCollectionsInOrder() {
+    void pureCodeUsesOnlyOrderedCollections() {
         PurityRules.NO_HASH_ORDER.check(CLASSES);
     }
 }

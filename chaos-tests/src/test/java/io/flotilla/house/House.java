@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The reactor on disk: its modules, their sources and their compiled main classes. Stateless. */
+/** The Maven reactor on disk: its modules, their sources and their compiled main classes. Stateless. */
 final class House {
     private static final Pattern MODULE = Pattern.compile("<module>([^<]+)</module>");
 
     private House() {}
 
-    /** The directory of the parent pom: the nearest one upwards that lists modules. */
+    /** The nearest ancestor directory whose pom lists modules. */
     static Path root() {
         Path directory = Path.of("").toAbsolutePath();
         while (!isRoot(directory)) {
@@ -59,7 +59,7 @@ final class House {
                 .toList();
     }
 
-    /** The packages that hold at least one class of ours; a package-info alone is no class. */
+    /** The packages that contain a class other than package-info. */
     static List<String> packagesOf(JavaClasses classes) {
         return classes.stream()
                 .filter(type -> !type.getSimpleName().equals("package-info"))

@@ -15,7 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Who may import whom. Each rule names the allowed places in its predicate and has no other exception. */
+/** The dependency rules. Each names the allowed places in its predicate and has no other exception. */
 final class ImportRules {
     private static final Set<String> FILE_CLASSES =
             Set.of("File", "FileInputStream", "FileOutputStream", "FileReader", "FileWriter", "RandomAccessFile");
@@ -25,7 +25,7 @@ final class ImportRules {
     static final ArchRule NO_PACKAGE_CYCLES = slices().matching("io.flotilla.(**)")
             .should()
             .beFreeOfCycles()
-            .because("a package can be read alone only when nothing that it needs needs it back");
+            .because("packages in a cycle cannot be understood or changed separately");
 
     static final ArchRule KNOWN_ROOTS = classes()
             .should()
@@ -44,7 +44,7 @@ final class ImportRules {
                     "io.flotilla.example..",
                     "io.flotilla.bench..",
                     "io.flotilla.sim..")
-            .because("the package tree is the table of contents, and the module rule knows these roots only");
+            .because("the layer rule covers only these roots");
 
     static final ArchRule MODULES_POINT_DOWN = layeredArchitecture()
             .consideringOnlyDependenciesInLayers()
@@ -93,7 +93,7 @@ final class ImportRules {
             .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "server")
             .whereLayer("tests")
             .mayNotBeAccessedByAnyLayer()
-            .because("brokers, controllers and clients meet on the wire only, so that each can be replaced");
+            .because("brokers, controllers and clients interact only over the network");
 
     static final ArchRule RATIS_IN_ONE_PACKAGE = noClasses()
             .that()
@@ -101,7 +101,7 @@ final class ImportRules {
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.apache.ratis..")
-            .because("what we know of Ratis, its traps included, must stand in one place");
+            .because("all use of Ratis and its workarounds belongs in one package");
 
     static final ArchRule KAFKA_IN_ONE_MODULE = noClasses()
             .that()
@@ -117,11 +117,11 @@ final class ImportRules {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io.prometheus..", "io.micrometer..")
-            .because("whoever is measured tells values and events, and does not know who reads them");
+            .because("components report values and events without depending on a metrics library");
 
     static final ArchRule GRPC_AT_THE_EDGE = noClasses()
             .that(describe(
-                    "face no wire: are no stubs, rpc packages, model.wire, Grpc* adapters, server or *Wiring",
+                    "are not stubs, rpc packages, model.wire, Grpc* adapters, server or *Wiring",
                     type -> !facesTheWire(type)))
             .should()
             .dependOnClassesThat()
@@ -145,12 +145,12 @@ final class ImportRules {
                     "io.flotilla.quorum.raft", // Ratis keeps its own files
                     "io.flotilla.client.internal.security", // reads key stores and tokens
                     "io.flotilla.server..", // reads server.properties, checks directories before start
-                    "io.flotilla.cli..", // reads what the user names
+                    "io.flotilla.cli..", // reads the user's input files
                     "io.flotilla.testkit..", // creates and deletes node directories
                     "io.flotilla.example..", // opens a database
                     "io.flotilla.sim.cli..", // reads mutants and seeds
-                    "io.flotilla.chaos..", // starts nodes and reads what they leave
-                    "io.flotilla.bench..") // the same
+                    "io.flotilla.chaos..", // reads and writes histories and node files
+                    "io.flotilla.bench..") // reads and writes results
             .and()
             .areNotAssignableTo("io.netty.channel.FileRegion") // sendfile needs the real Disk's descriptor
             .should()
@@ -163,7 +163,7 @@ final class ImportRules {
                     type -> !isProcess(type) && !isWiring(type)))
             .should()
             .accessTargetWhere(described("start threads", ImportRules::startsThreads))
-            .because("whoever creates a thread must close it; everyone else is handed an executor");
+            .because("the creator of a thread must stop it; other classes are given an executor");
 
     static final ArchRule TIME_FROM_THE_CLOCK_PORT = noClasses()
             .that()
@@ -182,7 +182,7 @@ final class ImportRules {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io.flotilla.proto..", "com.google.protobuf..")
-            .because("the schema may change without them; io.flotilla.model.wire translates");
+            .because("state and logs must not depend on the schema; io.flotilla.model.wire translates");
 
     static final ArchRule CONSOLE_FOR_THE_COMMAND = noClasses()
             .that()
@@ -191,7 +191,7 @@ final class ImportRules {
             .should()
             .accessTargetWhere(described(
                     "print to standard output", access -> isMember(access, "java.lang.System", Set.of("out"))))
-            .because("a library and a server log; only the command prints");
+            .because("libraries and servers log; only commands print");
 
     static DescribedPredicate<JavaAccess<?>> described(String text, Predicate<JavaAccess<?>> test) {
         return describe(text, test);
@@ -257,7 +257,10 @@ final class ImportRules {
         return !type.getPackageName().startsWith("io.flotilla.");
     }
 
-    /** The asynchronous methods of CompletableFuture without an executor run on a pool that nobody sized or closes. */
+    /**
+     * Without an executor, the asynchronous methods of CompletableFuture run on the common pool, which we do not
+     * control.
+     */
     private static boolean usesTheCommonPool(JavaAccess<?> access) {
         return access.getTargetOwner().getName().equals("java.util.concurrent.CompletableFuture")
                 && access.getTarget().getName().endsWith("Async")

@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What decides must be a function: the same input gives the same outcome on every node, and in the simulator. */
+/** Decision code must be deterministic: the same input gives the same result on every node and in the simulator. */
 final class PurityRules {
-    /** The packages that decide; their subpackages too. checkstyle.xml repeats this list. */
+    /** The pure packages, including their subpackages. checkstyle.xml repeats this list. */
     static final List<String> PURE = List.of(
             "io.flotilla.model",
             "io.flotilla.sim.disk",
@@ -63,7 +63,7 @@ final class PurityRules {
     static final ArchRule PURE_VOCABULARY = classes()
             .that(describe("are pure", PurityRules::isPure))
             .should(speakOnlyThePureVocabulary())
-            .because("threads, locks, futures, logs, sockets and files belong to the shell around the decisions");
+            .because("threads, locks, futures, logging, sockets and files belong outside decision code");
 
     static final ArchRule NO_LOCKED_METHODS = noClasses()
             .that(describe("are pure", PurityRules::isPure))
@@ -81,14 +81,14 @@ final class PurityRules {
     static final ArchRule NO_CHANCE = noClasses()
             .that(describe("are pure", PurityRules::isPure))
             .should()
-            .accessTargetWhere(described("draw chance without a seed", PurityRules::drawsChance))
-            .because("ids and seeds travel in the command, so that every node decides alike");
+            .accessTargetWhere(described("use unseeded randomness", PurityRules::drawsChance))
+            .because("ids and seeds are part of the command, so that every node decides the same");
 
     static final ArchRule NO_HASH_ORDER = noClasses()
             .that(describe("are pure", PurityRules::isPure))
             .should()
-            .accessTargetWhere(described("build collections without an order", PurityRules::losesOrder))
-            .because("their iteration order differs between JVMs: take LinkedHashMap, TreeMap, TreePMap");
+            .accessTargetWhere(described("create unordered collections", PurityRules::losesOrder))
+            .because("their iteration order differs between JVMs: use LinkedHashMap, TreeMap or TreePMap");
 
     private static boolean isPure(String packageName) {
         return PURE.stream().anyMatch(pure -> isUnder(pure, packageName));
@@ -99,7 +99,7 @@ final class PurityRules {
     }
 
     private static ArchCondition<JavaClass> speakOnlyThePureVocabulary() {
-        return new ArchCondition<>("depend only on java.base values, the model, and what its package is made to hide") {
+        return new ArchCondition<>("depend only on java.base values, the model, and their allowed libraries") {
             @Override
             public void check(JavaClass type, ConditionEvents events) {
                 type.getDirectDependenciesFromSelf().stream()
@@ -126,7 +126,7 @@ final class PurityRules {
                 || mayMatch(speaker.getPackageName(), home);
     }
 
-    /** Commands and groups decide generated records, and so does the translation between records and the model. */
+    /** Controller commands, groups and the wire mapping produce generated protobuf records. */
     private static boolean mayPersist(String speaker, String word) {
         return Stream.of("io.flotilla.quorum.command", "io.flotilla.broker.group", "io.flotilla.model.wire")
                         .anyMatch(root -> isUnder(root, speaker))
@@ -134,8 +134,8 @@ final class PurityRules {
     }
 
     /**
-     * Errors become gRPC statuses in one place, which also tells refused connections from other failures; and messages
-     * are spliced there, through a scratch buffer per thread.
+     * model.wire maps errors to gRPC statuses, recognizes refused connections, and splices messages through a
+     * thread-local buffer.
      */
     private static boolean mayFaceTheWire(String speaker, JavaClass word) {
         String home = word.getPackageName();
@@ -146,7 +146,7 @@ final class PurityRules {
                         || word.getName().equals("java.lang.ThreadLocal"));
     }
 
-    /** A codec is a function of its bytes, wherever its library is written. */
+    /** Compression codecs are deterministic functions of their input. */
     private static boolean mayCompress(String speaker, String word) {
         return isUnder("io.flotilla.model.record", speaker)
                 && (word.startsWith("com.github.luben.zstd")
@@ -154,7 +154,7 @@ final class PurityRules {
                         || word.startsWith("org.xerial.snappy"));
     }
 
-    /** Digests, MACs and PBKDF2 are functions of their input. Nothing that generates keys or salts is. */
+    /** Digests, MACs and PBKDF2 are deterministic. Generating keys or salts is not. */
     private static boolean mayHash(String speaker, JavaClass word) {
         return isUnder("io.flotilla.model.security", speaker)
                 && word.getName()
@@ -162,7 +162,7 @@ final class PurityRules {
                                 + "|javax\\.crypto\\.(Mac|SecretKey|SecretKeyFactory|spec\\.\\w+KeySpec)");
     }
 
-    /** A subscription's pattern is a function of names, in RE2's syntax. */
+    /** Subscription patterns are matched with RE2, which is deterministic. */
     private static boolean mayMatch(String speaker, String word) {
         return isUnder("io.flotilla.broker.group", speaker) && word.startsWith("com.google.re2j");
     }
@@ -176,7 +176,10 @@ final class PurityRules {
                 || target.equals("java.util.SplittableRandom.<init>()");
     }
 
-    /** Hash maps, and the immutable ones of java.util, whose order is salted in each JVM when they hold two or more. */
+    /**
+     * Hash maps, and java.util's immutable sets and maps, whose order varies between JVM runs once they have two
+     * entries.
+     */
     private static boolean losesOrder(JavaAccess<?> access) {
         String target = access.getTarget().getFullName();
         int parameters = target.endsWith("()")

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Shows that each rule over compiled classes refuses what it is for, and spares the places that it names. */
+/** Shows that each architecture rule rejects a violation and accepts its named exceptions. */
 class RulesBiteTest {
     private static final Pattern TYPE = Pattern.compile("package ([a-z.]+);.*?class (\\w+)");
 
@@ -38,7 +38,7 @@ class RulesBiteTest {
     }
 
     @Test
-    void aCycleOfPackages() throws IOException {
+    void packageCycleIsRejected() throws IOException {
         refused(
                 ImportRules.NO_PACKAGE_CYCLES,
                 "package io.flotilla.broker.log; public class Log { io.flotilla.broker.rpc.Rpc rpc; }",
@@ -46,19 +46,19 @@ class RulesBiteTest {
     }
 
     @Test
-    void anAdapterThatImportsPartition() throws IOException {
+    void adapterThatImportsPartitionIsRejected() throws IOException {
         refused(
                 ImportRules.ADAPTERS_USE_THE_REQUEST_LAYER,
                 "package io.flotilla.broker.rpc.data; class Stream { io.flotilla.broker.partition.Partition log; }");
     }
 
     @Test
-    void anUnknownRoot() throws IOException {
+    void unknownRootPackageIsRejected() throws IOException {
         refused(ImportRules.KNOWN_ROOTS, "package io.flotilla.misc; class Thing {}");
     }
 
     @Test
-    void aBrokerThatImportsTheQuorum() throws IOException {
+    void brokerThatImportsTheQuorumIsRejected() throws IOException {
         refused(
                 ImportRules.MODULES_POINT_DOWN,
                 "package io.flotilla.quorum.command; public class Command {}",
@@ -66,7 +66,7 @@ class RulesBiteTest {
     }
 
     @Test
-    void aClientThatImportsTheBroker() throws IOException {
+    void clientThatImportsTheBrokerIsRejected() throws IOException {
         refused(
                 ImportRules.MODULES_POINT_DOWN,
                 "package io.flotilla.broker.log; public class Log {}",
@@ -74,28 +74,28 @@ class RulesBiteTest {
     }
 
     @Test
-    void theMetricsLibraryInTheBroker() throws IOException {
+    void metricsLibraryInTheBrokerIsRejected() throws IOException {
         refused(
                 ImportRules.METRICS_IN_ONE_PACKAGE,
                 "package io.flotilla.broker.log; class Flusher { io.prometheus.metrics.model.snapshots.Unit unit; }");
     }
 
     @Test
-    void aKafkaClassInTheBroker() throws IOException {
+    void kafkaClassInTheBrokerIsRejected() throws IOException {
         refused(
                 ImportRules.KAFKA_IN_ONE_MODULE,
                 "package io.flotilla.broker.api; class Api { org.apache.kafka.common.Uuid id; }");
     }
 
     @Test
-    void ratisElsewhere() throws IOException {
+    void ratisOutsideItsPackageIsRejected() throws IOException {
         refused(
                 ImportRules.RATIS_IN_ONE_PACKAGE,
                 "package io.flotilla.quorum.feed; class Feed { org.apache.ratis.protocol.RaftPeerId peer; }");
     }
 
     @Test
-    void ratisInItsPackage() throws IOException {
+    void ratisInItsPackageIsAccepted() throws IOException {
         spared(
                 ImportRules.RATIS_IN_ONE_PACKAGE,
                 "package io.flotilla.quorum.raft; class Raft { org.apache.ratis.protocol.RaftPeerId peer; }",
@@ -109,12 +109,12 @@ class RulesBiteTest {
                 "package io.flotilla.broker.fetcher; class Fetcher { io.grpc.Channel channel; }",
                 "package io.flotilla.client; class Reader { io.netty.buffer.ByteBuf bytes; }"
             })
-    void grpcAwayFromTheEdge(String source) throws IOException {
+    void grpcOutsideAdaptersIsRejected(String source) throws IOException {
         refused(ImportRules.GRPC_AT_THE_EDGE, source);
     }
 
     @Test
-    void grpcAtTheEdge() throws IOException {
+    void grpcInAdaptersIsAccepted() throws IOException {
         spared(
                 ImportRules.GRPC_AT_THE_EDGE,
                 "package io.flotilla.broker.rpc.data; class Adapter { io.grpc.Status status; }",
@@ -130,7 +130,7 @@ class RulesBiteTest {
                 "package io.flotilla.model.disk; class Disk { java.nio.channels.FileChannel channel; }",
                 "package io.flotilla.client; class Cache { Object open() { return new java.io.File(\"x\"); } }"
             })
-    void filesPastTheDiskPort(String source) throws IOException {
+    void fileAccessOutsideTheDiskPortIsRejected(String source) throws IOException {
         refused(ImportRules.FILES_BEHIND_THE_DISK_PORT, source);
     }
 
@@ -144,12 +144,12 @@ class RulesBiteTest {
                 "class A { java.util.function.Function<Runnable, Thread> threads = Thread::new; }",
                 "class A { Object o = java.util.concurrent.CompletableFuture.runAsync(() -> {}); }"
             })
-    void threadsOutsideWiring(String type) throws IOException {
+    void threadCreationOutsideWiringIsRejected(String type) throws IOException {
         refused(ImportRules.THREADS_FROM_WIRING, "package io.flotilla.broker.partition; " + type);
     }
 
     @Test
-    void threadsInWiring() throws IOException {
+    void threadCreationInWiringIsAccepted() throws IOException {
         spared(
                 ImportRules.THREADS_FROM_WIRING,
                 "package io.flotilla.server; class Node { Thread thread = new Thread(() -> {}); }",
@@ -167,14 +167,14 @@ class RulesBiteTest {
                 "new java.util.Date()",
                 "((java.util.function.LongSupplier) System::nanoTime)"
             })
-    void theClockOutsideSystemClock(String reading) throws IOException {
+    void clockReadOutsideSystemClockIsRejected(String reading) throws IOException {
         refused(
                 ImportRules.TIME_FROM_THE_CLOCK_PORT,
                 "package io.flotilla.server; class Node { Object now = " + reading + "; }");
     }
 
     @Test
-    void theClockInSystemClock() throws IOException {
+    void clockReadInSystemClockIsAccepted() throws IOException {
         spared(
                 ImportRules.TIME_FROM_THE_CLOCK_PORT,
                 "package io.flotilla.model.time; class SystemClock { long nanos() { return System.nanoTime(); } }",
@@ -182,14 +182,14 @@ class RulesBiteTest {
     }
 
     @Test
-    void aGeneratedTypeInTheImage() throws IOException {
+    void generatedTypeInTheImageIsRejected() throws IOException {
         refused(
                 ImportRules.GENERATED_TYPES_STAY_OUT,
                 "package io.flotilla.model.image; class Image { io.flotilla.proto.v1.Topic topic; }");
     }
 
     @Test
-    void aBrokerThatPrints() throws IOException {
+    void printingInTheBrokerIsRejected() throws IOException {
         refused(
                 ImportRules.CONSOLE_FOR_THE_COMMAND,
                 "package io.flotilla.broker.log; class Log { void print() { System.out.println(); } }");
@@ -206,12 +206,12 @@ class RulesBiteTest {
                 "java.net.Socket socket",
                 "io.flotilla.proto.v1.Topic topic"
             })
-    void anImpureWord(String field) throws IOException {
+    void impureTypeInPureCodeIsRejected(String field) throws IOException {
         refused(PurityRules.PURE_VOCABULARY, "package io.flotilla.broker.isr; class Leader { " + field + "; }");
     }
 
     @Test
-    void recordsInCommands() throws IOException {
+    void protobufTypesInCommandsAreAccepted() throws IOException {
         spared(
                 PurityRules.PURE_VOCABULARY,
                 "package io.flotilla.quorum.command; class Create { io.flotilla.proto.v1.Topic[] topics; long[] n; }");
@@ -230,13 +230,13 @@ class RulesBiteTest {
     }
 
     @Test
-    void aLockedMethod() throws IOException {
+    void synchronizedMethodInPureCodeIsRejected() throws IOException {
         refused(PurityRules.NO_LOCKED_METHODS, "package io.flotilla.model.id; class Id { synchronized void x() {} }");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"Math.random()", "new java.util.Random()", "java.util.UUID.randomUUID()"})
-    void chanceWithoutASeed(String draw) throws IOException {
+    void unseededRandomnessInPureCodeIsRejected(String draw) throws IOException {
         refused(
                 PurityRules.NO_CHANCE,
                 "package io.flotilla.quorum.placement; class Placer { Object o = " + draw + "; }");
@@ -254,14 +254,14 @@ class RulesBiteTest {
                 "java.util.stream.Stream.of(1).collect(java.util.stream.Collectors.groupingBy(x -> x))",
                 "org.pcollections.HashTreePMap.empty()"
             })
-    void collectionsWithoutAnOrder(String collection) throws IOException {
+    void unorderedCollectionInPureCodeIsRejected(String collection) throws IOException {
         refused(
                 PurityRules.NO_HASH_ORDER,
                 "package io.flotilla.quorum.placement; class Placer { Object o = " + collection + "; }");
     }
 
     @Test
-    void collectionsInOrder() throws IOException {
+    void orderedCollectionsAreAccepted() throws IOException {
         spared(
                 PurityRules.NO_HASH_ORDER,
                 "package io.flotilla.quorum.placement; class Placer { Object[] o = {"

@@ -3,11 +3,11 @@ package io.flotilla.house;
 import java.net.URI;
 import javax.tools.SimpleJavaFileObject;
 
-/** A Java file that exists in a test's text only. Immutable. */
+/** An in-memory Java source file. Immutable. */
 final class SourceText extends SimpleJavaFileObject {
     private final String text;
 
-    /** @param path where the file would be, absolute */
+    /** @param path the absolute path that the file would have */
     SourceText(String path, String text) {
         super(URI.create("text://" + path), Kind.SOURCE);
         this.text = text;

@@ -55,7 +55,7 @@ class AbsentBrokerTest {
     }
 
     @Test
-    void aTopicAndTheFirstGroupStartWhileABrokerIsDownAndItCatchesUp() {
+    void topicsCreatedWhileABrokerIsDownReachAFullIsrWhenItReturns() {
         cluster.nodes().forEach(InProcessNode::start);
         cluster.awaitReady(3);
         cluster.node(3).shutDown();
@@ -74,7 +74,7 @@ class AbsentBrokerTest {
     }
 
     @Test
-    void aTopicAndTheFirstGroupStartWhileABrokerIsCordonedAndItCatchesUp() {
+    void topicsCreatedWhileABrokerIsCordonedGainItsReplicaWhenUncordoned() {
         cluster.nodes().forEach(InProcessNode::start);
         cluster.awaitReady(3);
         alterBroker3(ConfigChange.set("cordoned.log.dirs", "*"));
@@ -95,7 +95,7 @@ class AbsentBrokerTest {
     }
 
     @Test
-    void theOffsetsTopicGrowsWhenBrokersRegister() {
+    void offsetsTopicGainsReplicasWhenBrokersRegister() {
         cluster.node(1).start();
         cluster.awaitReady(1);
         cluster.createTopic(new NewTopic("orders", 1, 1));

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** All nodes die at once by SIGKILL, as by a power cut, while a producer sends. */
+/** Kills all nodes at once with SIGKILL while a producer sends. */
 @Tag("process")
 class AllNodesKillTest {
     private static final int KILLS = Integer.getInteger("flotilla.process.all.kills", 3);
@@ -16,7 +16,7 @@ class AllNodesKillTest {
     static final TestCluster CLUSTER = TestCluster.ofNodes(3);
 
     @Test
-    void acknowledgedRecordsOutliveTheWholeCluster() {
+    void acknowledgedRecordsSurviveAKillOfAllNodes() {
         CLUSTER.createTopic("all", 2, 3);
         AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "all")) {

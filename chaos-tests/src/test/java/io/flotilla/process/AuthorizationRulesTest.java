@@ -52,7 +52,7 @@ class AuthorizationRulesTest {
     @RegisterExtension
     static final SecureCluster CLUSTER = new SecureCluster();
 
-    /** Of both a topic and a group. */
+    /** The name of both the topic and the group. */
     private static final String NAME = "subject";
 
     private static final String SASL_USER = "sasl";
@@ -336,7 +336,7 @@ class AuthorizationRulesTest {
     }
 
     private void check(String name, Rule rule, Call call, String variant) throws Exception {
-        // A member that stays behind must not hold up a later call.
+        // A member left over from one call must not delay a later call.
         String group = rule.needs().contains("group.READ") ? "group-" + UUID.randomUUID() : NAME;
         boolean filtered = !rule.shows().isEmpty();
 

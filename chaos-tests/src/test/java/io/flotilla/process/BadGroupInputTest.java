@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What a group cannot mean is refused by its name, and neither offsets nor records are lost over it. */
+/** Invalid group requests get a specific error, and cause no loss of offsets or records. */
 @Tag("process")
 class BadGroupInputTest {
     private static final String TOPIC = "inputs";
@@ -72,10 +72,10 @@ class BadGroupInputTest {
     }
 
     @Test
-    void aStrangerOrAnOldEpochCommitsNothing() {
+    void commitWithUnknownMemberOrWrongEpochIsRejected() {
         String group = "strangers";
         try (StubMember member = new StubMember(List.of(CLUSTER.client(1)), group, "known", TOPIC)) {
-            Await.until("a member", SOON, () -> member.partitions().contains(0));
+            Await.until("the member owns the partition", SOON, () -> member.partitions().contains(0));
             member.commit(0, 4);
             int epoch = member.epoch();
             assertThat(refusal(group, "unknown", epoch)).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
@@ -90,11 +90,11 @@ class BadGroupInputTest {
     }
 
     @Test
-    void aGroupWithMembersIsNotAPlaceForOffsetsFromOutside() {
+    void commitFromANonMemberIsRejectedWhileTheGroupHasMembers() {
         String group = "shared-out";
         try (PollingMember member = new PollingMember(config(group), TOPIC);
                 Consumer outside = new Consumer(config(group, "enable.auto.commit", "false"))) {
-            Await.until("a member", SOON, () -> member.owned().contains(PARTITION));
+            Await.until("the member owns the partition", SOON, () -> member.owned().contains(PARTITION));
             outside.assign(List.of(PARTITION));
             assertThatThrownBy(() -> outside.commitSync(Map.of(PARTITION, new OffsetAndMetadata(1))))
                     .isInstanceOfSatisfying(
@@ -106,7 +106,7 @@ class BadGroupInputTest {
     }
 
     @Test
-    void aPlaceWhereNoRecordsAreIsLeftToTheResetPolicy() {
+    void committedOffsetBeyondTheLogEndTriggersTheResetPolicy() {
         for (long nowhere : new long[] {RECORDS + 1, Long.MAX_VALUE}) {
             String group = "beyond-" + nowhere;
             try (Consumer consumer = new Consumer(config(group, "auto.offset.reset", "none"))) {
@@ -118,7 +118,7 @@ class BadGroupInputTest {
                 none.subscribe(List.of(TOPIC));
                 assertThat(codeOf(() -> none.poll(SOON))).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
             }
-            assertThat(committed(group)).as("a refused poll moves nothing").isEqualTo(nowhere);
+            assertThat(committed(group)).as("a failed poll commits nothing").isEqualTo(nowhere);
             try (Consumer earliest = new Consumer(config(group))) {
                 earliest.subscribe(List.of(TOPIC));
                 assertThat(read(earliest).get(0).offset()).isZero();
@@ -128,7 +128,7 @@ class BadGroupInputTest {
     }
 
     @Test
-    void aPlaceBeforeTheFirstRecordIsLeftToTheResetPolicy() {
+    void committedOffsetBelowTheLogStartTriggersTheResetPolicy() {
         TopicPartition shortened = new TopicPartition("shortened", 0);
         CLUSTER.createTopic(shortened.topic(), 1, 1);
         try (Producer producer = new Producer(CLUSTER.config(Map.of()))) {
@@ -148,7 +148,7 @@ class BadGroupInputTest {
     }
 
     @Test
-    void aNegativeOffsetIsRefused() {
+    void negativeOffsetIsRejected() {
         assertThatThrownBy(() -> new OffsetAndMetadata(-1)).isInstanceOf(IllegalArgumentException.class);
         CommitOffsetsRequest request = commit("negative", "", 0, -1);
         assertThat(refusal(request)).isEqualTo(ErrorCode.INVALID_REQUEST);
@@ -156,7 +156,7 @@ class BadGroupInputTest {
     }
 
     @Test
-    void metadataHasABound() {
+    void oversizedOffsetMetadataIsRejected() {
         String most = "m".repeat(METADATA_BYTES_MAX);
         try (Consumer consumer = new Consumer(config("notes"))) {
             consumer.assign(List.of(PARTITION));
@@ -173,7 +173,7 @@ class BadGroupInputTest {
     }
 
     @Test
-    void anExpressionThatCannotBeIsRefusedAndTheNextOneIsNot() {
+    void invalidSubscriptionPatternIsRejectedAndAValidOneThenWorks() {
         try (Consumer consumer = new Consumer(config("patterns"))) {
             for (String invalid : List.of("inp(uts", "inp[", "(?=inputs)inputs", "x".repeat(8_193))) {
                 consumer.subscribe(new SubscriptionPattern(invalid));
@@ -187,7 +187,7 @@ class BadGroupInputTest {
     }
 
     @Test
-    void whoStopsPollingIsReplacedAndCommitsNothing() {
+    void memberThatExceedsMaxPollIntervalIsReplacedAndCannotCommit() {
         String group = "stopped";
         try (Consumer stopped =
                 new Consumer(config(group, "max.poll.interval.ms", "1000", "enable.auto.commit", "false"))) {
@@ -195,11 +195,11 @@ class BadGroupInputTest {
             assertThat(read(stopped)).hasSize(RECORDS);
             stopped.commitSync(Map.of(PARTITION, new OffsetAndMetadata(6)));
             try (PollingMember other = new PollingMember(config(group), TOPIC)) {
-                Await.until("the other has it", SOON, () -> other.owned().contains(PARTITION));
+                Await.until("the other member owns the partition", SOON, () -> other.owned().contains(PARTITION));
                 assertThatThrownBy(() -> stopped.commitSync(Map.of(PARTITION, new OffsetAndMetadata(2))))
                         .isInstanceOf(CommitFailedException.class);
-                Await.until("the rest", SOON, () -> other.read().containsKey(PARTITION));
-                Await.until("the rest", SOON, () -> other.read().get(PARTITION).size() == RECORDS - 6);
+                Await.until("the remaining records", SOON, () -> other.read().containsKey(PARTITION));
+                Await.until("the remaining records", SOON, () -> other.read().get(PARTITION).size() == RECORDS - 6);
                 assertThat(other.read().get(PARTITION)).containsExactly(6L, 7L, 8L, 9L);
             }
         }
@@ -215,7 +215,6 @@ class BadGroupInputTest {
         return config;
     }
 
-    /** What comes until the end of the topic. */
     private static List<ConsumerRecord> read(Consumer consumer) {
         List<ConsumerRecord> records = new ArrayList<>();
         Await.until("the last record", SOON, () -> {
@@ -255,7 +254,7 @@ class BadGroupInputTest {
                 .build();
     }
 
-    /** Why a commit was refused: as a whole, or its only offset. */
+    /** Returns the error of a rejected commit: the call's status, or the error of its only offset. */
     private static ErrorCode refusal(CommitOffsetsRequest request) {
         GroupsServiceBlockingStub stub =
                 GroupsServiceGrpc.newBlockingStub(channel).withDeadlineAfter(SOON.toSeconds(), TimeUnit.SECONDS);

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Requests that make no sense get a clear error, and the node serves on. */
+/** Invalid requests get a clear error, and the node keeps serving. */
 @Tag("process")
 class BadRequestTest {
     private static final String TOPIC = "good";
@@ -67,7 +67,7 @@ class BadRequestTest {
     }
 
     @AfterEach
-    void theNodeServesOn() {
+    void nodeStillServes() {
         RecordBatch.Builder batch = StubClient.batch(List.of("good"));
         ProduceResponse acked = stub.produce(StubClient.request(TOPIC, batch));
         assertThat(acked.hasError()).as(acked.toString()).isFalse();
@@ -138,19 +138,19 @@ class BadRequestTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("badBatches")
-    void aBadBatchIsRefused(String what, RecordBatch.Builder batch, ErrorCode code, String message) {
+    void invalidBatchIsRejected(String what, RecordBatch.Builder batch, ErrorCode code, String message) {
         assertRefused(stub.produce(StubClient.request(TOPIC, batch)), code, message);
     }
 
     @Test
-    void aRequestWithoutBatchesIsRefused() {
+    void produceWithoutBatchesIsRejected() {
         ProduceRequest.Builder request =
                 ProduceRequest.newBuilder().setTopic(TopicRef.newBuilder().setName(TOPIC));
         assertRefused(stub.produce(request), ErrorCode.INVALID_RECORD, "no batch");
     }
 
     @Test
-    void anUnknownTopicIsRefused() {
+    void unknownTopicIsRejected() {
         assertRefused(
                 stub.produce(StubClient.request("missing", StubClient.batch(List.of("a")))),
                 ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -158,7 +158,7 @@ class BadRequestTest {
     }
 
     @Test
-    void anUnknownPartitionIsRefused() {
+    void unknownPartitionIsRejected() {
         assertRefused(
                 stub.produce(StubClient.request(TOPIC, StubClient.batch(List.of("a")))
                         .setPartition(7)),
@@ -167,7 +167,7 @@ class BadRequestTest {
     }
 
     @Test
-    void aWrongTopicIdIsRefused() {
+    void wrongTopicIdIsRejected() {
         TopicRef wrong = TopicRef.newBuilder()
                 .setName(TOPIC)
                 .setId(ByteString.copyFrom(new byte[16]))
@@ -181,9 +181,9 @@ class BadRequestTest {
         assertThat(answer.getError().getReason()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_ID.name());
     }
 
-    /** Larger than the producer's own limit, and larger than only the topic's. */
+    /** One record exceeds the producer's max.request.size, the other only the topic's max.message.bytes. */
     @Test
-    void anOversizedRecordIsRefused() {
+    void oversizedRecordIsRejected() {
         CLUSTER.createTopic(new NewTopic("narrow", 1, 1).withConfigs(Map.of("max.message.bytes", "2000")));
         try (Producer producer = new Producer(CLUSTER.config(Map.of("max.request.size", "5000")))) {
             assertThatThrownBy(() -> producer.send(record("narrow", 6_000)))
@@ -205,7 +205,7 @@ class BadRequestTest {
     }
 
     @Test
-    void aFetchOutOfRangeIsRefused() {
+    void fetchOutOfRangeIsRejected() {
         FetchResponse answer = stub.fetch(TOPIC, 1_000_000);
         assertThat(answer.getError().getReason()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE.name());
         assertThat(answer.getError().getMessage()).contains("offset 1000000");
@@ -228,7 +228,7 @@ class BadRequestTest {
 
     @ParameterizedTest
     @MethodSource("badTopics")
-    void aTopicThatCannotBeIsRefused(NewTopic topic, ErrorCode code, String message) {
+    void invalidTopicIsNotCreated(NewTopic topic, ErrorCode code, String message) {
         TopicResult result = CLUSTER.admin().createTopics(List.of(topic)).get(0);
         assertThat(result.error()).hasValueSatisfying(error -> {
             assertThat(error.code()).isEqualTo(code);
@@ -238,9 +238,9 @@ class BadRequestTest {
         assertThat(CLUSTER.admin().listTopics()).contains(TOPIC).doesNotContain("tripled", "negative", "mistyped");
     }
 
-    /** Only the server knows of the deadline here: it is the server that ends the call, and says why. */
+    /** The deadline is sent as a raw header, so that the server times the call out, not the client. */
     @Test
-    void anExpiredDeadlineEndsTheCall() {
+    void serverEndsACallAtItsDeadline() {
         Metadata deadline = new Metadata();
         deadline.put(Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER), "2000m");
         MetadataServiceDescribeRequest never = MetadataServiceDescribeRequest.newBuilder()
@@ -257,9 +257,12 @@ class BadRequestTest {
                 });
     }
 
-    /** Much is sent at once with next to no time: what is refused as NOT_APPLIED is not there, the rest is. */
+    /**
+     * Sends many large requests with a 1 ms timeout. Those rejected as NOT_APPLIED must be absent, acknowledged ones
+     * present.
+     */
     @Test
-    void theOutcomeOfAnExpiredProduceIsTrue() throws InvalidProtocolBufferException {
+    void timedOutProduceReportsNotAppliedOnlyIfNothingWasStored() throws InvalidProtocolBufferException {
         CLUSTER.createTopic("hasty", 1, 1);
         CLUSTER.leader("hasty", 0);
         int requests = 200;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A node that cannot start says why and what to do, and harms nothing: afterwards the right start works. */
+/** A node that cannot start reports the cause and the remedy, and a correct start afterwards finds the data intact. */
 @Tag("process")
 class BadStartTest {
     private static final String TOPIC = "kept";
@@ -36,14 +36,14 @@ class BadStartTest {
     static final TestCluster CLUSTER = TestCluster.ofNodes(1);
 
     @BeforeAll
-    static void keepARecord() {
+    static void produceARecord() {
         CLUSTER.createTopic(TOPIC, 1, 1);
         CLUSTER.leader(TOPIC, 0);
         assertThat(produce("first").hasError()).isFalse();
     }
 
     @AfterEach
-    void theNodeServesOn(TestInfo test) {
+    void nodeStillServesItsData(TestInfo test) {
         if (!CLUSTER.node(1).isRunning()) {
             CLUSTER.node(1).start();
         }
@@ -62,7 +62,7 @@ class BadStartTest {
         }
     }
 
-    /** Sends until the partition is led: a node that is just back may still show what was before it registered. */
+    /** Retries until the partition has a leader, because a restarted node may still serve stale metadata. */
     private static ProduceResponse produce(String value) {
         AtomicReference<ProduceResponse> answer = new AtomicReference<>();
         try (StubClient stub = new StubClient(CLUSTER.client(1))) {
@@ -74,7 +74,7 @@ class BadStartTest {
         return answer.get();
     }
 
-    /** Starts a node with the running one's properties, some of them changed; it must end by itself. */
+    /** Starts a node with the running node's properties plus overrides, expects it to exit, and returns its output. */
     private static String refused(Map<String, String> changes) {
         Map<String, String> properties = CLUSTER.node(1).properties();
         properties.putAll(changes);
@@ -92,20 +92,20 @@ class BadStartTest {
     }
 
     @Test
-    void aMistypedKey() {
+    void mistypedKeyGetsASuggestion() {
         assertThat(refused(Map.of("num.partition", "3")))
                 .contains("unknown key num.partition: did you mean num.partitions?");
     }
 
     @Test
-    void everyProblemOfTheConfigurationAtOnce() {
+    void allConfigurationProblemsAreReportedTogether() {
         assertThat(refused(Map.of("zookeeper.connect", "localhost:2181", "num.partitions", "many")))
                 .contains("2 problems", "zookeeper.connect", "controller.quorum", "num.partitions=many");
     }
 
-    /** It has loaded its metadata by then, and must not have led the quorum for a moment. */
+    /** The node has loaded its metadata when it finds the directory, but must not become the active controller. */
     @Test
-    void aForeignDirectoryBesideItsOwn() throws IOException {
+    void foreignSecondLogDirStopsTheNodeBeforeItLeadsTheQuorum() throws IOException {
         Path foreign = Files.createDirectories(CLUSTER.folder().resolve("not-ours"));
         Files.writeString(foreign.resolve("thesis.txt"), "mine");
         CLUSTER.node(1).stop();
@@ -116,7 +116,7 @@ class BadStartTest {
     }
 
     @Test
-    void aTakenPort() {
+    void listenerPortInUseIsReported() {
         String listeners = CLUSTER.node(1).property("listeners");
         assertThat(refused(Map.of("log.dirs", elsewhere("taken"), "controller.quorum.voters", freeVoter())))
                 .contains("cannot bind 127.0.0.1:")
@@ -127,7 +127,7 @@ class BadStartTest {
     }
 
     @Test
-    void aTakenRaftPort() {
+    void raftPortInUseIsReported() {
         assertThat(refused(Map.of("log.dirs", elsewhere("raft-taken")))).contains("The Raft port", "cannot be bound");
     }
 
@@ -136,26 +136,26 @@ class BadStartTest {
     }
 
     @Test
-    void aDirectoryInUse() {
+    void logDirInUseIsRejected() {
         assertThat(refused(Map.of()))
                 .contains(CLUSTER.node(1).data().toString())
                 .containsIgnoringCase("use");
     }
 
     @Test
-    void aFileInPlaceOfTheDirectory() throws IOException {
+    void fileInPlaceOfTheLogDirIsRejected() throws IOException {
         Path file = Files.writeString(Path.of(elsewhere("a-file")), "somebody's");
         assertThat(refused(Map.of("log.dirs", file.toString()))).contains(file.toString(), "already exists");
         assertThat(file).hasContent("somebody's");
     }
 
     @Test
-    void aDirectoryThatCannotBeWritten() {
+    void unwritableLogDirIsRejected() {
         assertThat(refused(Map.of("log.dirs", "/proc/flotilla"))).contains("/proc/flotilla");
     }
 
     @Test
-    void aDirectoryWithSomebodyElsesFiles() throws IOException {
+    void logDirWithForeignFilesIsRejected() throws IOException {
         Path foreign = Files.createDirectories(Path.of(elsewhere("foreign")));
         Files.writeString(foreign.resolve("thesis.txt"), "somebody's");
         assertThat(refused(Map.of("log.dirs", foreign.toString(), "metadata.log.dir", elsewhere("quorum"))))
@@ -164,13 +164,13 @@ class BadStartTest {
     }
 
     @Test
-    void theDirectoryOfAnotherCluster() {
+    void logDirOfAnotherClusterIsRejected() {
         CLUSTER.node(1).kill();
         assertThat(refused(Map.of("cluster.id", "another"))).contains("belongs to cluster", "another", "cluster.id");
     }
 
     @Test
-    void theDirectoryOfAnotherNode() {
+    void logDirOfAnotherNodeIsRejected() {
         CLUSTER.node(1).kill();
         String voters = CLUSTER.node(1).property("controller.quorum.voters").replaceFirst("1@", "2@");
         assertThat(refused(Map.of("node.id", "2", "controller.quorum.voters", voters)))
@@ -178,7 +178,7 @@ class BadStartTest {
     }
 
     @Test
-    void aQuorumLogThatIsGone() throws IOException {
+    void missingRaftLogStopsTheNode() throws IOException {
         CLUSTER.node(1).kill();
         Path raft = CLUSTER.node(1).data().resolve("__metadata").resolve("raft");
         Path away = CLUSTER.folder().resolve("raft-away");
@@ -202,13 +202,13 @@ class BadStartTest {
     }
 
     @Test
-    void aTornTailIsCutOff() throws IOException {
+    void tornTailIsTruncatedAtStartup() throws IOException {
         ProduceResponse acked = produce("before the tear");
         CLUSTER.node(1).kill();
         Path segment = Segments.of(CLUSTER.node(1)).get(0);
         long whole = Files.size(segment);
         byte[] bytes = Files.readAllBytes(segment);
-        // The beginning of a batch that was never finished: the first one of the segment, cut.
+        // Simulates a torn write by appending a prefix of the segment's first batch.
         Files.write(segment, Arrays.copyOf(bytes, 60), StandardOpenOption.APPEND);
         CLUSTER.node(1).start();
         CLUSTER.awaitReady(1);

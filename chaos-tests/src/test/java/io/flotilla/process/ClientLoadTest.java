@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * A node with a 512 MiB heap outlives clients that ask for far more memory, and serves a healthy client meanwhile.
+ * A node with a 512 MiB heap survives clients that demand far more memory, and serves a healthy client meanwhile.
  * {@code -Dflotilla.overload.responses=1000} waits for all large requests, which writes 15 GiB.
  */
 @Tag("process")
@@ -154,7 +154,7 @@ class ClientLoadTest {
                 1);
     }
 
-    /** Without retries: a stub that was evicted or refused fails the test. */
+    /** Does not retry, so an eviction or a rejection fails the test. */
     private static void assertServesAHealthyClient() {
         try (StubClient stub = new StubClient(CLUSTER.client(1))) {
             for (char letter = 'a'; letter < 'k'; letter++) {

@@ -9,14 +9,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The flotilla command as a process of its own, run to its end. */
+/** The result of running the flotilla command in a child JVM. The output includes stderr. */
 record Command(int code, String output) {
-    /** Runs it; what it prints to both streams is one text. */
     static Command run(String... args) {
         return runWithInput("", args);
     }
 
-    /** Runs it with a text on its standard input, in UTF-8. */
+    /** Runs the command with this text on stdin, in UTF-8. */
     static Command runWithInput(String input, String... args) {
         try {
             Process process = start(args);
@@ -29,25 +28,25 @@ record Command(int code, String output) {
         }
     }
 
-    /** Begins it; whoever calls this ends it. */
+    /** Starts the command. The caller must end the process. */
     static Process start(String... args) {
         return start(NodeProcess.distribution() + "/*", "io.flotilla.cli.Main", args);
     }
 
-    /** Begins a command of {@code flotilla chaos}; whoever calls this ends it. */
+    /** Starts a {@code flotilla chaos} command. The caller must end the process. */
     static Process startChaos(String... args) {
         String harness = Path.of("target", "flotilla", "lib").toAbsolutePath() + "/*";
         return start(NodeProcess.distribution() + "/*:" + harness, "io.flotilla.chaos.Main", args);
     }
 
-    /** Runs it with more JVM options. */
+    /** Runs the command with additional JVM options. */
     static Command runWithJvmOptions(List<String> options, String... args) throws IOException {
         ProcessBuilder builder = builder(NodeProcess.distribution() + "/*", "io.flotilla.cli.Main", args);
         builder.command().addAll(1, options);
         return end(builder.redirectErrorStream(true).start());
     }
 
-    /** Runs it with an output that takes nothing, as on a full disk; answers its error output. */
+    /** Runs the command with stdout redirected to /dev/full. The result's output is stderr. */
     static Command runOnFullDisk(String... args) {
         try {
             Process process = builder(NodeProcess.distribution() + "/*", "io.flotilla.cli.Main", args)
@@ -77,7 +76,7 @@ record Command(int code, String output) {
         return new ProcessBuilder(command);
     }
 
-    /** Waits for its end; what was read of its output before is not told again. */
+    /** Waits for the process to exit. The result holds the output that was not read before. */
     static Command end(Process process) {
         try {
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A compacted topic keeps of each key the last value, whatever is killed while it is cleaned. */
+/** A compacted topic keeps the last value of each key, even if brokers are killed during compaction. */
 @Tag("process")
 class CompactionTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -38,13 +38,13 @@ class CompactionTest {
     static final TestCluster CLUSTER =
             TestCluster.ofNodes(3).with(Map.of("log.cleaner.backoff.ms", "100", "log.segment.delete.delay.ms", "500"));
 
-    /** What was written last; null is a tombstone. */
+    /** The last value written to each key; null is a tombstone. */
     private final Map<String, String> model = new TreeMap<>();
 
     private int written;
 
     @Test
-    void lastValuesStayWhileLeadersAreKilledAndAFollowerThatWasAwayCatchesUp() {
+    void lastValuesSurviveLeaderKillsAndReachAFollowerThatWasDown() {
         create("values");
         update("values", 300);
         awaitCleaned("values", 3);
@@ -59,7 +59,7 @@ class CompactionTest {
         for (int round = 0; round < 3; round++) {
             update("values", 150);
             int leader = CLUSTER.led("values", 0).leader();
-            CLUSTER.node(leader).kill(); // amid whatever its cleaner does
+            CLUSTER.node(leader).kill(); // possibly during a compaction
             CLUSTER.node(leader).start();
             CLUSTER.led("values", 0);
         }
@@ -78,7 +78,7 @@ class CompactionTest {
     }
 
     @Test
-    void aRecordWithoutAKeyIsRefused() {
+    void recordWithoutAKeyIsRejected() {
         create("keyed");
         try (Producer producer = new Producer(CLUSTER.config(Map.of("compression.type", "zstd")))) {
             CompletableFuture<?> refused = producer.send(new ProducerRecord("keyed", null, new byte[1_000]));
@@ -107,7 +107,7 @@ class CompactionTest {
         CLUSTER.awaitFullIsr();
     }
 
-    /** Sets and deletes values of keys in turn, and waits for all acknowledgements. */
+    /** Writes values and tombstones, and waits for all acknowledgements. */
     private void update(String topic, int records) {
         try (Producer producer = new Producer(CLUSTER.config(Map.of("compression.type", "lz4")))) {
             List<CompletableFuture<?>> sent = new ArrayList<>();
@@ -123,7 +123,7 @@ class CompactionTest {
         }
     }
 
-    /** Text that no codec makes small. */
+    /** Random text that compresses poorly. */
     private static String noise(int seed) {
         StringBuilder text = new StringBuilder(VALUE_CHARS);
         new Random(seed).ints(VALUE_CHARS, ' ', '~').forEach(letter -> text.append((char) letter));
@@ -140,7 +140,7 @@ class CompactionTest {
         return living;
     }
 
-    /** What somebody knows who reads the topic from its beginning to its end. */
+    /** Reads the whole topic and returns the latest value of each key that is not deleted. */
     private Map<String, String> read(String topic) {
         Map<String, String> found = new HashMap<>();
         TopicPartition partition = new TopicPartition(topic, 0);

@@ -30,12 +30,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Consumers share topics of a real cluster: they join, leave, die, commit and come back. */
+/** Java consumers in groups on a three-node cluster: joining, leaving, crashing and committing. */
 @Tag("process")
 class ConsumerGroupTest {
     private static final int PARTITIONS = 12;
     private static final Duration SETTLED = Duration.ofSeconds(30);
-    /** Less than a member may be away without losing what it holds. */
+    /** Shorter than the session timeout. */
     private static final Duration BRIEFLY = Duration.ofMillis(1_500);
 
     private static final Clock CLOCK = new SystemClock();
@@ -74,7 +74,7 @@ class ConsumerGroupTest {
         return records;
     }
 
-    /** Waits until the members hold all partitions, each as many as the others, and none two at once. */
+    /** Waits until every partition has exactly one owner and all members own equally many. */
     private static void awaitShared(String what, PollingMember... members) {
         long beganNanos = CLOCK.nanos();
         Await.nothingLacks(SETTLED, () -> {
@@ -90,7 +90,7 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void onlyWhatMovesIsRevoked() {
+    void rebalanceRevokesOnlyThePartitionsThatMove() {
         CLUSTER.createTopic("shared", PARTITIONS, 3);
         produce("shared", 120);
         List<PollingMember> everybody = new ArrayList<>();
@@ -107,10 +107,10 @@ class ConsumerGroupTest {
                     assertThat(two.trace()).containsExactly("assigned 6", "revoked 2");
                     assertThat(three.trace()).allMatch(event -> event.startsWith("assigned"));
                 }
-                awaitShared("the two after the third had closed", one, two);
+                awaitShared("two members after the third left", one, two);
                 assertThat(one.trace()).hasSize(4).endsWith("assigned 2");
             }
-            awaitShared("the one after the second had closed", one);
+            awaitShared("one member after the second left", one);
             assertThat(one.trace()).noneMatch(event -> event.startsWith("lost"));
             Await.until(
                     "all records",
@@ -120,7 +120,7 @@ class ConsumerGroupTest {
                                     .sum()
                             == 120);
         }
-        // Whoever gives up a partition, or goes, has committed what it read: nobody reads it again.
+        // Members commit before they revoke a partition or leave, so no record is delivered twice.
         assertThat(readBy(everybody))
                 .hasSize(PARTITIONS)
                 .allSatisfy((partition, offsets) -> assertThat(offsets)
@@ -128,7 +128,7 @@ class ConsumerGroupTest {
                                 LongStream.range(0, 10).boxed().toList()));
     }
 
-    /** What members have read, by partition in the order of the members. */
+    /** The offsets that the members have read, by partition. */
     private static Map<TopicPartition, List<Long>> readBy(List<PollingMember> members) {
         Map<TopicPartition, List<Long>> all = new TreeMap<>();
         members.forEach(member -> member.read()
@@ -147,18 +147,18 @@ class ConsumerGroupTest {
             Process victim = GroupReader.start(bootstrap(), "deaths", "deaths", journal, false);
             try {
                 Await.until(
-                        "a third",
+                        "a third member has joined",
                         SETTLED,
                         () -> one.owned().size() == 4 && two.owned().size() == 4);
             } finally {
                 victim.destroyForcibly();
             }
-            awaitShared("the two after kill -9", one, two);
+            awaitShared("two members after kill -9", one, two);
             victim.waitFor();
         }
     }
 
-    /** Only silence tells: the connections of a frozen process stay. */
+    /** A suspended process keeps its connections open, so only the session timeout can detect it. */
     @Test
     void aFrozenMemberIsReplaced() throws InterruptedException, IOException {
         CLUSTER.createTopic("frosts", PARTITIONS, 3);
@@ -169,12 +169,12 @@ class ConsumerGroupTest {
             Process victim = GroupReader.start(bootstrap(), "frosts", "frosts", journal, false);
             try {
                 Await.until(
-                        "a third",
+                        "a third member has joined",
                         SETTLED,
                         () -> one.owned().size() == 4 && two.owned().size() == 4);
                 Process kill = new ProcessBuilder("kill", "-STOP", Long.toString(victim.pid())).start();
                 assertThat(kill.waitFor()).isZero();
-                awaitShared("the two after SIGSTOP", one, two);
+                awaitShared("two members after SIGSTOP", one, two);
             } finally {
                 victim.destroyForcibly();
             }
@@ -184,7 +184,7 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void aCoordinatorThatPausesBrieflyRebalancesNobody() {
+    void briefCoordinatorPauseCausesNoRebalance() {
         CLUSTER.createTopic("pauses", PARTITIONS, 3);
         try (PollingMember one = new PollingMember(member("pauses"), "pauses");
                 PollingMember two = new PollingMember(member("pauses"), "pauses")) {
@@ -226,7 +226,7 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void whatWasCommittedIsNotReadAgain() {
+    void committedRecordsAreNotRedelivered() {
         CLUSTER.createTopic("commits", PARTITIONS, 3);
         produce("commits", 60);
         try (Consumer first = new Consumer(member("commits", "enable.auto.commit", "false"))) {
@@ -241,7 +241,7 @@ class ConsumerGroupTest {
         }
         CLUSTER.node(1).kill();
         Await.until(
-                "node 1 is missed",
+                "node 1 is fenced",
                 SETTLED,
                 () -> CLUSTER.admin().describeCluster().brokers().stream().anyMatch(broker -> broker.fenced()));
         CLUSTER.node(1).start();
@@ -272,7 +272,7 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void aStaticIdBelongsToOne() {
+    void duplicateGroupInstanceIdIsRejected() {
         CLUSTER.createTopic("statics", PARTITIONS, 3);
         try (PollingMember one = new PollingMember(member("statics", "group.instance.id", "till-1"), "statics")) {
             awaitShared("one static member", one);
@@ -315,7 +315,7 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void aMemberThatGetsNoPartitionIsToldOnce() {
+    void memberWithoutPartitionsGetsOneEmptyAssignment() {
         CLUSTER.createTopic("narrow", 1, 3);
         try (PollingMember busy = new PollingMember(member("narrow"), "narrow")) {
             Await.until("the first assignment", SETTLED, () -> !busy.trace().isEmpty());

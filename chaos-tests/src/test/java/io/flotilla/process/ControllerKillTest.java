@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A node dies that leads both the partition and the metadata quorum. */
+/** Kills a node that is both the partition leader and the active controller. */
 @Tag("process")
 class ControllerKillTest {
     private static final Duration NEW_CONTROLLER = Duration.ofSeconds(60);
@@ -23,7 +23,7 @@ class ControllerKillTest {
     static final TestCluster CLUSTER = TestCluster.ofNodes(3);
 
     @Test
-    void theClusterElectsBothAnewAndLosesNothing() {
+    void leaderAndControllerBothFailOverWithoutLoss() {
         var before = CLUSTER.admin().describeQuorum();
         int victim = before.leaderId();
         List<Integer> replicas = Stream.concat(

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the coordinators of a group say of it, one after the other: no partition is with two members, and no epoch goes
- * back. For one thread.
+ * Samples a group's description across coordinator failovers, and checks that no partition has two owners and that no
+ * epoch decreases. Not thread-safe.
  */
 final class CoordinatorView {
     private static final Duration BETWEEN = Duration.ofMillis(250);
@@ -33,7 +33,7 @@ final class CoordinatorView {
         this.group = group;
     }
 
-    /** Asks, unless that was done just now. */
+    /** Takes a sample, unless the last one is recent. */
     void look() {
         if (answers > 0 && CLOCK.nanos() - lookedAtNanos < BETWEEN.toNanos()) {
             return;
@@ -49,7 +49,7 @@ final class CoordinatorView {
                 judge(said);
             }
         } catch (FlotillaException unavailable) {
-            // it will be again
+            // Coordinator failover; the next sample tries again.
         }
     }
 
@@ -63,7 +63,7 @@ final class CoordinatorView {
             for (TopicPartition partition : member.assigned()) {
                 String other = holders.put(partition, member.memberId());
                 if (other != null) {
-                    violations.add(partition + " is with " + other + " and " + member.memberId() + " in " + said);
+                    violations.add(partition + " is assigned to " + other + " and " + member.memberId() + " in " + said);
                 }
             }
             int before = epochs.getOrDefault(member.memberId(), 0);
@@ -74,7 +74,6 @@ final class CoordinatorView {
         }
     }
 
-    /** How often there was an answer. */
     int answers() {
         return answers;
     }

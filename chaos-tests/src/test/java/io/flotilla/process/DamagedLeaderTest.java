@@ -27,18 +27,18 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A leader's log goes bad on its disk while it runs, and whoever needs what is bad finds it (R19). */
+/** A running leader's log is corrupted on disk. The first consumer or follower to read that range detects it (R19). */
 @Tag("process")
 class DamagedLeaderTest {
     private static final int RECORDS = 1_500;
 
-    /** Nobody reads the logs but those who need them. */
+    /** The scrubber is disabled, so that only fetches can find the corruption. */
     @RegisterExtension
     static final TestCluster CLUSTER =
             TestCluster.ofNodes(3, Map.of("log.scrub.bytes.per.second", "0", "http.api.enable", "true"));
 
     @Test
-    void theReaderThatMeetsTheDamageIsServedByAnotherReplicaAndTheLeaderIsRepaired() {
+    void consumerThatHitsCorruptionIsServedByANewLeaderAndTheLogIsRepaired() {
         CLUSTER.createTopic("damaged", 1, 3);
         PartitionDescription before = CLUSTER.led("damaged", 0);
         AckedLoad.Verdict verdict;
@@ -55,7 +55,7 @@ class DamagedLeaderTest {
     }
 
     @Test
-    void theFollowerThatNeedsWhatWentBadInTheActiveSegmentTellsTheLeaderWhichIsRepaired() {
+    void followerFetchOfACorruptActiveSegmentTriggersTheLeadersRepair() {
         CLUSTER.createTopic("needed", 1, 3);
         PartitionDescription led = CLUSTER.led("needed", 0);
         int absent = led.replicas().stream()
@@ -129,7 +129,7 @@ class DamagedLeaderTest {
     }
 
     @Test
-    void corruptDirectoryFilesAreRebuiltAndTheAdviceRestoresTheOnlyCopy() {
+    void corruptDirectoryFilesAreRebuiltAndUncleanElectionRestoresTheOnlyReplica() {
         CLUSTER.createTopic("copied", 1, 3);
         CLUSTER.createTopic("single", 1, 1);
         produce("copied");

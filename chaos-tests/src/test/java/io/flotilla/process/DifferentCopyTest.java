@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A closed segment turns into one with other records that read well: only other replicas can tell (R19). */
+/** A closed segment gets different records with valid CRCs, which only replica comparison can detect (R19). */
 @Tag("process")
 class DifferentCopyTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -30,7 +30,7 @@ class DifferentCopyTest {
                     "log.scrub.bytes.per.second", "50000000"));
 
     @Test
-    void aFollowerAloneWithItsRecordsIsKeptAsideAndFetchedAnew() {
+    void divergentFollowerIsQuarantinedAndReplicatedAgain() {
         CLUSTER.createTopic("follower", 1, 3);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "follower").valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
@@ -49,11 +49,11 @@ class DifferentCopyTest {
             assertThat(scrub(before.leader()).differentLogs()).isPositive();
         }
         assertThat(CLUSTER.awaitEqualReplicas("follower")).hasSize(3);
-        everyPassIsDescribed();
+        assertLogDirsCommandShowsScrubResults();
     }
 
     @Test
-    void aLeaderAloneWithItsRecordsGivesWay() {
+    void divergentLeaderResignsAndIsRepaired() {
         CLUSTER.createTopic("leader", 1, 3);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "leader").valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
@@ -68,7 +68,7 @@ class DifferentCopyTest {
     }
 
     @Test
-    void ofTwoReplicasNobodyGivesWayAndTheOperatorHearsOfIt() {
+    void divergenceBetweenOnlyTwoReplicasIsReportedButNotRepaired() {
         CLUSTER.createTopic("pair", 1, 2);
         PartitionDescription before;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "pair").valuesOf(VALUE_CHARS)) {
@@ -105,7 +105,7 @@ class DifferentCopyTest {
 
     private static void awaitKeptAside(int broker, String topic) {
         Await.until(
-                "broker " + broker + " keeps its log of " + topic + "-0 aside",
+                "broker " + broker + " quarantines its log of " + topic + "-0",
                 PATIENCE,
                 () -> Segments.folders(CLUSTER.node(broker), topic + "-0").stream()
                         .anyMatch(name -> name.endsWith(".damaged-1")));
@@ -120,7 +120,7 @@ class DifferentCopyTest {
                 .scrub();
     }
 
-    private static void everyPassIsDescribed() {
+    private static void assertLogDirsCommandShowsScrubResults() {
         Command table = Command.run("log-dirs", "--describe", "--bootstrap-server", CLUSTER.client(1));
         assertThat(table.output()).contains("LastScrub", "ComparedBytes", "DamagedLogs", "DifferentLogs", "Progress");
         Command json =

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The example that keeps its offsets in its own database, killed at random moments. */
+/** Kills the example that stores its offsets in its own database at random moments. */
 @Tag("process")
 @Timeout(120)
 class ExternalOffsetsTest {
@@ -45,7 +45,7 @@ class ExternalOffsetsTest {
     Path folder;
 
     @Test
-    void eachRecordIsInTheDatabaseOnceAndInOrderHoweverOftenTheCopyIsKilled() throws Exception {
+    void databaseHoldsEachRecordOnceAndInOrderDespiteKills() throws Exception {
         CLUSTER.createTopic(TOPIC, PARTITIONS, 1);
         send();
         Random random = new Random(SEED);
@@ -80,21 +80,21 @@ class ExternalOffsetsTest {
         }
     }
 
-    /** @param writing waits until the database file changes, so that the kill meets a transaction */
+    /** @param writing whether to wait until the database file changes, so that the kill interrupts a transaction */
     private void killAfter(int transactions, boolean writing) throws IOException {
         Process copy = Command.startChaos(copy());
         BufferedReader told = copy.inputReader(StandardCharsets.UTF_8);
         List<String> lines = new ArrayList<>();
         for (int seen = 0; seen < transactions; ) {
             String line = told.readLine();
-            assertThat(line).as("it ended by itself: " + lines).isNotNull();
+            assertThat(line).as("the process exited early: " + lines).isNotNull();
             lines.add(line);
             seen += line.startsWith("entered ") ? 1 : 0;
         }
         assertThat(copy.isAlive()).isTrue();
         List<Object> before = stamp();
         while (writing && copy.isAlive() && stamp().equals(before)) {
-            Thread.onSpinWait(); // to wait any longer would miss the moment
+            Thread.onSpinWait(); // a sleep would miss the write
         }
         copy.destroyForcibly();
         copy.onExit().join();
@@ -121,7 +121,7 @@ class ExternalOffsetsTest {
         return folder.resolve("orders");
     }
 
-    /** What is in the database, in the order of arrival: for each partition {@code offset=value}. */
+    /** The rows of each partition as {@code offset=value}, in insertion order. */
     private Map<Integer, List<String>> rows() throws SQLException {
         Map<Integer, List<String>> rows = new TreeMap<>();
         try (Connection connection = DriverManager.getConnection("jdbc:h2:" + database());

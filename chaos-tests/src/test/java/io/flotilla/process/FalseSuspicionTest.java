@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The network makes live brokers look dead. That may move leaders; it loses nothing that was acknowledged, and never
- * takes the majority out of service.
+ * Network faults make live brokers look dead. Leaders may move, but no acknowledged record is lost and a majority is
+ * never fenced.
  */
 @Tag("process")
 class FalseSuspicionTest {
@@ -42,20 +42,20 @@ class FalseSuspicionTest {
     }
 
     @Test
-    void heartbeatStreamsThatAreResetAgainAndAgainFenceNobody() {
+    void repeatedHeartbeatStreamResetsFenceNoBroker() {
         suffer("reset", () -> {
             List<Integer> fenced = new ArrayList<>();
             for (int reset = 0; reset < RESETS; reset++) {
                 CLUSTER.proxy(CLUSTER.admin().describeQuorum().leaderId()).reset();
                 fenced.addAll(fencedAtOnceDuring(RESET_EVERY_NANOS));
             }
-            // The probes reach every broker, which says who it is.
+            // The controller's probes still reach every broker and confirm that it is alive.
             assertThat(fenced).containsOnly(0);
         });
     }
 
     @Test
-    void brokersThatSeemToRefuseAreFencedOneAtATime() {
+    void refusedProbesFenceOnlyAMinorityOfBrokers() {
         suffer("refused", () -> {
             int controller = CLUSTER.admin().describeQuorum().leaderId();
             List<Integer> fenced = new ArrayList<>();
@@ -72,7 +72,7 @@ class FalseSuspicionTest {
         });
     }
 
-    /** As long collections of garbage do, and machines that have too much to do. */
+    /** Simulates long GC pauses and overloaded machines. */
     @Test
     void pausesShorterThanASessionMoveNoLeader() {
         suffer("paused", () -> {
@@ -95,7 +95,7 @@ class FalseSuspicionTest {
                 .toList();
     }
 
-    /** How many brokers were fenced, look by look. */
+    /** Samples the number of fenced brokers for this long. */
     private static List<Integer> fencedAtOnceDuring(long nanos) {
         List<Integer> looks = new ArrayList<>();
         long beganNanos = CLOCK.nanos();
@@ -105,14 +105,14 @@ class FalseSuspicionTest {
                         .filter(ClusterDescription.BrokerDescription::fenced)
                         .count());
             } catch (FlotillaException e) {
-                // The look went through a broker that has only lost its controller; the next one may not.
+                // The request reached a broker that has lost its controller connection; skip this sample.
             }
             LockSupport.parkNanos(LOOK_EVERY_NANOS);
         }
         return looks;
     }
 
-    /** Carries load through the trouble, and holds the log to every acknowledgement. */
+    /** Injects the fault under load, and checks that every acknowledged record is stored on all replicas. */
     private static void suffer(String topic, Runnable trouble) {
         CLUSTER.createTopic(topic, PARTITIONS, NODES);
         CLUSTER.awaitFullIsr();

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What a Fetch stub with gRPC's default limits receives of the batches of Kafka producers. */
+/** Conversion of Kafka-encoded batches for a Fetch stub with gRPC's default limits. */
 class FetchConversionTest {
     @RegisterExtension
     static final KafkaFixture NODE = KafkaFixture.ofNodes(1);
@@ -146,7 +146,7 @@ class FetchConversionTest {
     }
 
     @Test
-    void aFlippedByteIsNotHiddenByANewCrc() throws IOException {
+    void conversionDoesNotHideCorruptionBehindANewCrc() throws IOException {
         createTopic("corrupt");
         produce("corrupt", KafkaRequests.records(CompressionType.NONE, 1_000), 1);
         try (Stream<Path> files = Files.walk(NODE.home(1))) {

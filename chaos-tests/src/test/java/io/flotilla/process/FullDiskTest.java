@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The file system of a node's only log directory fills up under load, and is made larger. */
+/** The file system of a node's only log directory fills up under load, and is then enlarged. */
 @Tag("process")
 class FullDiskTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -54,12 +54,12 @@ class FullDiskTest {
                     Integer.toString(FREE_MIB_MIN * MIB)));
 
     @BeforeAll
-    static void onAFileSystemOfItsOwn() {
+    static void requireMount() {
         DISK.assumeMounted();
     }
 
     @BeforeEach
-    void withRoom() {
+    void makeRoom() {
         DISK.resize((int) (usedBytes() / MIB) + DISK_MIB);
     }
 
@@ -73,10 +73,10 @@ class FullDiskTest {
     }
 
     @Test
-    void writesAreRefusedClearlyReadsGoOnAndAllGoesOnByItself() throws IOException {
+    void lowSpaceRejectsWritesButServesReadsAndRecoversWhenSpaceReturns() throws IOException {
         CLUSTER.createTopic("filling", 2, 1);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "filling").valuesOf(VALUE_CHARS)) {
-            Await.until("the node says that it is low on space", PATIENCE, FullDiskTest::saysLow);
+            Await.until("the node logs low disk space", PATIENCE, FullDiskTest::saysLow);
             assertThat(DISK.freeBytes()).isBetween(FREE_MIB_MIN / 2L * MIB, FREE_MIB_MIN * (long) MIB);
             Await.until(
                     "releasing the commit journal cannot resume writes",
@@ -106,12 +106,12 @@ class FullDiskTest {
     }
 
     @Test
-    void whenOthersUseUpTheReserveNothingAcknowledgedIsLostEither() throws IOException {
+    void diskFilledByAnotherProcessLosesNoAcknowledgedRecord() throws IOException {
         CLUSTER.createTopic("crowded", 2, 1);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "crowded").valuesOf(VALUE_CHARS)) {
             load.awaitMore(500);
             Path filler = DISK.fill();
-            Await.until("nothing is acknowledged any more", PATIENCE, FullDiskTest::saysLow);
+            Await.until("the node rejects writes", PATIENCE, FullDiskTest::saysLow);
             assertThat(readSome("crowded")).isPositive();
 
             CLUSTER.createTopic("late", 1, 1);
@@ -150,7 +150,7 @@ class FullDiskTest {
         }
     }
 
-    /** How many records the first polls bring. */
+    /** Polls until records arrive, and returns their number. */
     private static int readSome(String topic) {
         List<TopicPartition> partitions = List.of(new TopicPartition(topic, 0), new TopicPartition(topic, 1));
         try (Consumer consumer = new Consumer(CLUSTER.config(Map.of()))) {

@@ -27,18 +27,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Groups that share one coordinator commit as fast as they can, each with one request under way, as a consumer does;
- * then it dies, and another reads what they committed. Prints the figures. More of it, and offsets one by one:
- * {@code -Dflotilla.process.groups.commits=1000000 -Dflotilla.process.groups.committers=64
+ * Groups on one coordinator commit as fast as they can, each with one request in flight. The coordinator is then
+ * killed, and its successor must load the offsets. Prints throughput and failover time. For a long run with one offset
+ * per request: {@code -Dflotilla.process.groups.commits=1000000 -Dflotilla.process.groups.committers=64
  * -Dflotilla.process.groups.offsets=1}.
  */
 @Tag("process")
 class GroupCommitsTest {
-    /** Offsets that are committed; 1,000,000 take a minute. */
+    /** The total number of committed offsets; 1,000,000 take a minute. */
     private static final int COMMITS = Integer.getInteger("flotilla.process.groups.commits", 20_000);
 
     private static final int GROUPS = Integer.getInteger("flotilla.process.groups.committers", 16);
-    /** Offsets of one request: a consumer of so many partitions commits them together. */
+    /** Offsets per commit request. */
     private static final int PARTITIONS = Integer.getInteger("flotilla.process.groups.offsets", 12);
 
     private static final Duration SERVED = Duration.ofSeconds(60);
@@ -48,7 +48,7 @@ class GroupCommitsTest {
     static final TestCluster CLUSTER = TestCluster.ofNodes(3, Map.of("offsets.topic.num.partitions", "1"));
 
     @Test
-    void whatWasCommittedOutlivesTheCoordinator() {
+    void committedOffsetsSurviveACoordinatorKill() {
         CLUSTER.createTopic("commits", PARTITIONS, 3);
         int rounds = COMMITS / GROUPS / PARTITIONS;
         long beganNanos = CLOCK.nanos();
@@ -65,7 +65,7 @@ class GroupCommitsTest {
         for (int group = 0; group < GROUPS; group++) {
             String name = name(group);
             List<CommittedOffset> found = new ArrayList<>();
-            Await.until("the offsets of " + name + " are told", SERVED, () -> {
+            Await.until("the offsets of " + name + " are fetched", SERVED, () -> {
                 found.clear();
                 found.addAll(
                         CLUSTER.admin().groups().listConsumerGroupOffsets(name).values());
@@ -73,7 +73,7 @@ class GroupCommitsTest {
             });
             if (group == 0) {
                 System.out.printf(
-                        "the next coordinator told offsets %d ms after kill -9, having read %d commits%n",
+                        "the next coordinator served offsets %d ms after kill -9, having loaded %d commits%n",
                         TimeUnit.NANOSECONDS.toMillis(CLOCK.nanos() - killedAtNanos), commits);
             }
             assertThat(found)
@@ -85,7 +85,7 @@ class GroupCommitsTest {
         CLUSTER.awaitFullIsr();
     }
 
-    /** What a coordinator logged when it had read the groups. */
+    /** The line that the coordinator logged after loading the groups. */
     private static String takeover(int coordinator) {
         return CLUSTER.node(coordinator)
                 .output()

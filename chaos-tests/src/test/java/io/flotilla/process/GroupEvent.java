@@ -16,7 +16,6 @@ import java.util.stream.IntStream;
 record GroupEvent(long atNanos, String life, Kind kind, int partition, long offset, int[] numbers) {
     private static final int FIELDS = 4;
 
-    /** What happened. */
     enum Kind {
         ASSIGNED,
         /** Returned by one poll. */

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The judge of groups complains of every history that is bad, and not of the nearest that is good. */
+/** Each violation that GroupHistory must report, and similar histories that it must accept. */
 class GroupHistoryTest {
     private static final int KEYS = 1;
 
@@ -23,7 +23,7 @@ class GroupHistoryTest {
     private final Map<Integer, List<Integer>> acknowledged = new HashMap<>();
 
     @Test
-    void aPartitionChangesHands() {
+    void gracefulHandoverIsAccepted() {
         happens("a", ASSIGNED).reads("a", 0, 0, 1).commits("a", 2).happens("a", REVOKED);
         happens("b", ASSIGNED).reads("b", 2, 2, 3).happens("b", REVOKED).happens("b", CLOSED);
         acknowledged.put(0, List.of(0, 1, 2, 3));
@@ -31,89 +31,89 @@ class GroupHistoryTest {
     }
 
     @Test
-    void whatADeadMemberReadMayComeAgain() {
+    void uncommittedRecordsOfAKilledMemberMayBeRedelivered() {
         happens("a", ASSIGNED).reads("a", 0, 0, 1).commits("a", 1).dies("a");
         happens("b", ASSIGNED).reads("b", 1, 1, 2);
         assertThat(verdict()).isEqualTo(new GroupHistory.Verdict(3, 1, List.of()));
     }
 
     @Test
-    void whatALivingMemberReadMayNot() {
+    void recordsOfALiveMemberMustNotBeRedelivered() {
         happens("a", ASSIGNED).reads("a", 0, 0, 1).happens("a", REVOKED).happens("b", ASSIGNED);
         reads("b", 1, 1, 2);
         assertThat(violations()).singleElement().asString().contains("a, which lived, had read offset 1");
     }
 
     @Test
-    void whatWasCommittedMayNotComeAgain() {
+    void committedRecordsMustNotBeRedelivered() {
         happens("a", ASSIGNED).reads("a", 0, 0, 1).commits("a", 2).dies("a");
         happens("b", ASSIGNED).reads("b", 1, 1, 2);
         assertThat(violations()).singleElement().asString().contains("2 was committed");
     }
 
     @Test
-    void twoHold() {
+    void twoOwnersAreReported() {
         happens("a", ASSIGNED).happens("b", ASSIGNED);
         assertThat(violations()).singleElement().asString().contains("still owned by a");
     }
 
     @Test
-    void oneHoldsWhatAMemberHadThatDiedLater() {
+    void assignmentBeforeTheOwnerIsKilledIsReported() {
         happens("a", ASSIGNED).happens("b", ASSIGNED).dies("a");
         assertThat(violations()).singleElement().asString().contains("still owned by a");
     }
 
     @Test
-    void oneReadsOnAfterGivingUp() {
+    void readAfterRevocationIsReported() {
         happens("a", ASSIGNED).reads("a", 0, 0).happens("a", REVOKED).reads("a", 1, 1);
         assertThat(violations()).singleElement().asString().contains("owned by no member");
     }
 
     @Test
-    void twoReadInTurn() {
+    void readByThePreviousOwnerIsReported() {
         happens("a", ASSIGNED).reads("a", 0, 0).happens("a", REVOKED).happens("b", ASSIGNED);
         reads("b", 1, 1).reads("a", 2, 2).reads("b", 3, 3);
         assertThat(violations()).anyMatch(violation -> violation.contains("owned by b"));
     }
 
     @Test
-    void aHolderSkips() {
+    void skippedOffsetIsReported() {
         happens("a", ASSIGNED).reads("a", 0, 0).reads("a", 2, 2);
         assertThat(violations()).anyMatch(violation -> violation.contains("the first undelivered offset is 1"));
     }
 
     @Test
-    void aHolderBeginsTooLate() {
+    void newOwnerThatSkipsUndeliveredRecordsIsReported() {
         happens("a", ASSIGNED).reads("a", 0, 0).dies("a").happens("b", ASSIGNED).reads("b", 3, 3);
         assertThat(violations()).anyMatch(violation -> violation.contains("the first undelivered offset is 1"));
     }
 
     @Test
-    void aHolderGoesBack() {
+    void rewindWithinAnAssignmentIsReported() {
         happens("a", ASSIGNED).reads("a", 0, 0, 1).reads("a", 1, 1);
         assertThat(violations()).anyMatch(violation -> violation.contains("expected offset 2"));
     }
 
     @Test
-    void aKeyIsOutOfOrder() {
+    void reorderingWithinAKeyIsReported() {
         happens("a", ASSIGNED).reads("a", 0, 1, 0);
         assertThat(violations()).anyMatch(violation -> violation.contains("1 came where 0 was to come"));
     }
 
     @Test
-    void aKeyLacksARecord() {
+    void gapWithinAKeyIsReported() {
         happens("a", ASSIGNED).reads("a", 0, 0, 2);
         assertThat(violations()).singleElement().asString().contains("2 came where 1 was to come");
     }
 
     @Test
-    void anotherRecordIsThereTheSecondTime() {
+    void differentRecordOnRedeliveryIsReported() {
         happens("a", ASSIGNED).reads("a", 0, 0).dies("a").happens("b", ASSIGNED).reads("b", 0, 1);
         assertThat(violations()).singleElement().asString().contains("another record than before at offset 0");
     }
 
     @Test
-    void commitsGoBackOrAhead() {
+    void commitThatRewindsOrPassesThePositionIsReported() {
         happens("a", ASSIGNED).reads("a", 0, 0, 1).commits("a", 2).commits("a", 1);
         assertThat(violations()).singleElement().asString().contains("2 was committed before");
         commits("a", 3);
@@ -121,19 +121,19 @@ class GroupHistoryTest {
     }
 
     @Test
-    void aLivingMemberIsRemoved() {
+    void evictionOfALiveMemberIsReported() {
         happens("a", ASSIGNED).happens("a", LOST);
         assertThat(violations()).singleElement().asString().contains("was removed alive");
     }
 
     @Test
-    void aMemberLeavesWithoutGivingUp() {
+    void leavingWithoutRevocationIsReported() {
         happens("a", ASSIGNED).happens("a", CLOSED);
         assertThat(violations()).singleElement().asString().contains("left while it held partition 0");
     }
 
     @Test
-    void theTailWasNeverRead() {
+    void unreadAcknowledgedTailIsReported() {
         happens("a", ASSIGNED).reads("a", 0, 0);
         acknowledged.put(0, List.of(0, -1, 1));
         assertThat(violations())
@@ -141,7 +141,7 @@ class GroupHistoryTest {
     }
 
     @Test
-    void aWholePartitionWasNeverRead() {
+    void unreadPartitionIsReported() {
         acknowledged.put(3, List.of(0));
         assertThat(violations())
                 .containsExactly("partition 3: 0 was acknowledged at offset 0, and nothing was read there");

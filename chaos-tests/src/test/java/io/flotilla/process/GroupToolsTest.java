@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The tools for consumer groups, as processes against a cluster, with good flags and bad ones. */
+/** Runs the consumer group commands as processes against a cluster, with valid and invalid flags. */
 @Tag("process")
 class GroupToolsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -38,7 +38,7 @@ class GroupToolsTest {
     }
 
     @Test
-    void aGroupGoesOnBehindWhatWasPrinted() {
+    void consoleConsumerResumesAfterThePrintedRecords() {
         Command first = run("console-consumer --topic songs --group printers --from-beginning --max-messages 4");
         assertThat(first.output().lines())
                 .contains("0", "3", "Processed a total of 4 messages")
@@ -68,7 +68,7 @@ class GroupToolsTest {
     }
 
     @Test
-    void whatCouldNotBePrintedIsReadAgain() {
+    void recordsThatCouldNotBePrintedAreNotCommitted() {
         Command failed = Command.runOnFullDisk(
                 on("console-consumer --topic songs --group victims --from-beginning --max-messages 4".split(" ")));
         assertThat(failed.output()).contains("could not be written", "Processed a total of 0 messages");
@@ -84,7 +84,7 @@ class GroupToolsTest {
     }
 
     @Test
-    void offsetsAreSetWhenThatIsMeant() throws IOException {
+    void resetOffsetsChangesOffsetsOnlyWithExecute() throws IOException {
         assertThat(run("consumer-groups --reset-offsets --group movers --to-offset 7 --topic songs:0 --execute")
                         .code())
                 .isZero();
@@ -132,7 +132,7 @@ class GroupToolsTest {
     }
 
     @Test
-    void whatIsUnreadGrowsOlder() {
+    void lagInSecondsGrowsWhileRecordsAreUnread() {
         assertThat(run("consumer-groups --reset-offsets --group late --to-offset 7 --topic songs --execute")
                         .code())
                 .isZero();
@@ -156,7 +156,7 @@ class GroupToolsTest {
     }
 
     @Test
-    void aLivingGroupIsDescribedAndLeftAlone() {
+    void activeGroupIsDescribedButCannotBeResetOrDeleted() {
         Process member = Command.start(on("verifiable-consumer", "--topic", "songs", "--group-id", "living"));
         try {
             Await.nothingLacks(
@@ -179,7 +179,7 @@ class GroupToolsTest {
             assertThat(deleted.code()).isOne();
             assertThat(deleted.output()).contains("NON_EMPTY_GROUP");
         } finally {
-            member.toHandle().destroy(); // unlike the process itself, leaves its output to be read
+            member.toHandle().destroy(); // unlike Process.destroy, keeps the output readable
         }
         Command told = Command.end(member);
         assertThat(told.output())
@@ -197,7 +197,7 @@ class GroupToolsTest {
     }
 
     @Test
-    void aGroupIsMeasured() {
+    void consumerPerfTestRunsInAGroup() {
         Command read = run("consumer-perf-test --topic songs --messages 10 --group measured --show-detailed-stats");
         assertThat(read.code()).isZero();
         assertThat(read.output())

@@ -17,15 +17,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Many groups on three nodes: what they cost while nothing happens, and how long they are without a coordinator when
- * the one of most of them dies. Prints the figures; 300 groups of 10 members with {@code -Dflotilla.process.groups=300
- * -Dflotilla.process.groups.members=10 -Dflotilla.process.groups.idle=20}.
+ * Measures the idle cost of many groups on three nodes, and their outage when the busiest coordinator is killed. For
+ * 300 groups of 10 members: {@code -Dflotilla.process.groups=300 -Dflotilla.process.groups.members=10
+ * -Dflotilla.process.groups.idle=20}.
  */
 @Tag("process")
 class GroupsScaleTest {
     private static final int GROUPS = Integer.getInteger("flotilla.process.groups", 30);
     private static final int MEMBERS = Integer.getInteger("flotilla.process.groups.members", 4);
-    /** For how long the idle cluster is looked at, seconds; 0 for not at all. */
+    /** How long to measure the idle cluster; 0 skips the measurement. */
     private static final int IDLE_SECONDS = Integer.getInteger("flotilla.process.groups.idle", 0);
 
     private static final int NODES = 3;
@@ -37,7 +37,7 @@ class GroupsScaleTest {
     static final TestCluster CLUSTER = TestCluster.ofNodes(NODES);
 
     @Test
-    void manyGroupsCostLittleAndOutliveTheirCoordinator() {
+    void manyGroupsRejoinAndCommitAfterACoordinatorKill() {
         CLUSTER.createTopic("crowded", MEMBERS, NODES);
         String before = costs();
         try (MemberCrowd crowd = new MemberCrowd(
@@ -47,12 +47,12 @@ class GroupsScaleTest {
                 crowd.join("crowd-" + group, MEMBERS);
             }
             Await.nothingLacks(PATIENCE, () -> unshared(crowd));
-            say("all of them share the partitions after %.0f ms", (CLOCK.nanos() - beganNanos) / NANOS_PER_MS);
+            say("all groups are stable after %.0f ms", (CLOCK.nanos() - beganNanos) / NANOS_PER_MS);
             commitAll(crowd, 1);
 
             say("groups by broker: %s", crowd.groupsByBroker());
-            say("before they came: %s", before);
-            say("with them:        %s", costs());
+            say("without groups: %s", before);
+            say("with groups:    %s", costs());
 
             int victim = crowd.groupsByBroker().entrySet().stream()
                     .max(Map.Entry.comparingByValue())
@@ -79,7 +79,7 @@ class GroupsScaleTest {
         }
     }
 
-    /** Every member commits, and all have the acknowledgement. */
+    /** Commits on every member and waits for all acknowledgements. */
     private static void commitAll(MemberCrowd crowd, long offset) {
         crowd.members().forEach(member -> member.commit(offset));
         Await.nothingLacks(PATIENCE, () -> {
@@ -90,7 +90,7 @@ class GroupsScaleTest {
         });
     }
 
-    /** Empty once every member has joined and holds one partition, no two of a group the same. */
+    /** Empty once every member has joined and is the only owner of exactly one partition. */
     private static String unshared(MemberCrowd crowd) {
         Map<String, List<CrowdMember>> groups =
                 crowd.members().stream().collect(Collectors.groupingBy(CrowdMember::group));
@@ -104,7 +104,7 @@ class GroupsScaleTest {
                                         .count()
                                 != MEMBERS)
                 .count();
-        return unshared == 0 ? "" : unshared + " of " + groups.size() + " groups have not shared their partitions";
+        return unshared == 0 ? "" : unshared + " of " + groups.size() + " groups are not stable";
     }
 
     private static String spread(List<Long> atNanos, long sinceNanos) {
@@ -117,7 +117,7 @@ class GroupsScaleTest {
     }
 
     private static String costs() {
-        return IDLE_SECONDS == 0 ? "not looked at" : memory() + "; idle CPU: " + idleCpu();
+        return IDLE_SECONDS == 0 ? "not measured" : memory() + "; idle CPU: " + idleCpu();
     }
 
     private static String memory() {
@@ -126,7 +126,7 @@ class GroupsScaleTest {
                 .collect(Collectors.joining(", ", "live heap of resident memory ", ""));
     }
 
-    /** CPU of each node, and of the members' process, while nothing happens. */
+    /** The CPU usage of each node and of this JVM while the groups are idle. */
     private static String idleCpu() {
         List<ProcessHandle> processes = new ArrayList<>(
                 CLUSTER.nodes().stream().map(NodeProcess::handle).toList());
@@ -134,7 +134,7 @@ class GroupsScaleTest {
         List<Long> before = processes.stream().map(GroupsScaleTest::cpuMs).toList();
         long beganNanos = CLOCK.nanos();
         Await.until(
-                "the time is over",
+                "the measurement is over",
                 PATIENCE,
                 () -> CLOCK.nanos() - beganNanos
                         >= Duration.ofSeconds(IDLE_SECONDS).toNanos());

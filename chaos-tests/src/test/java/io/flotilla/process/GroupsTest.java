@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Members with stock stubs share a topic; members and coordinators die. */
+/** Group members on generated stubs share a topic while members and coordinators are killed. */
 @Tag("process")
 class GroupsTest {
     private static final int PARTITIONS = 6;
@@ -71,7 +71,7 @@ class GroupsTest {
     }
 
     @Test
-    void membersOutliveTheirCoordinator() {
+    void membersKeepTheirEpochsAndPartitionsAcrossACoordinatorKill() {
         CLUSTER.createTopic("outlived", PARTITIONS, 3);
         join("outliving", "outlived");
         awaitShared(members);
@@ -88,11 +88,11 @@ class GroupsTest {
         long killedAtNanos = CLOCK.nanos();
         StubMember first = members.get(0);
         first.commit(first.partitions().first(), 8);
-        System.out.println("a commit was taken "
+        System.out.println("a commit was acknowledged "
                 + TimeUnit.NANOSECONDS.toMillis(CLOCK.nanos() - killedAtNanos)
                 + " ms after the coordinator was killed");
         Await.until(
-                "every member is back at another coordinator: " + members,
+                "every member has seen the coordinator fail over: " + members,
                 SOON,
                 () -> members.stream().allMatch(member -> !member.errors().isEmpty())
                         && coordinator("outliving").getBrokerId() != coordinator);
@@ -111,11 +111,11 @@ class GroupsTest {
     }
 
     @Test
-    void theTopicOfGroupsIsNotForClients() {
+    void clientsCannotWriteOrAlterTheOffsetsTopic() {
         coordinator("anybody");
         String topic = "__consumer_offsets";
         Await.until(
-                "the topic is there", SOON, () -> CLUSTER.admin().listTopics().contains(topic));
+                "the topic exists", SOON, () -> CLUSTER.admin().listTopics().contains(topic));
 
         try (StubClient client = new StubClient(CLUSTER.client(1))) {
             assertThat(client.produce(StubClient.request(topic, StubClient.batch(List.of("forged"))))
@@ -152,9 +152,9 @@ class GroupsTest {
         }
     }
 
-    /** Waits until these members hold every partition once. */
+    /** Waits until every partition is owned by exactly one of these members. */
     private static void awaitShared(List<StubMember> sharers) {
-        Await.until("all partitions are shared out among " + sharers, SOON, () -> {
+        Await.until("all partitions are assigned among " + sharers, SOON, () -> {
             List<Integer> held = sharers.stream()
                     .flatMap(member -> member.partitions().stream())
                     .sorted()
@@ -165,7 +165,7 @@ class GroupsTest {
 
     private Map<Integer, Long> committed(String group) {
         Map<Integer, Long> offsets = new TreeMap<>();
-        Await.until("the offsets of " + group + " are told", SOON, () -> {
+        Await.until("the offsets of " + group + " are fetched", SOON, () -> {
             try {
                 int id = coordinator(group).getBrokerId();
                 offsets.clear();
@@ -182,7 +182,7 @@ class GroupsTest {
         return offsets;
     }
 
-    /** The coordinator of a group as some node that runs knows it; without one, broker -1. */
+    /** Looks the coordinator up on any running node. The broker id is -1 if no node responds. */
     private GroupCoordinator coordinator(String group) {
         for (int id = 1; id <= 3; id++) {
             if (CLUSTER.node(id).isRunning()) {
@@ -192,7 +192,7 @@ class GroupsTest {
                                     .build())
                             .getCoordinators(0);
                 } catch (StatusRuntimeException e) {
-                    // another one may answer
+                    // Try the next node.
                 }
             }
         }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Members of a group and brokers are killed, leave and come back at random, under a keyed load. */
+/** Randomly kills and restarts group members and brokers under a keyed load. Members also leave gracefully. */
 @Tag("process")
 class GroupsUnderFireTest {
     private static final int SECONDS = Integer.getInteger("flotilla.process.groups.seconds", 20);
@@ -24,7 +24,7 @@ class GroupsUnderFireTest {
     private static final int PARTITIONS = 12;
     private static final int NODES = 3;
     private static final int MEMBERS = 3;
-    /** Records that are read between two deeds, at most. */
+    /** The maximum number of records consumed between two faults. */
     private static final int CALM_MAX = 20_000;
 
     private static final Duration PROGRESS = Duration.ofSeconds(60);
@@ -45,7 +45,7 @@ class GroupsUnderFireTest {
     }
 
     @Test
-    void everyRecordIsReadAndNoneTwiceWithoutADeath() {
+    void everyRecordIsConsumedAndRedeliveredOnlyAfterAMemberKill() {
         CLUSTER.createTopic(TOPIC, PARTITIONS, NODES);
         GroupReaders readers = new GroupReaders(
                 CLUSTER.config(Map.of()).get("bootstrap.servers"),
@@ -112,7 +112,7 @@ class GroupsUnderFireTest {
         }
     }
 
-    /** Waits until so many more records were read, and looks at what the coordinator says meanwhile. */
+    /** Waits until this many more records are consumed, sampling the coordinator meanwhile. */
     private void awaitMore(GroupReaders readers, long records) {
         long wanted = readers.read() + records;
         Await.nothingLacks(PROGRESS, () -> {
@@ -121,7 +121,7 @@ class GroupsUnderFireTest {
         });
     }
 
-    /** What the group has not committed of what was acknowledged; empty when nothing. */
+    /** Describes the partitions with acknowledged records that the group has not committed; empty if there are none. */
     private static String lag(Map<Integer, List<Integer>> acknowledged) {
         Map<TopicPartition, CommittedOffset> committed =
                 CLUSTER.admin().groups().listConsumerGroupOffsets(TOPIC);

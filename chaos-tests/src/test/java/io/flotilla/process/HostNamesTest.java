@@ -23,7 +23,7 @@ class HostNamesTest {
     Path folder;
 
     @Test
-    void namesWithUnderscoresAreDialledAndFollowAnAddressChange() throws IOException {
+    void namesWithUnderscoresResolveAndFollowAnAddressChange() throws IOException {
         Files.writeString(hosts(), "127.0.0.1 localhost node_1 node_2\n");
         try (NodeProcess first = node(1);
                 NodeProcess second = node(2)) {
@@ -60,7 +60,10 @@ class HostNamesTest {
         assertThat(command.code()).as(command.output()).isZero();
     }
 
-    /** The JVM caches nothing. Only gRPC's own resolver reads the last option, and would outlast the test with it. */
+    /**
+     * Disables the JVM's DNS cache. Only gRPC's resolver reads the last option; if it were used, it would keep a stale
+     * address for the whole test.
+     */
     private List<String> jvmOptions() {
         return List.of(
                 "-Djdk.net.hosts.file=" + hosts(), "-Dsun.net.inetaddr.ttl=0", "-Dnetworkaddress.cache.ttl=3600");

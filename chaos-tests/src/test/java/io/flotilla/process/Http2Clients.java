@@ -55,7 +55,7 @@ final class Http2Clients implements AutoCloseable {
         this.endpoint = endpoint;
     }
 
-    /** The message with its gRPC prefix, so many times. */
+    /** Repeats the message with its gRPC length prefix. */
     static ByteBuf framed(MessageLite message, int times) {
         ByteBuffer frames = ByteBuffer.allocateDirect(times * (PREFIX_BYTES + message.getSerializedSize()));
         for (int i = 0; i < times; i++) {
@@ -152,7 +152,7 @@ final class Http2Clients implements AutoCloseable {
         });
     }
 
-    /** Of clients that read normally; each response must fit one frame. */
+    /** The responses of clients that read normally. Each must fit in one frame. */
     List<byte[]> responses() {
         return List.copyOf(responses);
     }

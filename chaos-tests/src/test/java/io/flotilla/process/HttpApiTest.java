@@ -77,7 +77,7 @@ class HttpApiTest {
     }
 
     @Test
-    void everyRouteRefusesOtherOriginsAndUnknownParameters() throws Exception {
+    void everyRouteRejectsOtherOriginsAndUnknownParameters() throws Exception {
         for (String operation : spec.operations().keySet()) {
             String[] parts = operation.replaceAll("[{}]", "").split(" ", 2);
             var empty = BodyPublishers.noBody();

@@ -65,7 +65,7 @@ class KafkaClientsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
-    void whatEitherProtocolWritesBothRead(String codec) throws Exception {
+    void recordsOfEitherProtocolAreReadByBoth(String codec) throws Exception {
         CLUSTER.createTopic(codec, 2, 3);
         Map<String, String> settings = Map.of("compression.type", codec, "linger.ms", "60000");
         try (var kafka = producer(settings);
@@ -222,7 +222,7 @@ class KafkaClientsTest {
     }
 
     @Test
-    void aKip848ConsumerIsToldWhyItCannotJoin() {
+    void kip848ConsumerWithAnUnknownAssignorGetsAClearError() {
         try (var kafka =
                 consumer(Map.of("group.id", "bad", "group.protocol", "consumer", "group.remote.assignor", "x"))) {
             kafka.subscribe(List.of("any"));
@@ -278,7 +278,7 @@ class KafkaClientsTest {
     }
 
     @Test
-    void aTransactionalProducerIsToldWhyItCannotStart() {
+    void transactionalProducerGetsAClearError() {
         try (var producer = producer(Map.of("transactional.id", "payments"))) {
             assertThatThrownBy(producer::initTransactions).hasStackTraceContaining("does not support transactions");
         }
@@ -298,7 +298,7 @@ class KafkaClientsTest {
     }
 
     @Test
-    void kcatCarriesAFileThroughALeadersDeathInKafkasEncoding() throws Exception {
+    void kcatFileSurvivesALeaderKillInKafkasEncoding() throws Exception {
         CLUSTER.createTopic("kcat-file", 1, 3);
         int leader = CLUSTER.leader("kcat-file", 0);
         NodeProcess survivor = CLUSTER.node(leader % 3 + 1);
@@ -342,7 +342,7 @@ class KafkaClientsTest {
     }
 
     @Test
-    void kcatIsToldThatThereAreNoTransactions() throws Exception {
+    void transactionalKcatGetsAClearError() throws Exception {
         Command refused = kcat("v\n", "-P", "-t", "any", "-X", "transactional.id=payments");
 
         assertThat(refused.code()).isNotZero();

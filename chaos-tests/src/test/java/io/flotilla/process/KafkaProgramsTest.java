@@ -48,7 +48,7 @@ class KafkaProgramsTest {
     @TempDir
     Path folder;
 
-    /** By name, which is also that of the client's topic and group. */
+    /** Keyed by client name, which is also the name of its topic and its group. */
     private final Map<String, ClientProcess> clients = new TreeMap<>();
 
     @BeforeAll

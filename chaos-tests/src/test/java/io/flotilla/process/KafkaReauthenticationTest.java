@@ -121,7 +121,7 @@ class KafkaReauthenticationTest {
                 .sum();
     }
 
-    /** Gives Kafka's client a new token whenever it asks. */
+    /** Gives Kafka's client a new token on every callback. */
     public static final class ShortLivedTokens implements AuthenticateCallbackHandler {
         @Override
         public void configure(Map<String, ?> configs, String mechanism, List<AppConfigurationEntry> entries) {}

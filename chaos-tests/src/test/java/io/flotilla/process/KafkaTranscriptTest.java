@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The recorded transcripts are those of a real Kafka broker. -Dflotilla.kafka.record=true records them again. */
+/** Checks the recorded transcripts against a real Kafka broker. -Dflotilla.kafka.record=true records them again. */
 @Tag("process")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class KafkaTranscriptTest {
@@ -48,14 +48,14 @@ class KafkaTranscriptTest {
 
     @ParameterizedTest
     @MethodSource("io.flotilla.conformance.KafkaScript#all")
-    void theRecordedTranscriptIsKafkas(KafkaScript script) throws Exception {
+    void recordedTranscriptMatchesKafka(KafkaScript script) throws Exception {
         check(script);
     }
 
     /** Last, because the other scripts would see the stopped broker. */
     @Test
     @Order(Integer.MAX_VALUE)
-    void theRecordedTranscriptBelowMinIsrIsKafkas(@TempDir Path secondFolder) throws Exception {
+    void recordedTranscriptBelowMinIsrMatchesKafka(@TempDir Path secondFolder) throws Exception {
         try (KafkaBroker follower = kafka.startSecond(secondFolder)) {
             check(new MinIsrScript(follower::shutDown));
         }

@@ -66,7 +66,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Kafka requests as no ordinary client sends them: every version, pipelined, invalid and mutated. */
+/** Raw Kafka requests: every API version, and pipelined, invalid and mutated requests. */
 @Tag("process")
 class KafkaWireTest {
     private static final MemoryRecords RECORD = KafkaRequests.records(CompressionType.NONE, 10);
@@ -322,7 +322,7 @@ class KafkaWireTest {
     }
 
     @Test
-    void aFetchGoesOnPastSegmentsThatCompactionHasEmptied() throws IOException {
+    void fetchSkipsSegmentsThatCompactionHasEmptied() throws IOException {
         Uuid id = create(
                 "compacted",
                 Map.of("cleanup.policy", "compact", "segment.bytes", "1048576", "min.cleanable.dirty.ratio", "0"));
@@ -415,7 +415,7 @@ class KafkaWireTest {
     }
 
     @Test
-    void aMutatedOrTruncatedFrameCostsOnlyItsConnection() throws IOException {
+    void mutatedOrTruncatedFrameAffectsOnlyItsConnection() throws IOException {
         Uuid id = create("fuzzed", Map.of());
         List<byte[]> seeds = List.of(
                 KafkaSocket.frame(KafkaRequests.produce("fuzzed", -1, RECORD), 3, 1),
@@ -449,7 +449,7 @@ class KafkaWireTest {
         assertThat(produce("fuzzed", RECORD, 11).errorCode()).isZero();
     }
 
-    /** Serializing a response can fail in one version alone. */
+    /** Serializing a response can fail in just one version. */
     @Test
     void everyVersionOfEveryApiSurvivesEmptyAndMutatedRequests() throws IOException {
         CLUSTER.createOffsetsTopic();
@@ -478,7 +478,7 @@ class KafkaWireTest {
     }
 
     @Test
-    void largeBatchesLeaveBySendfile(@TempDir Path folder) throws Exception {
+    void largeBatchesAreSentWithSendfile(@TempDir Path folder) throws Exception {
         boolean canTrace = Files.isExecutable(Path.of("/usr/bin/strace"))
                 && System.getProperty("user.name").equals("root");
         assumeTrue(canTrace || System.getenv("CI") != null, "attaching to a node needs strace and root");

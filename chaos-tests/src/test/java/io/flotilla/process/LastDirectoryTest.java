@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A node goes on while it has a log directory that works, and ends itself with the last one. */
+/** A node keeps running while it has a working log directory, and halts when the last one fails. */
 @Tag("process")
 class LastDirectoryTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -26,14 +26,14 @@ class LastDirectoryTest {
     static final TestCluster CLUSTER = TestCluster.ofNodesWithLogDirs(1, 2);
 
     static {
-        // By default it lies in the first log directory, and a voter halts when it cannot fsync its Raft log.
+        // The default is inside the first log directory, and a voter halts when it cannot fsync its Raft log.
         CLUSTER.node(1)
                 .setProperty(
                         "metadata.log.dir", CLUSTER.home(1).resolve("metadata").toString());
     }
 
     @Test
-    void theNodeEndsWithItsLastDirectory() throws IOException {
+    void nodeHaltsWhenItsLastLogDirFails() throws IOException {
         NodeProcess node = CLUSTER.node(1);
         List<Path> dirs = node.logDirs();
         CLUSTER.createTopic("spread", 4, 1);
@@ -47,7 +47,7 @@ class LastDirectoryTest {
             assertThat(node.isRunning()).isTrue();
 
             vanishes(dirs.get(1));
-            Await.until("the node has ended", PATIENCE, () -> {
+            Await.until("the node has halted", PATIENCE, () -> {
                 write(producer);
                 return !node.isRunning();
             });
@@ -60,7 +60,7 @@ class LastDirectoryTest {
         Files.move(dir, dir.resolveSibling(dir.getFileName() + ".away"));
     }
 
-    /** To each partition, whether it takes that or not. */
+    /** Writes to every partition, ignoring failures. */
     private static void write(Producer producer) {
         for (int key = 0; key < KEYS; key++) {
             var unused = producer.send(ProducerRecord.of("spread", "key-" + key, "value"));

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the scripts make of the machine that they find. */
+/** The launcher and the cluster scripts with different JDKs, locales, core counts and class archives. */
 @Tag("process")
 class LauncherTest {
     private static final Path SCRIPTS = Shell.SCRIPTS;
@@ -28,7 +28,7 @@ class LauncherTest {
     Path folder;
 
     @Test
-    void aMachineWithOnlyAJreIsToldThatItNeedsAJdk() throws Exception {
+    void missingJdkIsReportedWithThePackageToInstall() throws Exception {
         Path machine = machineWith("java", "mvn");
 
         Shell.Run run = Shell.run(Map.of("PATH", machine.toString()), ". " + SCRIPTS + "/lib.sh; ensure_tools");
@@ -38,7 +38,7 @@ class LauncherTest {
     }
 
     @Test
-    void aJavaHomeWithoutACompilerIsNamed() throws Exception {
+    void javaHomeWithoutACompilerIsReported() throws Exception {
         Path machine = machineWith("java", "mvn");
 
         Shell.Run run = Shell.run(
@@ -93,7 +93,7 @@ class LauncherTest {
     }
 
     @Test
-    void aJdkIsGoodEnough() throws Exception {
+    void jdkOnThePathIsAccepted() throws Exception {
         Path machine = machineWith("java", "javac", "mvn");
 
         Shell.Run run = Shell.run(
@@ -104,7 +104,7 @@ class LauncherTest {
     }
 
     @Test
-    void aTextIsFoundWithoutBeingNamed() throws Exception {
+    void quickstartFindsADefaultTextFile() throws Exception {
         Shell.Run run = Shell.run(
                 Map.of(),
                 "set -euo pipefail; FLOTILLA_ROOT=" + folder
@@ -115,9 +115,9 @@ class LauncherTest {
         assertThat(Integer.parseInt(run.output().strip())).isBetween(1, 1_000_000);
     }
 
-    /** A JVM that is given an archive cut off in the middle dies of it. */
+    /** A truncated class archive would crash the JVM. */
     @Test
-    void aClassArchiveThatWasCutOffIsLeftAside() throws Exception {
+    void truncatedClassArchiveIsIgnored() throws Exception {
         Path lib = Files.createSymbolicLink(folder.resolve("lib"), LIB);
         Path whole = LIB.resolveSibling("classes.jsa");
         assertThat(whole)
@@ -135,7 +135,7 @@ class LauncherTest {
     }
 
     @Test
-    void aClassArchiveThatDoesNotFitIsLeftAsideWithoutAWord() throws Exception {
+    void invalidClassArchiveIsIgnoredSilently() throws Exception {
         Path lib = Files.createSymbolicLink(folder.resolve("lib"), LIB);
         Path archive = Files.write(folder.resolve("classes.jsa"), new byte[1_000]);
         Files.writeString(folder.resolve("classes.jsa.size"), Files.size(archive) + "\n");
@@ -177,7 +177,7 @@ class LauncherTest {
     }
 
     @Test
-    void aNewClusterHasTakenAWriteBeforeItIsCalledUpAndKeepsNothingOfIt() throws Exception {
+    void startClusterVerifiesAFirstWriteAndDeletesItsTopic() throws Exception {
         Map<String, String> where =
                 Map.of("FLOTILLA_CLUSTER", folder.resolve("cluster").toString());
         int port = FreePorts.take(3).get(0);
@@ -209,7 +209,10 @@ class LauncherTest {
         }
     }
 
-    /** A folder to be the whole PATH: what the scripts need of the system, and a Java 17 with these commands of it. */
+    /**
+     * Returns a directory to use as the PATH: the system tools that the scripts need, and these commands of a fake Java
+     * 17.
+     */
     private Path machineWith(String... commands) throws IOException {
         Path bin = Files.createDirectories(folder.resolve("bin"));
         for (String tool : List.of("bash", "basename", "cat", "dirname", "head", "id", "readlink", "sed")) {

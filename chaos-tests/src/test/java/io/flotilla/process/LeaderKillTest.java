@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Leaders die by SIGKILL, one after the other, while an idempotent producer sends. */
+/** Repeatedly kills partition leaders with SIGKILL while an idempotent producer sends. */
 @Tag("process")
 class LeaderKillTest {
     private static final int KILLS = Integer.getInteger("flotilla.process.leader.kills", 4);
-    /** Above 0, a leader dies every ten seconds for so long, instead of so many at once. */
+    /** If positive, a leader is killed every ten seconds for this long, and KILLS is ignored. */
     private static final int SECONDS = Integer.getInteger("flotilla.process.leader.seconds", 0);
 
     private static final Duration BETWEEN = Duration.ofSeconds(10);
@@ -29,7 +29,7 @@ class LeaderKillTest {
     static final TestCluster CLUSTER = TestCluster.ofNodes(3);
 
     @Test
-    void acknowledgedRecordsOutliveTheirLeaders() {
+    void acknowledgedRecordsSurviveLeaderKills() {
         CLUSTER.createTopic("leaders", PARTITIONS, 3);
         AckedLoad.Verdict verdict;
         int kills;

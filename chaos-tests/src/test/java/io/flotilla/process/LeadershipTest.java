@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Who leads answers, who follows says who leads, and who stops hands over first. */
+/** Followers redirect producers to the leader, and a leader transfers leadership before it shuts down. */
 @Tag("process")
 class LeadershipTest {
     private static final int SIGTERM_EXIT = 143;
@@ -25,7 +25,7 @@ class LeadershipTest {
     static final TestCluster CLUSTER = TestCluster.ofNodes(3);
 
     @Test
-    void aFollowerRefusesToAppendAndNamesTheLeader() {
+    void followerRejectsProduceAndNamesTheLeader() {
         CLUSTER.createTopic("led", 1, 3);
         int leader = CLUSTER.leader("led", 0);
         CLUSTER.awaitFullIsr();
@@ -52,7 +52,7 @@ class LeadershipTest {
     }
 
     @Test
-    void anAcknowledgementThatComesTooLateIsOfUnknownOutcome() {
+    void produceThatTimesOutWaitingForFollowersHasUnknownOutcome() {
         CLUSTER.createTopic("late", 1, 3);
         int leader = CLUSTER.leader("late", 0);
         CLUSTER.awaitFullIsr();
@@ -76,7 +76,7 @@ class LeadershipTest {
     }
 
     @Test
-    void aStoppedLeaderHandsOverAndNobodyNotices() {
+    void controlledShutdownOfALeaderFailsNoSend() {
         CLUSTER.createTopic("handed", 2, 3);
         AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "handed")) {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code flotilla server} without a file. */
+/** {@code flotilla server} without a configuration file. */
 @Tag("process")
 class LocalServerTest {
     @TempDir

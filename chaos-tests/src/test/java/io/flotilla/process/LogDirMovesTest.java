@@ -19,17 +19,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Replicas move between log directories of their nodes while a producer writes to them. */
+/** Replicas move between the log directories of a broker while a producer writes to them. */
 @Tag("process")
 class LogDirMovesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(120);
     private static final String TOPIC = "moving";
     private static final int VALUE_CHARS = 8_000;
-    /** Of 8 KB; what is there before the first move. */
+    /** The number of 8 KB records written before the first move. */
     private static final int RECORDS = Integer.getInteger("flotilla.process.moves.records", 2_000);
-    /** From then on, so that the replicas can be compared in the end. */
+    /** The produce rate during the moves, low enough to keep the final replica comparison short. */
     private static final int RECORDS_PER_SECOND = 250;
-    /** Slow enough to be killed in the middle. */
+    /** A throttle in bytes per second that leaves time to kill the broker during the move. */
     private static final String SLOW = "100000";
 
     @RegisterExtension
@@ -38,7 +38,7 @@ class LogDirMovesTest {
     private final Path plan = CLUSTER.folder().resolve("plan.json");
 
     @Test
-    void aLeadersAndAFollowersReplicaMoveUnderLoadAndThroughAKill() throws IOException {
+    void leaderAndFollowerReplicasMoveUnderLoadAndResumeAfterAKill() throws IOException {
         CLUSTER.createTopic(TOPIC, 1, 3);
         CLUSTER.awaitFullIsr();
         AckedLoad.Verdict verdict;
@@ -52,7 +52,7 @@ class LogDirMovesTest {
             awaitThere(leader, goal);
             load.awaitMore(500);
             assertThat(CLUSTER.partition(TOPIC, 0).leaderEpoch())
-                    .as("it leads on in the same epoch")
+                    .as("the leader epoch is unchanged")
                     .isEqualTo(before.leaderEpoch());
 
             int follower = before.replicas().stream()
@@ -62,7 +62,7 @@ class LogDirMovesTest {
             goal = otherDir(follower);
             Command begun = reassign("--execute", follower, goal, "--replica-alter-log-dirs-throttle", SLOW);
             assertThat(begun.code()).as(begun.output()).isZero();
-            Await.until("some is copied", PATIENCE, () -> bytesCopied(follower) > 200_000);
+            Await.until("the copy has started", PATIENCE, () -> bytesCopied(follower) > 200_000);
             Command moving = reassign("--verify", follower, goal);
             assertThat(moving.code()).isOne();
             assertThat(moving.output()).contains("is moving from", "offsets behind");
@@ -74,7 +74,7 @@ class LogDirMovesTest {
             load.awaitMore(500);
             CLUSTER.node(follower).start();
             CLUSTER.awaitFullIsr();
-            assertThat(dirOf(follower)).as("it goes on where it was").isNotEqualTo(goal);
+            assertThat(dirOf(follower)).as("the replica is still in the source directory").isNotEqualTo(goal);
             speedUp(follower);
             awaitThere(follower, goal);
             load.awaitMore(500);
@@ -86,9 +86,7 @@ class LogDirMovesTest {
         assertThat(CLUSTER.awaitEqualReplicas(TOPIC)).hasSize(3);
     }
 
-    // ---- words -----------------------------------------------------------------------------------------------------
-
-    /** Has Kafka's file name the directory for the replica of one broker, and any for the others. */
+    /** Runs reassign-partitions with a plan that names this log directory for one broker, and "any" for the others. */
     private Command reassign(String action, int broker, Path dir, String... more) throws IOException {
         List<Integer> replicas = CLUSTER.partition(TOPIC, 0).replicas();
         List<String> dirs = replicas.stream()

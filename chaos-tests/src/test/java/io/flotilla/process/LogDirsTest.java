@@ -24,15 +24,15 @@ class LogDirsTest {
     private static final int LOG_DIRS = 4;
     private static final int PARTITIONS = 12;
     private static final int VALUE_CHARS = 8_000;
-    /** Node, and number of its directory, that goes away as with a disk whose controller dies. */
+    /** The node and the index of its log directory that disappears, as when a disk controller fails. */
     private static final int VANISHING_NODE = 2;
 
     private static final int VANISHING = 2;
-    /** Node, and number of its directory, whose file system turns read-only. */
+    /** The node and the index of its log directory whose file system becomes read-only. */
     private static final int READ_ONLY_NODE = 3;
 
     private static final int READ_ONLY = 1;
-    /** Acknowledged records of 8 KB before and after the failure; 4 GiB are 262,144. */
+    /** The number of 8 KB records written before the failure, and again after it; 262,144 make 4 GiB. */
     private static final int RECORDS = Integer.getInteger("flotilla.process.dirs.records", 3_000);
 
     private static final int DISK_MIB = 16_384;
@@ -48,7 +48,7 @@ class LogDirsTest {
     void onlyTheReplicasOfADirectoryThatVanishesFailOver() throws IOException {
         Path failing = CLUSTER.node(VANISHING_NODE).logDirs().get(VANISHING);
         failsOver("vanishing", VANISHING_NODE, VANISHING, () -> {
-            Files.move(failing, failing.resolveSibling("gone")); // what is open goes on, what is made there fails
+            Files.move(failing, failing.resolveSibling("gone")); // open files keep working; creating files fails
         });
 
         Command described = Command.run(
@@ -125,7 +125,7 @@ class LogDirsTest {
                 .contains(CLUSTER.node(victim).logDirs().get(failing).toString());
     }
 
-    /** A node that is restarted with the directory in its place has everything again. */
+    /** Repairs the directory and restarts the node, which must catch up on all its replicas. */
     private static void repaired(String name, int victim, OnFiles repair) throws IOException {
         CLUSTER.node(victim).kill();
         repair.run();

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A thousand topics of three partitions: created, served, and there again after a broker's death. Prints the times. Ten
- * thousand partitions: {@code -Dflotilla.process.topics=3334}, or {@code 10} with
+ * Creates and uses a thousand topics of three partitions, kills a broker and the controller, and prints the time of
+ * each step. For ten thousand partitions: {@code -Dflotilla.process.topics=3334}, or {@code 10} with
  * {@code -Dflotilla.process.partitions=1000}.
  */
 @Tag("process")
@@ -46,7 +46,7 @@ class ManyTopicsTest {
     private long lapAtNanos = CLOCK.nanos();
 
     @Test
-    void aThousandTopicsAreServedAndOutliveABroker() {
+    void thousandTopicsSurviveBrokerAndControllerKills() {
         for (int from = 0; from < TOPICS; from += TOPICS_AT_ONCE) {
             List<NewTopic> topics = IntStream.range(from, Math.min(TOPICS, from + TOPICS_AT_ONCE))
                     .mapToObj(number -> new NewTopic(name(number), PARTITIONS, 3))
@@ -55,25 +55,25 @@ class ManyTopicsTest {
         }
         lap(TOPICS + " topics x " + PARTITIONS + " partitions x 3 replicas acknowledged");
         Await.nothingLacks(PATIENCE, ManyTopicsTest::unserved);
-        lap("every partition's leader answers");
+        lap("every partition's leader responds");
         int consumed = consumeOne();
         lap("a consumer of " + consumed + " partitions has the only record in them");
         BEFORE.forEach(ManyTopicsTest::write);
         lap("written to and read from " + BEFORE.size() + " topics");
 
-        // The death of an active controller is another matter, and comes below.
+        // Not the active controller, which is killed below.
         int victim =
                 CLUSTER.admin().describeQuorum().leaderId() % CLUSTER.nodes().size() + 1;
         CLUSTER.node(victim).kill();
         Await.until("the controller fences the dead broker", PATIENCE, () -> decidedToFence(victim));
         lap("a broker is dead, and the quorum has agreed to fence it");
         Await.until("the dead broker is fenced", PATIENCE, () -> serving() == 2);
-        lap("the other brokers know it");
+        lap("the other brokers have applied the fencing");
         Await.nothingLacks(PATIENCE, ManyTopicsTest::unserved);
-        lap("every partition's leader answers again");
+        lap("every partition's leader responds again");
         CLUSTER.node(victim).start();
         CLUSTER.awaitReady(3);
-        lap("it is started again and serves");
+        lap("the broker has restarted and is unfenced");
         CLUSTER.awaitFullIsr();
         lap("it is in all of its " + TOPICS * PARTITIONS + " ISRs");
 
@@ -84,7 +84,7 @@ class ManyTopicsTest {
         lap("every controller has all of the log");
         int active = CLUSTER.admin().describeQuorum().leaderId();
         CLUSTER.node(active).kill();
-        Await.until("another controller decides", PATIENCE, ManyTopicsTest::oneMoreTopic);
+        Await.until("another controller creates a topic", PATIENCE, ManyTopicsTest::oneMoreTopic);
         lap("the active controller is dead, and another one has created a topic");
         CLUSTER.nodes().stream()
                 .filter(NodeProcess::isRunning)
@@ -99,7 +99,7 @@ class ManyTopicsTest {
         lapAtNanos = now;
     }
 
-    /** Whether a topic could be created, by this attempt or by one before whose answer was lost. */
+    /** Returns whether the topic was created, by this attempt or by an earlier one whose response was lost. */
     private static boolean oneMoreTopic() {
         TopicResult result = CLUSTER.admin()
                 .createTopics(List.of(new NewTopic("one-more", 1, 2)))
@@ -110,7 +110,7 @@ class ManyTopicsTest {
                         .isPresent();
     }
 
-    /** Whether a controller says so; it does when the decision is committed. */
+    /** Returns whether a controller has logged the fencing, which it does once the decision is committed. */
     private static boolean decidedToFence(int broker) {
         return CLUSTER.nodes().stream().anyMatch(node -> node.output().contains("fenced [" + broker + "] after"));
     }
@@ -121,7 +121,7 @@ class ManyTopicsTest {
                 .count();
     }
 
-    /** Empty once every leader has told the end of its partition; none does before it has its log. */
+    /** Empty once ListOffsets succeeds on every partition, which requires the leader to have opened its log. */
     private static String unserved() {
         Map<TopicPartition, OffsetSpec> all = new TreeMap<>();
         for (int number = 0; number < TOPICS; number++) {
@@ -130,12 +130,12 @@ class ManyTopicsTest {
             }
         }
         int answers = CLUSTER.admin().listOffsets(all).size();
-        return answers == all.size() ? "" : answers + " of " + all.size() + " partitions answer";
+        return answers == all.size() ? "" : answers + " of " + all.size() + " partitions responded";
     }
 
-    /** Reads a record from one of many partitions that are empty but for it; answers how many. */
+    /** Consumes a single record from many otherwise empty partitions, and returns the number of partitions. */
     private static int consumeOne() {
-        int first = 2 * PARTITIONS; // the first two topics are written to, and the last two
+        int first = 2 * PARTITIONS; // the test writes to the first two and the last two topics
         List<TopicPartition> partitions = IntStream.range(
                         first, Math.min(first + CONSUMED_MAX, (TOPICS - 2) * PARTITIONS))
                 .mapToObj(number -> new TopicPartition(name(number / PARTITIONS), number % PARTITIONS))

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What a live cluster of three tells those who watch it, beside what it really did. */
+/** Compares the metrics and health endpoints of a three-node cluster with what the cluster did. */
 @Tag("process")
 class MetricsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -63,7 +63,7 @@ class MetricsTest {
     }
 
     @Test
-    void recordsAndBytesAreCountedWhereTheyPass() {
+    void trafficMetricsMatchProducedReplicatedAndConsumedData() {
         CLUSTER.createTopic("counted", 1, 3);
         CLUSTER.awaitFullIsr();
         double recordsBefore = sum("flotilla_messages_in_total");
@@ -102,8 +102,8 @@ class MetricsTest {
     }
 
     @Test
-    void theLagOfAGroupShowsUntilItHasCaughtUp() {
-        CLUSTER.awaitReady(3); // whatever a test before has done to them
+    void groupLagIsReportedUntilTheGroupCatchesUp() {
+        CLUSTER.awaitReady(3); // an earlier test may have restarted nodes
         CLUSTER.createTopic("lagging", 1, 3);
         CLUSTER.awaitFullIsr();
         produce("lagging", RECORDS);
@@ -122,7 +122,7 @@ class MetricsTest {
     }
 
     @Test
-    void aKilledBrokerShowsUntilItIsBack() {
+    void killedBrokerShowsInTheMetricsUntilItRejoins() {
         CLUSTER.createTopic("watched", 6, 3);
         CLUSTER.awaitFullIsr();
         awaitSum("flotilla_active_controller_count", 1);
@@ -158,7 +158,7 @@ class MetricsTest {
         assertThat(ready(1).body()).contains("\"broker\"", "\"controller\"", "\"activeController\"");
         CLUSTER.node(2).kill();
         CLUSTER.node(3).kill();
-        Await.until("node 1 misses the others", PATIENCE, () -> ready(1).status() == 503);
+        Await.until("node 1 is not ready", PATIENCE, () -> ready(1).status() == 503);
         assertThat(ready(1).body()).contains("\"lacking\"");
         assertThat(Scrape.get(CLUSTER.http(1), "/health/live").status()).isEqualTo(200);
         assertThat(Scrape.of(CLUSTER.http(1)).value("flotilla_active_controller_count"))
@@ -169,7 +169,7 @@ class MetricsTest {
         CLUSTER.awaitFullIsr();
     }
 
-    /** Each says it of itself: without a majority the metadata shows brokers that died as if they served. */
+    /** Queries each node, because without a majority the metadata still lists dead brokers as serving. */
     private static void awaitThreeReady() {
         for (int id = 1; id <= 3; id++) {
             int node = id;
@@ -178,7 +178,7 @@ class MetricsTest {
     }
 
     @Test
-    void everyMetricIsExplainedToOperators() {
+    void everyMetricIsDocumented() {
         String manual = manual();
         List<String> missing = scrapes()
                 .flatMap(scrape -> scrape.families().stream())

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the scripts make of the nodes that they find in a cluster's folder. */
+/** How the cluster scripts treat existing node folders. */
 @Tag("process")
 class NodeFoldersTest {
     private static final String NODE_FUNCTIONS = ". " + Shell.SCRIPTS + "/lib.sh; . " + Shell.SCRIPTS + "/node.sh; ";
@@ -22,7 +22,7 @@ class NodeFoldersTest {
     @TempDir
     Path folder;
 
-    /** The start that follows is refused: what this is about is what the cleaning left. */
+    /** The port is taken, so that the script stops after cleaning and the test can see what is left. */
     @Test
     void cleaningDeletesTheNodesAndNothingElse() throws Exception {
         Path foreign = Files.writeString(folder.resolve("notes"), "mine");
@@ -48,7 +48,7 @@ class NodeFoldersTest {
     }
 
     @Test
-    void aNodeThatWasStartedByHandRunsToo() throws Exception {
+    void manuallyStartedNodeIsDetectedAndStopped() throws Exception {
         Path node = node(1, "controller.quorum.voters=" + VOTERS);
         Path launcher = Files.writeString(folder.resolve("flotilla"), "#!/bin/bash\nread -r\n");
         assertThat(launcher.toFile().setExecutable(true)).isTrue();
@@ -73,7 +73,7 @@ class NodeFoldersTest {
     }
 
     @Test
-    void aNodeThatMayNotBeStoppedIsNamedAtOnce() throws Exception {
+    void stopFailsAtOnceWithoutPermissionToSignalTheNode() throws Exception {
         node(1, "controller.quorum.voters=" + VOTERS);
 
         Shell.Run stop = Shell.run(
@@ -84,9 +84,9 @@ class NodeFoldersTest {
         assertThat(stop.output()).contains("node 1 runs as ", "may not stop it");
     }
 
-    /** A majority goes on without the voter whose disk is lost. */
+    /** The remaining majority must start without the voter whose disk is lost. */
     @Test
-    void aVoterWhoseFolderIsGoneIsLeftOutAndTheOthersStart() throws Exception {
+    void voterWithoutAFolderIsSkippedAndTheOthersStart() throws Exception {
         node(1, "controller.quorum.voters=" + VOTERS);
         node(2, "controller.quorum.voters=" + VOTERS);
 
@@ -102,9 +102,9 @@ class NodeFoldersTest {
                 .endsWith("to start: 1 2\n");
     }
 
-    /** As docs/operate/operations.md has it: no founders, and a listener for Raft. */
+    /** A controller that was added as in docs/operate/operations.md has a RAFT listener and no initial voters. */
     @Test
-    void aVoterThatCameLaterFitsThePlanAndAnotherPortDoesNot() throws Exception {
+    void addedVoterPassesTheConfigCheckButAChangedPortFails() throws Exception {
         Path node = node(3, "");
         String plan =
                 "listeners=CLIENT://127.0.0.1:31020,INTERNAL://127.0.0.1:31021\ncontroller.quorum.voters=" + VOTERS;
@@ -119,7 +119,7 @@ class NodeFoldersTest {
         assertThat(Shell.run(Map.of(), check).output()).contains("listeners is", "31099", "this command would set");
     }
 
-    /** A combined node with data; node n listens from port 31000 + 10(n-1) on. */
+    /** Creates the folder of a combined node with data. The ports of node n start at 31000 + 10(n-1). */
     private Path node(int id, String line) throws IOException {
         Path node = folder.resolve("node-" + id);
         Files.writeString(Files.createDirectories(node.resolve("data")).resolve("something"), "");

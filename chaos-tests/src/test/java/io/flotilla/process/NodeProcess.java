@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 final class NodeProcess extends ForkedNode {
     private static final Duration SIGNAL_TIMEOUT = Duration.ofSeconds(30);
 
-    /** More options for the nodes' JVMs, for measurements: as scripts/flotilla has them, for one. */
+    /** Additional JVM options for all nodes, for example those of scripts/flotilla in a measurement. */
     private static final String JVM_OPTIONS = System.getProperty("flotilla.process.jvm", "");
 
     private Path lib = distribution();
@@ -39,13 +39,13 @@ final class NodeProcess extends ForkedNode {
         return Stream.of(property("log.dirs").split(",")).map(Path::of).toList();
     }
 
-    /** Runs it under this {@code ulimit -n}, soft and hard, from its next start on. */
+    /** Sets the soft and hard {@code ulimit -n} for the next start. */
     NodeProcess withDescriptorLimit(int limit) {
         launcher = List.of("sh", "-c", "ulimit -n " + limit + " && exec \"$@\"", "sh");
         return this;
     }
 
-    /** Runs it from the jars in this folder, from its next start on. */
+    /** Uses the jars in this folder for the next start. */
     void useDistribution(Path folder) {
         lib = folder;
     }
@@ -72,8 +72,8 @@ final class NodeProcess extends ForkedNode {
     }
 
     /**
-     * What spares processes that live for seconds most of their CPU time: the class archive beside the distribution, as
-     * scripts/flotilla takes it, and no compiling for the long run. The scenarios in containers run without the latter.
+     * JVM options that save most of a short-lived process's CPU time: the distribution's class archive, as in
+     * scripts/flotilla, and no C2 compiler.
      */
     static List<String> quickStart() {
         List<String> options = new ArrayList<>(List.of("-XX:TieredStopAtLevel=1", "-Dio.netty.jfr.enabled=false"));
@@ -88,7 +88,7 @@ final class NodeProcess extends ForkedNode {
         return options;
     }
 
-    /** The folder with the distribution's jars; the environment variable FLOTILLA_LIB names another one. */
+    /** The folder with the distribution's jars. The environment variable FLOTILLA_LIB overrides it. */
     static Path distribution() {
         String given = System.getenv("FLOTILLA_LIB");
         Path lib = given == null ? Path.of("..", "cli", "target", "flotilla", "lib") : Path.of(given);
@@ -98,7 +98,7 @@ final class NodeProcess extends ForkedNode {
         return lib.toAbsolutePath().normalize();
     }
 
-    /** Memory that the running process has in RAM, MiB. */
+    /** The resident set size of the running process. */
     long residentMib() {
         Path status = Path.of("/proc", Long.toString(handle().pid()), "status");
         try {
@@ -112,18 +112,18 @@ final class NodeProcess extends ForkedNode {
         }
     }
 
-    /** What the running process has in its heap after a full collection, MiB. */
+    /** Forces a full GC and returns the used heap. */
     long heapMibAfterCollection() {
         tell("GC.run");
         String heap = tell("GC.heap_info");
         Matcher used = Pattern.compile("used (\\d+)K").matcher(heap);
         if (!used.find()) {
-            throw new IllegalStateException("jcmd says nothing of the heap: " + heap);
+            throw new IllegalStateException("no heap size in the output of jcmd: " + heap);
         }
         return Long.parseLong(used.group(1)) / 1024;
     }
 
-    /** What jcmd answers to a command. */
+    /** Runs a jcmd command on the process and returns its output. */
     private String tell(String command) {
         try {
             Process jcmd = new ProcessBuilder(
@@ -139,12 +139,12 @@ final class NodeProcess extends ForkedNode {
         }
     }
 
-    /** SIGSTOP: the process stays, holds its ports and connections, and does nothing. */
+    /** Sends SIGSTOP. The process keeps its ports and connections open. */
     void freeze() {
         signal("STOP");
     }
 
-    /** SIGCONT: the process goes on as if no time had passed. */
+    /** Sends SIGCONT. */
     void thaw() {
         signal("CONT");
     }

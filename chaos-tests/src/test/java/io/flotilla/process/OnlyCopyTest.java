@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The only copy of a partition goes bad: it stays as it is, read-only below the damage (R19). */
+/** A partition's only replica is corrupted. Its files are kept, and it stays readable below the corruption (R19). */
 @Tag("process")
 class OnlyCopyTest {
     private static final TopicPartition PARTITION = new TopicPartition("only", 0);
@@ -46,7 +46,7 @@ class OnlyCopyTest {
                     "true"));
 
     @Test
-    void itIsReadBelowTheDamageAndNeitherWrittenNorTouched() throws Exception {
+    void corruptOnlyReplicaIsKeptReadOnlyBelowTheCorruption() throws Exception {
         CLUSTER.createTopic("only", 1, 1);
         NodeProcess node = CLUSTER.node(1);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "only").valuesOf(1_000)) {
@@ -94,7 +94,7 @@ class OnlyCopyTest {
         assertThat(ready.output()).contains("offline partitions", "explain partition only-0");
     }
 
-    /** Where operators are told that the damage begins. */
+    /** Returns the first corrupt offset, as DescribeLogDirs reports it. */
     private static long damagedFrom(Path segment) {
         String damage = CLUSTER.admin().describeLogDirs(List.of(1), List.of("only")).stream()
                 .flatMap(broker -> broker.dirs().stream())
@@ -103,7 +103,7 @@ class OnlyCopyTest {
                 .collect(Collectors.joining());
         Matcher told = Pattern.compile("lost from offset (\\d+) on, kept and read-only below: .*")
                 .matcher(damage);
-        assertThat(told).matches(Matcher::matches, "tells of the damage");
+        assertThat(told).matches(Matcher::matches, "describes the corruption");
         assertThat(damage).contains(segment.getFileName().toString());
         return Long.parseLong(told.group(1));
     }
@@ -113,7 +113,7 @@ class OnlyCopyTest {
         try (Consumer consumer = new Consumer(CLUSTER.config(Map.of()))) {
             consumer.assign(List.of(PARTITION));
             consumer.seekToBeginning(List.of(PARTITION));
-            Await.until("all below the damage is read", FOUND, () -> {
+            Await.until("all records below the corruption are read", FOUND, () -> {
                 consumer.poll(Duration.ofMillis(200)).forEach(record -> offsets.add(record.offset()));
                 return offsets.size() >= damagedFrom;
             });
@@ -145,6 +145,6 @@ class OnlyCopyTest {
     }
 
     private static void awaitNoLeader() {
-        Await.until("nobody leads", FOUND, () -> CLUSTER.partition("only", 0).leader() < 1);
+        Await.until("the partition has no leader", FOUND, () -> CLUSTER.partition("only", 0).leader() < 1);
     }
 }

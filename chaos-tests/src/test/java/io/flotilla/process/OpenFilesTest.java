@@ -41,7 +41,7 @@ class OpenFilesTest {
     private static final NodeProcess NODE = CLUSTER.node(1).withDescriptorLimit(ULIMIT);
 
     @AfterEach
-    void theDiskWasNeverBlamed() {
+    void noLogDirWentOffline() {
         assertThat(NODE.output().lines())
                 .noneMatch(line -> line.contains("check the disk") || line.contains("is offline"));
         assertThat(NODE.isRunning()).isTrue();

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A member of a group that polls on a thread of its own, and remembers what it heard and read. Any thread. */
+/** A group member that polls on its own thread and records its rebalance callbacks and offsets. Thread-safe. */
 final class PollingMember implements AutoCloseable {
     private static final Duration POLL = Duration.ofMillis(50);
 
@@ -22,12 +22,12 @@ final class PollingMember implements AutoCloseable {
     private volatile boolean stopped;
     private final List<String> trace = new ArrayList<>();
     private final Set<TopicPartition> owned = new TreeSet<>();
-    /** By partition, in the order in which they came. */
+    /** The offsets by partition, in delivery order. */
     private final Map<TopicPartition, List<Long>> read = new TreeMap<>();
 
     private @Nullable RuntimeException failure;
 
-    /** Joins when it polls first, which is at once. */
+    /** Starts polling, and thereby joins the group. */
     PollingMember(Map<?, ?> config, String topic) {
         this.thread = new Thread(() -> run(config, topic), "member");
         thread.start();
@@ -51,7 +51,6 @@ final class PollingMember implements AutoCloseable {
                 .add(record.offset());
     }
 
-    /** Writes down what moves. */
     private final class Listener implements ConsumerRebalanceListener {
         @Override
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
@@ -86,7 +85,7 @@ final class PollingMember implements AutoCloseable {
         return new TreeSet<>(owned);
     }
 
-    /** Offsets that poll has returned, by partition; those that came twice twice. */
+    /** The offsets that poll has returned, by partition, including duplicates. */
     synchronized Map<TopicPartition, List<Long>> read() {
         Map<TopicPartition, List<Long>> copy = new TreeMap<>();
         read.forEach((partition, offsets) -> copy.put(partition, List.copyOf(offsets)));
@@ -97,7 +96,7 @@ final class PollingMember implements AutoCloseable {
         return failure;
     }
 
-    /** Leaves the group, and waits until that is done. */
+    /** Leaves the group and waits for the thread to exit. */
     @Override
     public void close() {
         stopped = true;

@@ -229,7 +229,7 @@ class PublishTest {
     }
 
     @Test
-    void streamSurvivesTheLeader() throws Exception {
+    void publishStreamSurvivesALeaderKill() throws Exception {
         CLUSTER.createTopic("failover", 3, 3);
         String token = token("failover");
         int leader = CLUSTER.leader("failover", 0);

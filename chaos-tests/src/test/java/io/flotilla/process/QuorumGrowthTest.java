@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** One controller becomes three, five, and three again, without the one that founded the quorum, under load. */
+/** Under load, the quorum grows from one voter to five, then shrinks to three that exclude the initial voter. */
 @Tag("process")
 class QuorumGrowthTest {
     private static final int RECORDS = 500;
@@ -22,7 +22,7 @@ class QuorumGrowthTest {
     static final TestCluster CLUSTER = TestCluster.ofFounders(1, 5, 2);
 
     @Test
-    void theQuorumGrowsAndShrinksWhileTopicsAreMadeAndRecordsAreSent() {
+    void quorumGrowsAndShrinksUnderLoad() {
         CLUSTER.createTopic("carried", 2, 2);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "carried")) {
             load.awaitMore(RECORDS);
@@ -38,7 +38,7 @@ class QuorumGrowthTest {
             assertThat(voters()).containsExactly(3, 4, 5);
             CLUSTER.createTopic("of-three-others", 1, 2);
 
-            // They take it from the log who the voters are: nothing in their files says so.
+            // After a restart they must recover the voter set from the Raft log; their configuration does not have it.
             List.of(3, 4, 5).forEach(id -> CLUSTER.node(id).kill());
             List.of(3, 4, 5).forEach(id -> CLUSTER.node(id).start());
             CLUSTER.createTopic("after-a-restart", 1, 2);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Controllers lose their disks: one of three, then two of three, while brokers go on and records are sent. */
+/** Under load, first one and then two of three controllers lose their disks. */
 @Tag("process")
 class QuorumRepairTest {
     private static final int RECORDS = 500;
@@ -61,7 +61,7 @@ class QuorumRepairTest {
         assertThat(voters()).containsExactly(1, 2, 3);
     }
 
-    /** Its file says that it founds the quorum, as it did; the others have met it. */
+    /** The wiped node is still configured as an initial voter, but must not bootstrap a quorum again. */
     private static void refusesToFoundAgain(int id) {
         Map<String, String> properties = CLUSTER.node(id).properties();
         properties.put("controller.quorum.bootstrap.servers", CLUSTER.internal(1) + "," + CLUSTER.internal(2));

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Partitions move, grow and change leaders under load, and every acknowledged record comes along. */
+/** Reassignment, partition creation and preferred leader election under load lose no acknowledged record. */
 @Tag("process")
 class ReassignmentTest {
     private static final int NODES = 4;
@@ -31,12 +31,12 @@ class ReassignmentTest {
     static final TestCluster CLUSTER = TestCluster.ofNodes(NODES);
 
     @Test
-    void acknowledgedRecordsComeAlong() {
+    void acknowledgedRecordsSurviveReassignmentAndPreferredElection() {
         create("moved");
         AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "moved")) {
             load.awaitMore(1_500);
-            // The leader of partition 0 goes, that of partition 1 stays, partition 2 loses a replica.
+            // Partition 0 loses its leader, partition 1 keeps it, and partition 2 shrinks to two replicas.
             move("moved", Map.of(0, List.of(4, 2, 3), 1, List.of(2, 4, 3), 2, List.of(3, 4)));
             awaitMoved("moved");
             load.awaitMore(1_500);
@@ -61,10 +61,10 @@ class ReassignmentTest {
     }
 
     @Test
-    void aMoveThatIsHeldBackCanBeCancelled() {
+    void throttledReassignmentCanBeCancelled() {
         create("kept");
         try (AckedLoad load = AckedLoad.on(CLUSTER, "kept")) {
-            // More than the first fetch of a new replica may bring, or that could be in sync at once.
+            // More than one fetch returns, so that the new replica cannot catch up before the throttle applies.
             load.valuesOf(2_000).awaitMore(1_500);
             load.valuesOf(1);
             throttle(ConfigChange.set("follower.replication.throttled.rate", "1"));
@@ -89,7 +89,7 @@ class ReassignmentTest {
     }
 
     @Test
-    void aTopicGrowsWhileItIsWritten() {
+    void partitionsAreAddedUnderLoad() {
         create("grown");
         try (AckedLoad load = AckedLoad.on(CLUSTER, "grown")) {
             load.awaitMore(500);
@@ -105,7 +105,7 @@ class ReassignmentTest {
         assertThat(CLUSTER.awaitEqualReplicas("grown")).hasSize(6 * PARTITIONS);
     }
 
-    /** On nodes 1 to 3; each of them leads one partition. */
+    /** Creates the topic on nodes 1 to 3, each leading one partition. */
     private static void create(String topic) {
         CLUSTER.createTopic(new NewTopic(
                 topic, 0, 0, Map.of(), Map.of(0, List.of(1, 2, 3), 1, List.of(2, 3, 1), 2, List.of(3, 1, 2))));

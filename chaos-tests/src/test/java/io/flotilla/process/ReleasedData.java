@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The single node that {@link ReleasedDataWriter} and {@link ReleasedDataTest} run, and its content as text. */
+/** The node that {@link ReleasedDataWriter} and {@link ReleasedDataTest} run, with dumps of its content as text. */
 final class ReleasedData implements AutoCloseable {
     static final String ARCHIVE = "data.tar.gz";
     static final String CONTENT = "content.txt";
@@ -92,7 +92,7 @@ final class ReleasedData implements AutoCloseable {
                 .toList();
     }
 
-    /** Sends one record to the topic "idempotent" as the first producer id that the release allocates. */
+    /** Sends one record with this producer id and sequence to the topic "idempotent". */
     ProduceResponse produceSequence(long producerId, int sequence) {
         try (var stub = new StubClient(endpoint)) {
             var batch = StubClient.batch(List.of("sequence " + sequence))

@@ -32,7 +32,7 @@ class ReleasedDataTest {
 
     @ParameterizedTest
     @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1"})
-    void releasedDataOpensWholeTakesWritesAndSurvivesAFeatureUpgrade(String release, int level, long producerId)
+    void releasedDataIsIntactAcceptsWritesAndSurvivesAFeatureUpgrade(String release, int level, long producerId)
             throws IOException {
         Path fixture = FIXTURES.resolve(release);
         List<String> security = level < 7 ? List.of() : Files.readAllLines(fixture.resolve(ReleasedData.SECURITY));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A directory that is taken out of {@code log.dirs} costs the logs that were in it, and no other. */
+/** Removing a directory from {@code log.dirs} affects only the logs that were in it. */
 @Tag("process")
 class RemovedDirectoryTest {
     private static final String TOPIC = "spread";
@@ -27,7 +27,7 @@ class RemovedDirectoryTest {
     static final TestCluster CLUSTER = TestCluster.ofNodesWithLogDirs(1, 2);
 
     @Test
-    void theLogsOfTheOtherDirectoriesGoOn() {
+    void logsInTheRemainingDirectoryStayOnline() {
         CLUSTER.createTopic(TOPIC, PARTITIONS, 1);
         AckedLoad.Verdict before;
         try (AckedLoad load = AckedLoad.on(CLUSTER, TOPIC)) {

@@ -14,10 +14,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A node alone is killed under load, again and again, with topics whose records are synced before they count. */
+/** Repeatedly kills a single node under load. The topic fsyncs records before it acknowledges them. */
 @Tag("process")
 class RepeatedKillTest {
-    /** 50 takes some four minutes. */
+    /** 50 kills take about four minutes. */
     private static final int KILLS = Integer.getInteger("flotilla.process.kills", 5);
 
     private static final int PARTITIONS = 6;
@@ -29,7 +29,7 @@ class RepeatedKillTest {
     static final TestCluster CLUSTER = TestCluster.ofNodes(1);
 
     @Test
-    void nothingAcknowledgedIsLostOrRepeated() {
+    void noAcknowledgedRecordIsLostOrDuplicated() {
         CLUSTER.createTopic("killed", PARTITIONS, 1);
         Random random = new Random(KILLS);
         List<Long> recoveriesMs = new ArrayList<>();
@@ -63,7 +63,7 @@ class RepeatedKillTest {
         int before = load.acked();
         long beganNanos = CLOCK.nanos();
         CLUSTER.node(1).start();
-        Await.until("the node takes records again", BACK, () -> load.acked() > before);
+        Await.until("the node acknowledges records again", BACK, () -> load.acked() > before);
         return (CLOCK.nanos() - beganNanos) / 1_000_000;
     }
 }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Records go by size, by age and because somebody asks; the next leader starts where the last one did. */
+/** Deletion by size, by age and through DeleteRecords. The log start offset survives a leader failover. */
 @Tag("process")
 class RetentionTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -38,7 +38,7 @@ class RetentionTest {
             .with(Map.of("log.retention.check.interval.ms", "500", "log.segment.delete.delay.ms", "1000"));
 
     @Test
-    void whatIsTooMuchGoesOnEveryReplicaAndTheNextLeaderStartsThere() {
+    void sizeRetentionAppliesOnEveryReplicaAndSurvivesFailover() {
         create("sized", Map.of("segment.bytes", SEGMENT_BYTES));
         produce("sized", 50);
         CLUSTER.awaitEqualReplicas("sized");
@@ -56,7 +56,7 @@ class RetentionTest {
     }
 
     @Test
-    void whatIsTooOldGoesAndAnEmptyLogGoesOn() {
+    void timeRetentionEmptiesTheLogAndOffsetsContinue() {
         create("aged", Map.of("segment.bytes", SEGMENT_BYTES));
         produce("aged", 25);
         configure("aged", "retention.ms", "1");
@@ -71,7 +71,7 @@ class RetentionTest {
     }
 
     @Test
-    void theCommandDeletesRecordsAndSaysWhatIsWrong() throws IOException {
+    void deleteRecordsCommandAdvancesTheLogStartAndReportsInvalidInput() throws IOException {
         create("asked", Map.of());
         produce("asked", 10);
         Command deleted = delete("""
@@ -126,7 +126,7 @@ class RetentionTest {
                 .forEach(OperationResult::orThrow);
     }
 
-    /** Answers the offset of the last record. */
+    /** Returns the offset of the last record. */
     private static long produce(String topic, int records) {
         long[] last = {-1};
         try (Producer producer = new Producer(CLUSTER.config(Map.of("linger.ms", "0")))) {
@@ -156,7 +156,7 @@ class RetentionTest {
     }
 
     private static void awaitStart(String topic, LongPredicate holds) {
-        Await.until(topic + " starts where it should", PATIENCE, () -> holds.test(start(topic)));
+        Await.until(topic + " has the expected log start offset", PATIENCE, () -> holds.test(start(topic)));
     }
 
     private static long firstRead(String topic) {
@@ -171,7 +171,7 @@ class RetentionTest {
         }
     }
 
-    /** Waits until no node holds more segments of the topic than that, nor files that were given up. */
+    /** Waits until every node has at most this many segments of the topic, and none pending deletion. */
     private static void awaitFiles(String topic, int segmentsMax) {
         Await.until(
                 "files of " + topic + " are gone on every node",

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The metrics of a node at one moment, read as strictly as Prometheus reads its text format. */
+/** One scrape of a node's metrics, parsed as strictly as Prometheus parses the text format. */
 final class Scrape {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(5)).build();
@@ -24,12 +24,12 @@ final class Scrape {
     private static final Pattern SAMPLE =
             Pattern.compile("([a-z_]+)(\\{(?:[a-z_]+=\"(?:[^\"\\\\]|\\\\.)*\",?)*})? ([-+.0-9EINaNnf]+)");
 
-    /** By name, labels included. */
+    /** Keyed by metric name and labels. */
     private final Map<String, Double> samples = new LinkedHashMap<>();
 
     private final Set<String> families = new TreeSet<>();
 
-    /** An answer of a node's HTTP listener. */
+    /** A response from a node's HTTP listener. */
     record Answer(int status, String body) {}
 
     static Answer get(String endpoint, String path) {
@@ -60,22 +60,22 @@ final class Scrape {
             if (type.matches()) {
                 family = type.group(1);
                 if (!families.add(family)) {
-                    throw new AssertionError(family + " is there twice");
+                    throw new AssertionError(family + " is declared twice");
                 }
             } else if (sample.matches()) {
                 if (!sample.group(1).startsWith(family)) {
-                    throw new AssertionError("a sample of " + family + " is called " + line);
+                    throw new AssertionError("a sample of " + family + " has another name: " + line);
                 }
                 String labels = sample.group(2) == null ? "" : sample.group(2);
                 if (samples.put(sample.group(1) + labels, number(sample.group(3))) != null) {
-                    throw new AssertionError("there twice: " + line);
+                    throw new AssertionError("duplicate sample: " + line);
                 }
             } else if (!line.isEmpty() && !HELP.matcher(line).matches()) {
-                throw new AssertionError("no line of the text format: " + line);
+                throw new AssertionError("invalid line: " + line);
             }
         }
         if (!page.endsWith("\n")) {
-            throw new AssertionError("the last line does not end");
+            throw new AssertionError("the last line has no line feed");
         }
     }
 
@@ -83,7 +83,7 @@ final class Scrape {
         return text.endsWith("Inf") ? Double.POSITIVE_INFINITY : Double.parseDouble(text);
     }
 
-    /** Names of the metrics, without what a histogram adds to them. */
+    /** The metric names, without histogram suffixes. */
     Set<String> families() {
         return families;
     }
@@ -92,7 +92,7 @@ final class Scrape {
         return samples.containsKey(name);
     }
 
-    /** Of a metric without labels. */
+    /** @param name a metric name, followed by its labels if it has any */
     double value(String name) {
         Double value = samples.get(name);
         if (value == null) {

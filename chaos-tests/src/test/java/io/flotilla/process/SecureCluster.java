@@ -151,7 +151,7 @@ final class SecureCluster implements BeforeAllCallback, AfterAllCallback, TestEx
         return new TlsClient(secrets().ca(), null);
     }
 
-    /** With a certificate that has been issued. */
+    /** A client with the certificate that was issued for this name. */
     TlsClient as(String name) {
         return new TlsClient(secrets().ca(), secrets().pem(name));
     }
@@ -182,7 +182,7 @@ final class SecureCluster implements BeforeAllCallback, AfterAllCallback, TestEx
         return new Acl(pattern, Acl.USER + user, Acl.ANY_HOST, operation, true);
     }
 
-    /** Returns when the node enforces them. */
+    /** Creates the ACLs and returns once the node enforces them. */
     void grant(List<Acl> acls) {
         if (!acls.isEmpty()) {
             admin().security().createAcls(acls);
@@ -190,7 +190,7 @@ final class SecureCluster implements BeforeAllCallback, AfterAllCallback, TestEx
         }
     }
 
-    /** Returns when the node has dropped them. */
+    /** Deletes the ACLs and returns once the node has dropped them. */
     void revoke(List<Acl> acls) {
         if (!acls.isEmpty()) {
             admin().security().deleteAcls(acls.stream().map(AclFilter::of).toList());
@@ -202,7 +202,7 @@ final class SecureCluster implements BeforeAllCallback, AfterAllCallback, TestEx
         return PASSWORD_PREFIX + user;
     }
 
-    /** Returns when the user can log in with {@link #password}. */
+    /** Returns once the user can log in with {@link #password}. */
     void createUser(String user) {
         admin().security().setPassword(user, password(user), ITERATIONS);
         assertThat(admin().security().describeUsers()).isNotEmpty();

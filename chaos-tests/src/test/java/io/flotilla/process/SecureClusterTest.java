@@ -100,7 +100,7 @@ class SecureClusterTest {
     private static final int RECORD_BYTES = 50_000;
     private static final int RECORDS = 16;
 
-    /** Of the 8 s that the records cost, the first second and the last record are free. */
+    /** At the quota the records take 8 s, but the first second and the last record are not throttled. */
     private static final Duration THROTTLED_MIN = Duration.ofSeconds(5);
 
     private final List<ManagedChannel> channels = new ArrayList<>();
@@ -413,7 +413,7 @@ class SecureClusterTest {
     }
 
     @Test
-    void aGrpcProducerOverItsQuotaIsSlowedAlone() throws Exception {
+    void onlyTheGrpcProducerOverItsQuotaIsThrottled() throws Exception {
         createWriters("slow-grpc", "fast-grpc");
         try (var slow = new Producer(CLUSTER.login("slow-grpc", SCRAM));
                 var fast = new Producer(CLUSTER.login("fast-grpc", SCRAM))) {
@@ -424,7 +424,7 @@ class SecureClusterTest {
     }
 
     @Test
-    void aKafkaProducerOverItsQuotaIsSlowedAlone() throws Exception {
+    void onlyTheKafkaProducerOverItsQuotaIsThrottled() throws Exception {
         createWriters("slow-kafka", "fast-kafka");
         try (var slow = kafkaProducer("slow-kafka");
                 var fast = kafkaProducer("fast-kafka")) {

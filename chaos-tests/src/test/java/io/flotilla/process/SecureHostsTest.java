@@ -20,7 +20,7 @@ class SecureHostsTest {
     static final SshHosts HOSTS = SshHosts.of(3);
 
     @Test
-    void onlyTheAdministratorGetsInAndEachHostHasOnlyItsOwnKey() throws IOException {
+    void onlyTheAdminIsAdmittedAndEachHostHasOnlyItsOwnKey() throws IOException {
         Done started = HOSTS.script("start-cluster.sh", "--hosts", HOSTS.names(), "--secure", "--timeout", "180");
         assertThat(started.exitCode()).as(started.output()).isZero();
         Matcher printed = Pattern.compile("(?m)^  secrets +(\\S+)").matcher(started.output());

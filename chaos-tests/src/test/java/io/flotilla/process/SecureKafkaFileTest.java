@@ -31,13 +31,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node that starts from a Kafka file with a SASL_SSL listener admits the clients that Kafka does. */
+/** A node started from a Kafka server.properties with a SASL_SSL listener admits the same clients as Kafka. */
 class SecureKafkaFileTest {
     private static final String OAUTH = "org.apache.kafka.common.security.oauthbearer.";
     private static final String SCRAM = "SCRAM-SHA-256";
     private static final int RAFT_PORT_OFFSET = 1_000;
 
-    /** Holds two ports at that distance even if the range wraps around. */
+    /** Enough to contain two ports RAFT_PORT_OFFSET apart, even if the range wraps around. */
     private final List<Integer> ports = FreePorts.take(2 * RAFT_PORT_OFFSET + 20);
 
     private final String address = "127.0.0.1:" + ports.get(0);
@@ -82,7 +82,7 @@ class SecureKafkaFileTest {
         }
     }
 
-    /** The keys with which both Kafka's client and Flotilla's read a token from a file. */
+    /** A configuration with which both Kafka's client and Flotilla's read a token from a file. */
     private Map<String, String> tokenClient(TlsClient client) throws Exception {
         ECKey key = new ECKeyGenerator(Curve.P_256).keyID("test").generate();
         Files.writeString(folder.resolve("jwks.json"), new JWKSet(key).toString());

@@ -20,11 +20,11 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The partition logs in a node's folder. */
+/** Finds and corrupts the partition logs in a node's first log directory. */
 final class Segments {
     private Segments() {}
 
-    /** Whether a file is a segment of a partition's log, not one of the metadata quorum's. */
+    /** Whether the file is a segment of a partition log, as opposed to the Raft log. */
     static boolean isSegment(Path file) {
         return file.getFileName().toString().endsWith(".log")
                 && !file.toString().contains("__metadata");
@@ -34,12 +34,12 @@ final class Segments {
         return files(node, Segments::isSegment);
     }
 
-    /** Segments that logs have given up, and that are still there. */
+    /** The segments that were renamed for deletion and still exist. */
     static List<Path> givenUpBy(NodeProcess node) {
         return files(node, file -> file.getFileName().toString().endsWith(".log.deleted"));
     }
 
-    /** Of a node that may be running: what it removes meanwhile is left out. */
+    /** Skips files that a running node deletes during the walk. */
     private static List<Path> files(NodeProcess node, Predicate<Path> wanted) {
         List<Path> found = new ArrayList<>();
         try {
@@ -67,14 +67,14 @@ final class Segments {
         return found;
     }
 
-    /** Those of one partition, "topic-number", in their order. */
+    /** The segments of one partition, such as "orders-0", in offset order. */
     static List<Path> of(NodeProcess node, String partition) {
         return of(node).stream()
                 .filter(file -> file.getParent().getFileName().toString().startsWith(partition + "."))
                 .toList();
     }
 
-    /** Names of the folders of a partition, those that were put aside included. */
+    /** The names of a partition's folders, including those of quarantined corrupt logs. */
     static List<String> folders(NodeProcess node, String partition) {
         try (Stream<Path> files = Files.list(node.data())) {
             return files.map(file -> file.getFileName().toString())
@@ -86,7 +86,7 @@ final class Segments {
         }
     }
 
-    /** Inverts a bit of a file, where it lies, as a device with bad memory does. */
+    /** Flips one bit of a file in place. */
     static void invertBit(Path file, long position) {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             ByteBuffer bytes = ByteBuffer.allocate(1);
@@ -100,10 +100,7 @@ final class Segments {
         }
     }
 
-    /**
-     * Gives the last record of every batch another value, with the checksums that belong to it, where the file lies: as
-     * if the file were another one's. Only for batches that are not compressed.
-     */
+    /** Changes the last record of every batch in place and recomputes the CRCs. The batches must be uncompressed. */
     static void exchangeRecords(Path file) {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
@@ -113,7 +110,7 @@ final class Segments {
                 BatchPatch.producer(batch, batch.producerId(), batch.producerEpoch(), batch.baseSequence());
             }
             if (BatchCheck.storedRegion(bytes) != null) {
-                throw new AssertionError(file + " would not hold good batches");
+                throw new AssertionError(file + " would hold invalid batches");
             }
             channel.write(bytes, 0);
         } catch (IOException e) {

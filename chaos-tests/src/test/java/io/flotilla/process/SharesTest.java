@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The shares of scripts/test.sh together hold every long suite. */
+/** The shares of scripts/test.sh together cover every long suite. */
 class SharesTest {
     private static final List<String> ESSENTIAL = List.of(
             "class io/flotilla/process/AuthorizationRulesTest.java",

@@ -6,16 +6,15 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Runs commands as a user of the scripts types them, and waits for their end. */
+/** Runs a bash command and waits for it to exit. */
 final class Shell {
     static final Path SCRIPTS = Path.of("..", "scripts").toAbsolutePath().normalize();
 
-    /** @param output standard output and error, as they came */
     record Run(int code, String output) {}
 
     private Shell() {}
 
-    /** @param environment beside that of the tests, but for their JAVA_HOME */
+    /** @param environment added to the test's environment, from which JAVA_HOME is removed */
     static Run run(Map<String, String> environment, String command) throws Exception {
         ProcessBuilder builder = new ProcessBuilder(tool("bash").toString(), "-c", "set -euo pipefail; " + command)
                 .redirectErrorStream(true);

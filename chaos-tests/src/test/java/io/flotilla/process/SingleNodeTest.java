@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** One node alone keeps the same promises. */
+/** A single node loses no acknowledged record when it is killed. */
 @Tag("process")
 @Tag("smoke")
 class SingleNodeTest {
@@ -14,7 +14,7 @@ class SingleNodeTest {
     static final TestCluster CLUSTER = TestCluster.ofNodes(1);
 
     @Test
-    void recordsOutliveTheOnlyNode() {
+    void acknowledgedRecordsSurviveAKillOfTheOnlyNode() {
         CLUSTER.createTopic("single", 2, 1);
         AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "single")) {

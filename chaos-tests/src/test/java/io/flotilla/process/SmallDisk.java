@@ -14,9 +14,9 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A file system of its own for a log directory: so small that it can be filled, or one that can be made to fail.
- * Mounted before the first test of a class and gone after the last; register it in a static field, before the cluster
- * that uses it. Where nothing can be mounted, tests that {@link #assumeMounted} are left out, and in CI they fail.
+ * A separate file system for a log directory, which a test can fill or make fail. It is mounted for the duration of a
+ * test class; register it in a static field before the cluster that uses it. If mounting is impossible, tests that call
+ * {@link #assumeMounted} are skipped, or fail in CI.
  */
 final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
     private final Path home = Path.of(
@@ -31,7 +31,7 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
         this.mib = mib;
     }
 
-    /** A tmpfs, whose size can be changed. */
+    /** A resizable tmpfs. */
     static SmallDisk inMemory(int mib) {
         return new SmallDisk(true, mib);
     }
@@ -41,7 +41,7 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
         return new SmallDisk(false, mib);
     }
 
-    /** Where it is mounted. */
+    /** The mount point. */
     Path path() {
         return home.resolve("mount");
     }
@@ -63,7 +63,7 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
                 mountImage();
             }
         } catch (AssertionError e) {
-            refusal = "nothing can be mounted here: " + e.getMessage();
+            refusal = "cannot mount a file system: " + e.getMessage();
             System.out.println(refusal);
         }
     }
@@ -72,7 +72,7 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
         run("mount", "-o", "loop,errors=remount-ro", image().toString(), path().toString());
     }
 
-    /** Where it could not be mounted: leaves the test out, or fails in CI. */
+    /** If the mount failed, skips the test, or fails it in CI. */
     void assumeMounted() {
         if (System.getenv("CI") == null) {
             Assumptions.assumeTrue(refusal.isEmpty(), refusal);
@@ -89,12 +89,12 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
         }
     }
 
-    /** Gives a file system in memory another size. */
+    /** Only for a tmpfs. */
     void resize(int toMib) {
         run("mount", "-o", "remount,size=" + toMib + "m", path().toString());
     }
 
-    /** Writes a file beside the directories until nothing more fits; delete it to have the space back. */
+    /** Fills the file system with one file and returns it. Deleting the file frees the space. */
     Path fill() {
         Path filler = path().resolve("filler");
         byte[] some = new byte[4096];
@@ -110,7 +110,7 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
         return filler;
     }
 
-    /** Has the kernel find an error in the file system on a loop device, and turn it read-only on the spot. */
+    /** Triggers an ext4 error, on which the kernel remounts the file system read-only. */
     void fail() {
         String device = Path.of(
                         run("findmnt", "-n", "-o", "SOURCE", path().toString()).strip())
@@ -123,7 +123,7 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
         }
     }
 
-    /** After {@link #fail}, when nobody uses it any more: checked, mounted again, and writable. */
+    /** Undoes {@link #fail} with fsck and a new mount. The file system must not be in use. */
     void repair() {
         run("umount", path().toString());
         run("fsck.ext4", "-f", "-p", image().toString());
@@ -132,7 +132,7 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
 
     private void unmount() {
         if (refusal.isEmpty() && Files.exists(path())) {
-            refusal = "it is not mounted any more";
+            refusal = "already unmounted";
             run("umount", "-l", path().toString());
         }
     }
@@ -140,7 +140,7 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
     @Override
     public void afterAll(ExtensionContext context) throws IOException {
         unmount();
-        try (Stream<Path> files = Files.walk(home)) { // and what a test has put beside the disk
+        try (Stream<Path> files = Files.walk(home)) { // includes files that a test created next to the mount point
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
@@ -154,7 +154,7 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             int code = process.waitFor();
             if (code != 0 && !(command[0].startsWith("fsck") && code == 1)) { // 1: errors were corrected
-                throw new AssertionError(String.join(" ", command) + " ended with " + code + ": " + output);
+                throw new AssertionError(String.join(" ", command) + " exited with " + code + ": " + output);
             }
             return output;
         } catch (IOException e) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Three controllers and two brokers, a process each, do what three combined nodes do. */
+/** Failover and controlled shutdown with three dedicated controllers and two dedicated brokers. */
 @Tag("process")
 class SplitRolesTest {
     private static final int RECORDS = 1_500;
@@ -19,14 +19,14 @@ class SplitRolesTest {
     private static final int FIRST_BROKER = 4;
     private static final Duration NEW_CONTROLLER = Duration.ofSeconds(60);
 
-    /** Two brokers, of which one dies: by default acks=all waits for both. */
+    /** By default acks=all would need both brokers, and the tests kill one. */
     private static final Map<String, String> ONE_REPLICA_IS_ENOUGH = Map.of("min.insync.replicas", "1");
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofRoles(3, 2);
 
     @Test
-    void theNodesAreWhatTheirRolesSay() {
+    void brokersAndVotersMatchTheConfiguredRoles() {
         assertThat(CLUSTER.admin().describeCluster().brokers())
                 .extracting(broker -> broker.id())
                 .containsExactly(4, 5);
@@ -47,7 +47,7 @@ class SplitRolesTest {
     }
 
     @Test
-    void theClusterGoesOnWhenTheActiveControllerIsKilled() {
+    void writesContinueWhenTheActiveControllerIsKilled() {
         survives("decided", load -> {
             var before = CLUSTER.admin().describeQuorum();
             CLUSTER.node(before.leaderId()).kill();
@@ -62,7 +62,7 @@ class SplitRolesTest {
     }
 
     @Test
-    void theActiveControllerHandsOverWhenItIsStopped() {
+    void activeControllerTransfersLeadershipOnShutdown() {
         survives("passed", load -> {
             int active = CLUSTER.admin().describeQuorum().leaderId();
             NodeProcess node = CLUSTER.node(active);
@@ -74,7 +74,7 @@ class SplitRolesTest {
     }
 
     @Test
-    void aStoppedBrokerHandsOver() {
+    void brokerTransfersLeadershipOnShutdown() {
         survives("handed", load -> {
             PartitionDescription before = CLUSTER.led("handed", 0);
             NodeProcess node = CLUSTER.node(before.leader());
@@ -90,9 +90,7 @@ class SplitRolesTest {
         void under(AckedLoad load);
     }
 
-    /**
-     * Carries load through the trouble to the full set of in-sync replicas, and holds the log to every acknowledgement.
-     */
+    /** Injects the fault under load, waits for a full ISR, and checks that every acknowledged record is stored. */
     private static void survives(String topic, Trouble trouble) {
         CLUSTER.createTopic(new NewTopic(topic, 2, 2, ONE_REPLICA_IS_ENOUGH, Map.of()));
         CLUSTER.awaitFullIsr();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What nobody has read for long goes bad on a leader's disk while it runs; reading it again finds that (R19). */
+/** The scrubber finds a bit flip in a running leader's closed segment that no client reads (R19). */
 @Tag("process")
 @Tag("smoke")
 class SpoiledSegmentTest {
@@ -27,7 +27,7 @@ class SpoiledSegmentTest {
                     "log.scrub.bytes.per.second", "20000000"));
 
     @Test
-    void aBitOfAClosedSegmentIsFoundAndTheLeaderIsRepaired() {
+    void scrubberFindsABitFlipInAClosedSegmentAndTheLeaderIsRepaired() {
         CLUSTER.createTopic("closed", 1, 3);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "closed").valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);

@@ -23,9 +23,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
- * Hosts with a real sshd on this machine, host1 to hostN, and an operator beside them who runs the scripts: network
- * namespaces, as ssh-hosts.sh makes them. Where that is not possible the tests are left out, and in CI they fail.
- * Register it in a static field.
+ * Hosts host1 to hostN, each with a real sshd, and an operator host that runs the scripts. They are network namespaces
+ * that ssh-hosts.sh creates; if it cannot, the tests are skipped, or fail in CI. Register it in a static field.
  */
 final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecutionExceptionHandler {
     private static final Duration COMMAND = Duration.ofMinutes(5);
@@ -50,7 +49,6 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
         return new SshHosts(count);
     }
 
-    /** What a script or command did. */
     record Done(int exitCode, String output) {}
 
     @Override
@@ -66,17 +64,17 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
         made = true;
         Done up = run(List.of(SCRIPT, "up", folder.toString(), prefix, Integer.toString(count)), "");
         if (up.exitCode() != 0) {
-            throw new AssertionError("the network of the hosts: " + up.output());
+            throw new AssertionError("cannot create the hosts' network: " + up.output());
         }
         IntStream.rangeClosed(1, count).forEach(this::boot);
     }
 
-    /** Names of the hosts as the scripts take them. */
+    /** The value for the --hosts option. */
     String names() {
         return IntStream.rangeClosed(1, count).mapToObj(n -> "host" + n).collect(Collectors.joining(","));
     }
 
-    /** Powers a host on: its sshd answers when this returns, and nothing else runs there. */
+    /** Boots a host and waits until its sshd accepts logins. Nothing else runs on it. */
     void boot(int number) {
         try {
             hosts.put(
@@ -90,12 +88,12 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
             throw new UncheckedIOException(e);
         }
         Await.until(
-                "host" + number + " lets the operator in",
+                "host" + number + " accepts ssh logins",
                 UP,
                 () -> on(number, "true").exitCode() == 0);
     }
 
-    /** Cuts a host's power: every process on it is killed with SIGKILL, its sshd, too. */
+    /** Kills every process on the host with SIGKILL, including its sshd. */
     void cutPower(int number) {
         Process host = hosts.remove(number);
         if (host == null) {
@@ -104,7 +102,7 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
         host.destroyForcibly().onExit().join();
     }
 
-    /** The home of the user on a host. */
+    /** The user's home directory on a host. */
     Path home(int number) {
         return folder.resolve("host" + number).resolve("home");
     }
@@ -116,7 +114,7 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
         return operator(ssh, "");
     }
 
-    /** Runs a script, named by its path from scripts/, as the operator, with the options that reach hosts. */
+    /** Runs a script on the operator host, adding the ssh options. A relative name is resolved in scripts/. */
     Done script(String name, String... arguments) {
         List<String> command =
                 new ArrayList<>(List.of(ROOT.resolve("scripts").resolve(name).toString()));
@@ -125,7 +123,7 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
         return operator(command, "");
     }
 
-    /** Runs the flotilla command as the operator, with such a standard input. */
+    /** Runs the flotilla command on the operator host, with this text on stdin. */
     Done flotilla(String input, String... arguments) {
         List<String> command =
                 new ArrayList<>(List.of(ROOT.resolve("scripts/flotilla").toString()));
@@ -133,7 +131,7 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
         return operator(command, input);
     }
 
-    /** Starts a program as the operator, with its output and errors in files. The caller ends it. */
+    /** Starts a program on the operator host, with stdout and stderr in files. The caller must end it. */
     Process start(Path output, Path errors, String... command) throws IOException {
         List<String> inside = new ArrayList<>(List.of(SCRIPT, "operator", folder.toString(), prefix));
         inside.addAll(List.of(command));
@@ -183,7 +181,7 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
     @Override
     public void handleTestExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
         failed = true;
-        System.out.println("---- the hosts, and what the commands printed, are in " + folder);
+        System.out.println("---- the hosts' files and the commands' output are kept in " + folder);
         throw failure;
     }
 

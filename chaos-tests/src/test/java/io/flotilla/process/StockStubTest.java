@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Generated stubs alone are a client, and the schema alone reads the disk. */
+/** Generated stubs suffice as a client, and the .proto schema suffices to decode a segment. */
 @Tag("process")
 class StockStubTest {
     private static final Path PROTOC = Path.of(
@@ -83,9 +83,7 @@ class StockStubTest {
         }
     }
 
-    /**
-     * Creates a topic, and asks for it until its leader has made its log: what is refused before can be tried again.
-     */
+    /** Creates a topic and retries a fetch until the leader has opened its log. */
     private static void createTopic(StubClient stub, String name) {
         var created = stub.admin()
                 .createTopics(CreateTopicsRequest.newBuilder()
@@ -99,7 +97,7 @@ class StockStubTest {
         Await.until(name + " is served", SERVED, () -> !stub.fetch(first).hasError());
     }
 
-    /** What the producer sent of a stored batch: all but what the broker assigned. */
+    /** Clears the fields that the broker assigns. */
     private static RecordBatch asProduced(RecordBatch stored) {
         return stored.toBuilder()
                 .clearBaseOffset()

@@ -31,7 +31,7 @@ import java.util.zip.GZIPInputStream;
 import net.jpountz.lz4.LZ4FrameInputStream;
 import org.xerial.snappy.Snappy;
 
-/** A client as any language has it: generated stubs and messages, nothing of ours. Owned and closed by one test. */
+/** A client that uses only generated stubs and messages, as any language can. The test closes it. */
 final class StubClient implements AutoCloseable {
     private static final int ANSWER_SECONDS = 30;
     /** In the future, so that retention goes by the append time. */
@@ -106,7 +106,7 @@ final class StubClient implements AutoCloseable {
         return produce(List.of(request)).get(0);
     }
 
-    /** Sends all requests on one stream, then waits for as many answers, which come in any order. */
+    /** Sends all requests on one stream and waits for their responses, which may arrive in any order. */
     List<ProduceResponse> produce(List<ProduceRequest.Builder> requests) {
         return exchange(
                 LogServiceGrpc.newStub(channel)::produce,
@@ -152,7 +152,7 @@ final class StubClient implements AutoCloseable {
         try {
             return all.get(ANSWER_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new AssertionError("no answer to every request", e);
+            throw new AssertionError("not every request got a response", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);

@@ -32,7 +32,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.xerial.snappy.Snappy;
 
-/** What a generated stub produces is either refused or readable. Topics are created on broker 1 and led by broker 2. */
+/**
+ * A batch from a generated stub is either rejected or readable. Topics are created through broker 1 and led by broker
+ * 2.
+ */
 @Tag("process")
 class StubProduceTest {
     @RegisterExtension
@@ -109,7 +112,7 @@ class StubProduceTest {
     }
 
     @Test
-    void timestampBoundsComeFromTheTopicOrElseTheBroker() {
+    void timestampBoundsComeFromTheTopicOrTheBrokerDefault() {
         createAndAwait(Map.of("message.timestamp.after.max.ms", "3600000"));
         assertThat(errorOf(at(nowMs * 1_000))).isEqualTo("INVALID_TIMESTAMP");
         assertThat(errorOf(at(nowMs / 1_000))).isEqualTo("INVALID_TIMESTAMP");

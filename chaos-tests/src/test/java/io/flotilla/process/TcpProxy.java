@@ -12,10 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A network between a port of this host and another one, which can lie: it resets what is connected, and answers who
- * connects with a refusal although the process behind it lives. Safe for any thread.
- */
+/** A loopback TCP proxy that can reset its connections, and refuse new ones while the target is alive. Thread-safe. */
 final class TcpProxy implements AutoCloseable {
     private static final int BACKLOG = 128;
     private static final int BUFFER_BYTES = 64 * 1024;
@@ -32,7 +29,7 @@ final class TcpProxy implements AutoCloseable {
         accept();
     }
 
-    /** Takes connections, as in the beginning. */
+    /** Accepts connections again after {@link #refuse}. */
     synchronized void accept() {
         if (listener != null) {
             return;
@@ -48,7 +45,7 @@ final class TcpProxy implements AutoCloseable {
         }
     }
 
-    /** Refuses new connections from now on, as if nobody listened; those that are open live on. */
+    /** Refuses new connections. Open ones are not affected. */
     synchronized void refuse() {
         if (listener != null) {
             closeQuietly(listener);
@@ -62,7 +59,7 @@ final class TcpProxy implements AutoCloseable {
             try {
                 socket.setSoLinger(true, 0);
             } catch (IOException e) {
-                // It is closed already.
+                // Already closed.
             }
             closeQuietly(socket);
         }
@@ -79,12 +76,12 @@ final class TcpProxy implements AutoCloseable {
                     start("from", () -> carry(server, client));
                 }
             } catch (IOException e) {
-                return; // closed
+                return; // the listener was closed
             }
         }
     }
 
-    /** False when the target is not there: the client's connection is reset then. */
+    /** Returns false, after resetting the client's connection, if the target is unreachable. */
     private boolean join(Socket client, Socket server) {
         try {
             client.setTcpNoDelay(true);
@@ -119,13 +116,13 @@ final class TcpProxy implements AutoCloseable {
         closeQuietly(to);
     }
 
-    /** An end that broke is passed on as a reset. */
+    /** Resets both connections. */
     private static void cut(Socket one, Socket other) {
         for (Socket socket : List.of(one, other)) {
             try {
                 socket.setSoLinger(true, 0);
             } catch (IOException e) {
-                // It is closed already.
+                // Already closed.
             }
             closeQuietly(socket);
         }
@@ -135,7 +132,7 @@ final class TcpProxy implements AutoCloseable {
         try {
             closed.close();
         } catch (Exception e) {
-            // Nobody needs it any more.
+            // The socket is being discarded.
         }
     }
 

@@ -24,16 +24,15 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
- * A cluster of nodes on this host, combined or with a role each, started before the first test of a class and ended
- * after the last. When a test fails it prints the end of every node's output and keeps the nodes' folders. Register it
- * in a static field.
+ * A cluster of node processes that runs for the duration of a test class. When a test fails, it prints the end of each
+ * node's log and keeps the nodes' folders. Register it in a static field.
  */
 final class TestCluster extends LocalCluster<NodeProcess>
         implements BeforeAllCallback, AfterEachCallback, AfterAllCallback, TestExecutionExceptionHandler {
-    /** By node; what other nodes, brokers and controllers alike, reach it through. Empty without any. */
+    /** The proxy in front of each node's internal listener; empty unless the layout has proxies. */
     private final Map<Integer, TcpProxy> proxies = new TreeMap<>();
 
-    /** Of every node's file, beside what its place in the cluster asks for. */
+    /** Overrides for every node's server.properties. */
     private final Map<String, String> settings = new TreeMap<>();
 
     private TestCluster(
@@ -45,17 +44,17 @@ final class TestCluster extends LocalCluster<NodeProcess>
         with(Map.of());
     }
 
-    /** Nodes 1 to {@code size}, each broker and controller. */
+    /** Nodes 1 to {@code size}, each a broker and a controller. */
     static TestCluster ofNodes(int size) {
         return new TestCluster(upTo(1, size), upTo(1, size), upTo(1, size), false);
     }
 
-    /** As {@link #ofNodes(int)}, with more in the server.properties of each. */
+    /** Like {@link #ofNodes(int)}, with overrides for every node's server.properties. */
     static TestCluster ofNodes(int size, Map<String, String> more) {
         return ofNodes(size).with(more);
     }
 
-    /** As {@link #ofNodes}, each with so many log directories and with segments as small as they can be. */
+    /** Like {@link #ofNodes(int)}, with several log directories per node and the minimum segment size. */
     static TestCluster ofNodesWithLogDirs(int size, int logDirs) {
         TestCluster cluster = ofNodes(size);
         for (NodeProcess node : cluster.nodes()) {
@@ -69,7 +68,7 @@ final class TestCluster extends LocalCluster<NodeProcess>
         return cluster;
     }
 
-    /** The same, with another place for one log directory of a node; before it is started. */
+    /** Replaces one log directory of a node. Call it before the cluster starts. */
     TestCluster withLogDir(int id, int number, Path place) {
         List<String> dirs =
                 new ArrayList<>(List.of(node(id).property("log.dirs").split(",")));
@@ -79,32 +78,32 @@ final class TestCluster extends LocalCluster<NodeProcess>
     }
 
     /**
-     * Nodes 1 to {@code size}, each broker and controller, and a proxy before the internal listener of each:
-     * heartbeats, probes, the metadata feed and replication pass through it; the quorum's own replication does not.
+     * Like {@link #ofNodes(int)}, with a proxy in front of each internal listener. Heartbeats, probes, the metadata
+     * feed and replication pass through it; Raft traffic does not.
      */
     static TestCluster ofNodesBehindProxies(int size) {
         return new TestCluster(upTo(1, size), upTo(1, size), upTo(1, size), true);
     }
 
-    /** Nodes 1 to {@code controllers}, each a controller alone, and behind them so many brokers alone. */
+    /** Dedicated controllers numbered from 1, followed by dedicated brokers. */
     static TestCluster ofRoles(int controllers, int brokers) {
         return ofFounders(controllers, controllers, brokers);
     }
 
-    /** As {@link #ofRoles}, of whose controllers only the first found the quorum; the others are not started. */
+    /** Like {@link #ofRoles}, but only the first controllers are initial voters; the others are not started. */
     static TestCluster ofFounders(int founders, int controllers, int brokers) {
         return new TestCluster(
                 upTo(1, controllers), upTo(1, founders), upTo(controllers + 1, controllers + brokers), false);
     }
 
-    /** The same with these keys in every node's file; before it is started. */
+    /** Adds these keys to every node's server.properties. Call it before the cluster starts. */
     TestCluster with(Map<String, String> more) {
         settings.putAll(more);
         layout.ids().forEach(id -> put(id, newNode(id, !layout.founders().contains(id))));
         return this;
     }
 
-    /** A node that is not running as one that joins the quorum instead of having founded it; not started. */
+    /** Reconfigures a stopped controller to join the quorum instead of being an initial voter. Does not start it. */
     NodeProcess joining(int id) {
         put(id, newNode(id, true));
         return node(id);
@@ -132,9 +131,9 @@ final class TestCluster extends LocalCluster<NodeProcess>
         return layout.internal(id);
     }
 
-    /** What stands between a node and the others. */
+    /** The proxy in front of the node's internal listener. */
     TcpProxy proxy(int id) {
-        return Objects.requireNonNull(proxies.get(id), () -> "no proxy before node " + id);
+        return Objects.requireNonNull(proxies.get(id), () -> "no proxy for node " + id);
     }
 
     @Override
@@ -164,7 +163,7 @@ final class TestCluster extends LocalCluster<NodeProcess>
         throw failure;
     }
 
-    /** A test that failed may have left a node down, which the next test has not asked for. */
+    /** Restarts the nodes that a failed test left down, so that later tests can run. */
     @Override
     public void afterEach(ExtensionContext context) {
         if (hasFailed()) {
@@ -193,28 +192,28 @@ final class TestCluster extends LocalCluster<NodeProcess>
     }
 
     /**
-     * Waits until the leader's log, which is damaged, is kept aside, another broker has led, and all replicas are in
-     * sync again, without a restart; the node must have told its operator.
+     * Waits until the leader has quarantined its corrupt log, the leader epoch has increased and the ISR is full again.
+     * The broker must keep running, and must log the corruption.
      */
     void awaitRepaired(String topic, PartitionDescription before) {
         String partition = topic + "-" + before.partition();
         NodeProcess damaged = node(before.leader());
         Await.until(
-                "broker " + before.leader() + " keeps the damaged log of " + partition + " aside",
+                "broker " + before.leader() + " quarantines the corrupt log of " + partition,
                 READY,
                 () -> Segments.folders(damaged, partition).stream().anyMatch(name -> name.endsWith(".damaged-1")));
-        Await.until( // whoever is asked may not have applied it yet
-                "another leadership of " + partition + " than that of epoch " + before.leaderEpoch(),
+        Await.until( // the broker that serves the request may have stale metadata
+                "the leader epoch of " + partition + " is above " + before.leaderEpoch(),
                 READY,
                 () -> partition(topic, before.partition()).leaderEpoch() > before.leaderEpoch());
         awaitFullIsr();
         String output = damaged.output();
         if (!damaged.isRunning()) {
-            throw new AssertionError("broker " + before.leader() + " has ended");
+            throw new AssertionError("broker " + before.leader() + " has exited");
         }
         if (!output.contains("on this broker is corrupt from offset ")
                 || !output.contains("is kept as " + partition + ".")) {
-            throw new AssertionError("broker " + before.leader() + " does not say what it found and did");
+            throw new AssertionError("broker " + before.leader() + " did not log the corruption and the quarantine");
         }
     }
 

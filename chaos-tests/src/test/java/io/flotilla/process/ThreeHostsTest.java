@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What an operator does with three fresh hosts and one command. */
+/** The cluster scripts on three fresh hosts, over real ssh. */
 @Tag("process")
 class ThreeHostsTest {
     private static final String EVERYWHERE = "host1:9092,host2:9092,host3:9092";
@@ -95,14 +95,14 @@ class ThreeHostsTest {
     }
 
     @Test
-    void whatGoesInThroughOneHostComesOutOfAnother() {
+    void recordsProducedThroughOneHostAreConsumedThroughAnother() {
         createTopic("carried");
         produce(1, "carried", "ahoy\nland in sight\n");
         assertThat(consume(2, "carried", 2)).contains("ahoy", "land in sight");
     }
 
     @Test
-    void asItStandsTheClusterIsHealthy() {
+    void statusReportsAHealthyCluster() {
         awaitFullIsr();
         Done status = status();
         assertThat(status.exitCode()).as(status.output()).isZero();
@@ -110,7 +110,7 @@ class ThreeHostsTest {
     }
 
     @Test
-    void aSecondRunChangesNothing() throws IOException {
+    void secondStartChangesNothing() throws IOException {
         Map<String, String> before = traces();
         Done again = start();
         assertThat(again.exitCode()).as(again.output()).isZero();
@@ -118,7 +118,7 @@ class ThreeHostsTest {
         assertThat(traces()).isEqualTo(before);
     }
 
-    /** The processes and the configuration of every host, and what the package's folder is. */
+    /** The pid, configuration and installed files of every host. */
     private static Map<String, String> traces() throws IOException {
         Map<String, String> traces = new TreeMap<>();
         for (int host = 1; host <= 3; host++) {
@@ -165,7 +165,7 @@ class ThreeHostsTest {
     }
 
     @Test
-    void theClusterStopsAndComesBackWithItsRecords() {
+    void stoppedClusterRestartsWithItsRecords() {
         createTopic("kept");
         produce(2, "kept", "for good\n");
         Done stopped = HOSTS.script("stop-cluster.sh", "--hosts", HOSTS.names());
@@ -187,7 +187,7 @@ class ThreeHostsTest {
     }
 
     @Test
-    void takenPortsStopTheStartOfAnotherCluster() {
+    void portsInUsePreventASecondCluster() {
         Done refused = start("--dir", "second");
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.output())
@@ -196,7 +196,7 @@ class ThreeHostsTest {
     }
 
     @Test
-    void otherVotersAreRefused() {
+    void differentHostOrderIsRejected() {
         Done refused = HOSTS.script("start-cluster.sh", "--hosts", "host2,host1,host3");
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.output())
@@ -204,7 +204,7 @@ class ThreeHostsTest {
     }
 
     @Test
-    void aDryRunOnlyTells() {
+    void dryRunPrintsThePlanAndChangesNothing() {
         Done told = start("--dir", "third", "--dry-run", "--controllers", "3", "--brokers", "2");
         assertThat(told.exitCode()).as(told.output()).isZero();
         assertThat(told.output())

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A hundred partitions move to a node within a rate, under load, while that node and a leader die: every acknowledged
- * record is there after, and what was copied never was more than the rate allows by then.
+ * A hundred partitions move to a throttled broker under load, while that broker and a leader are killed. No
+ * acknowledged record is lost, and the copied bytes never exceed the throttle.
  */
 @Tag("process")
 class ThrottledReassignmentTest {
@@ -35,9 +35,9 @@ class ThrottledReassignmentTest {
     private static final int PARTITIONS = 100;
     private static final int FILL_RECORDS = 8_000;
     private static final int FILL_CHARS = 1_500;
-    /** Bytes per second; filling the new replicas takes a dozen of them at the least. */
+    /** Bytes per second; copying the new replicas takes at least 12 s. */
     private static final long RATE = 1 << 20;
-    /** What a node lets through before it first waits, and a large batch at its end. */
+    /** Allows for the throttle's initial burst, and for one large batch beyond the limit. */
     private static final long SLACK_BYTES = 256 << 10;
 
     private static final Duration MOVED = Duration.ofMinutes(2);
@@ -46,7 +46,7 @@ class ThrottledReassignmentTest {
     static final TestCluster CLUSTER = TestCluster.ofNodes(NODES);
 
     private final Clock clock = new SystemClock();
-    /** When the present run of the new node began to fetch, what it had, and what there was to fetch. */
+    /** The current measurement's start time, throttle, and initial bytes on the new broker and in the topic. */
     private long beganNanos;
 
     private long rate;
@@ -64,7 +64,7 @@ class ThrottledReassignmentTest {
             int second = first % 3 + 1;
             int third = second % 3 + 1;
             before.put(number, List.of(first, second, third));
-            // Every other leader goes; where it stays, its second follower goes.
+            // Even partitions lose their leader, odd ones their second follower.
             targets.put(
                     new TopicPartition(TOPIC, number),
                     number % 2 == 0 ? List.of(NEW, second, third) : List.of(first, second, NEW));
@@ -94,7 +94,7 @@ class ThrottledReassignmentTest {
             load.end();
             verdict = load.judge();
         }
-        assertThat(excesses).as("of %s looks", looks).isEmpty();
+        assertThat(excesses).as("throttle violations in %s samples", looks).isEmpty();
         assertThat(verdict.failures()).isEmpty();
         assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         assertThat(replicas()).isEqualTo(targets);
@@ -134,7 +134,7 @@ class ThrottledReassignmentTest {
         beganWith = bytes(NEW);
     }
 
-    /** Waits until the new node has so many bytes, while partitions are being moved. */
+    /** Waits until the new broker holds this many bytes, checking the throttle meanwhile. */
     private void awaitCopied(long wanted) {
         Await.nothingLacks(MOVED, () -> {
             long copied = look();
@@ -151,10 +151,10 @@ class ThrottledReassignmentTest {
     }
 
     /**
-     * What has come to the new node, beyond all that was written meanwhile, was copied within the rate. Its bytes are
-     * looked at first, and the time last: a slow look only makes the comparison milder.
+     * Checks that the new broker's growth, minus the newly produced bytes, is within the throttle. Reads the size
+     * before the clock, so that a slow sample cannot cause a false violation.
      *
-     * @return what the new node has
+     * @return the bytes on the new broker
      */
     private long look() {
         long copied = bytes(NEW);
@@ -163,7 +163,7 @@ class ThrottledReassignmentTest {
         long allowed = rate * (clock.nanos() - beganNanos) / 1_000_000_000L + written + SLACK_BYTES;
         looks++;
         if (came > allowed) {
-            excesses.add(came + " bytes came to node " + NEW + ", where " + allowed + " are allowed");
+            excesses.add(came + " bytes were copied to node " + NEW + ", where " + allowed + " are allowed");
         }
         return copied;
     }
@@ -192,7 +192,7 @@ class ThrottledReassignmentTest {
         return replicas;
     }
 
-    /** Of each partition the bytes of its longest log, together. */
+    /** The sum over all partitions of the largest replica's size. */
     private static long largestBytes() {
         Map<String, Long> largest = new TreeMap<>();
         for (int id = 1; id <= NODES; id++) {
@@ -205,7 +205,7 @@ class ThrottledReassignmentTest {
         return logs(node).values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** Bytes of a node's logs, by partition. Logs of replicas that have moved away are deleted meanwhile. */
+    /** The size of a node's logs by partition. Tolerates the concurrent deletion of reassigned replicas. */
     private static Map<String, Long> logs(int node) {
         Map<String, Long> bytes = new TreeMap<>();
         for (File folder : files(CLUSTER.node(node).data().toFile())) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The tools that read and write records, as processes against a cluster, with good flags and bad ones. */
+/** Runs the producer and consumer commands as processes against a cluster, with valid and invalid flags. */
 @Tag("process")
 class ToolsTest {
     @RegisterExtension
@@ -39,7 +39,7 @@ class ToolsTest {
     }
 
     @Test
-    void theConsolePrintsWhatItIsAskedFor() {
+    void consoleToolsApplyAndValidateTheirFormatProperties() {
         Command all =
                 run("console-consumer --topic songs --from-beginning --max-messages 3 --property print.headers=true"
                         + " --property print.key=true --property print.offset=true --property key.separator=|");
@@ -69,7 +69,7 @@ class ToolsTest {
     }
 
     @Test
-    void formatsComeFromFilesToo(@TempDir Path folder) throws IOException {
+    void formatPropertiesAreReadFromFiles(@TempDir Path folder) throws IOException {
         CLUSTER.createTopic("filed", 1, 1);
         Path reading = Files.writeString(folder.resolve("reading"), "parse.key=true\nkey.separator=;\n");
         Path printing = Files.writeString(folder.resolve("printing"), "print.key=true\nkey.separator=:\n");
@@ -98,18 +98,18 @@ class ToolsTest {
     }
 
     @Test
-    void whoIsInterruptedSaysHowManyItPrinted() throws IOException {
+    void terminatedConsoleConsumerPrintsItsRecordCount() throws IOException {
         Process reader = Command.start(on("console-consumer", "--topic", "songs", "--from-beginning"));
         BufferedReader lines = reader.inputReader(StandardCharsets.UTF_8);
         for (String line = lines.readLine(); !"v3".equals(line); line = lines.readLine()) {
             assertThat(line).as("the output before the last record").isNotNull();
         }
-        reader.toHandle().destroy(); // unlike the process itself, leaves its output to be read
+        reader.toHandle().destroy(); // unlike Process.destroy, keeps the output readable
         assertThat(lines.lines()).contains("Processed a total of 3 messages");
     }
 
     @Test
-    void offsetsAreToldAsLinesAndAsJson() {
+    void getOffsetsPrintsLinesOrJson() {
         assertThat(run("get-offsets --topic songs --time earliest")).isEqualTo(new Command(0, "songs:0:0\n"));
         assertThat(run("get-offsets --topic-partitions songs:0 --time -1")).isEqualTo(new Command(0, "songs:0:3\n"));
         assertThat(run("get-offsets --topic so.* --time max-timestamp --output json")
@@ -121,7 +121,7 @@ class ToolsTest {
     }
 
     @Test
-    void speedIsMeasured() {
+    void perfTestsReportThroughputAndLatency() {
         CLUSTER.createTopic("speed", 2, 1);
         CLUSTER.createTopic("warm", 1, 1);
         Command sent =
@@ -158,7 +158,7 @@ class ToolsTest {
     }
 
     @Test
-    void aVerifiableProducerTellsOfEachRecord() {
+    void verifiableProducerReportsEachRecord() {
         CLUSTER.createTopic("verified", 1, 1);
         Command sent = run("verifiable-producer --topic verified --max-messages 3 --repeating-keys 2 --value-prefix 7");
         assertThat(sent.code()).isZero();

@@ -26,7 +26,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades the first release on three ssh hosts, under load from its own clients; rolling-upgrade starts on the last.
+ * Upgrades the first release on three ssh hosts, under load from its own clients. The rolling-upgrade chaos scenario
+ * covers the latest release.
  */
 @Tag("process")
 class UpgradeHostsTest {
@@ -90,7 +91,7 @@ class UpgradeHostsTest {
         }
     }
 
-    /** Has a launcher, and a jar that is not one. */
+    /** A package with a launcher and an invalid jar. */
     private Path brokenPackage(Path release) throws Exception {
         String command =
                 "cd '%s'; mkdir -p p/lib; cp -r '%s/scripts' p/bin; echo x >p/lib/flotilla-cli-9.jar; tar czf p.tgz p";

@@ -18,7 +18,7 @@ class DuplicateNodeIdTest {
     Path folder;
 
     @Test
-    void theCopyExitsAndTakesOverOnlyWhenTheOperatorSaysSo() throws IOException {
+    void duplicateNodeExitsUntilTheOperatorDeletesItsMarkerFile() throws IOException {
         try (RecoveryCluster cluster = new RecoveryCluster(folder.resolve("cluster"), 1, 2);
                 InProcessNode copy = copyOf(cluster, 2)) {
             cluster.start(1, 2);

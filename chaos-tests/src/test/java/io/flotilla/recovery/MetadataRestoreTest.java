@@ -113,7 +113,7 @@ class MetadataRestoreTest {
     }
 
     @Test
-    void aReplicaSetsAsideTheRecordsThatAStaleLeaderLacks() throws IOException {
+    void replicaQuarantinesRecordsThatAStaleLeaderLacks() throws IOException {
         try (RecoveryCluster cluster = new RecoveryCluster(folder.resolve("cluster"), 2, 3)) {
             int stale = restoreWithAStaleIsr(cluster);
             int complete = 5 - stale;
@@ -190,7 +190,7 @@ class MetadataRestoreTest {
         }
     }
 
-    /** The bytes of the segments in the partition folders whose names contain a text. */
+    /** Concatenates the first segment of every partition folder whose name contains this text. */
     private static String segments(Path logDir, String folderName) {
         StringBuilder bytes = new StringBuilder();
         try (Stream<Path> folders = Files.list(logDir)) {

@@ -3,7 +3,7 @@ package io.flotilla.chaos.carry;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** When acknowledgements came. Safe for any thread. */
+/** Counts and times acknowledgements. Thread-safe. */
 final class AckTimeline {
     private final Map<Integer, Long> lastByPartition = new TreeMap<>();
     private final int expected;
@@ -19,7 +19,7 @@ final class AckTimeline {
         this.expected = expected;
     }
 
-    /** Takes an acknowledgement; a gap is measured between two of the same partition, so that no other hides it. */
+    /** Gaps are measured per partition, so that a working partition does not hide a stalled one. */
     synchronized void acknowledged(int partition, long nowNanos, long wallMs) {
         Long last = lastByPartition.put(partition, nowNanos);
         if (last != null) {
@@ -60,12 +60,12 @@ final class AckTimeline {
         return longestGapNanos / 1_000_000;
     }
 
-    /** From the first acknowledgement to the last, seconds. */
+    /** The time from the first acknowledgement to the last. */
     synchronized double seconds() {
         return (lastNanos - firstNanos) / 1e9;
     }
 
-    /** When the first acknowledgement came, milliseconds since the Unix epoch. */
+    /** The time of the first acknowledgement, in milliseconds since the Unix epoch. */
     synchronized long firstWallMs() {
         return firstWallMs;
     }

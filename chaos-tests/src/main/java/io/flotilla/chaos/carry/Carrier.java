@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the text, has a node killed midway, and reads everything back with both Java clients. Owned by one thread. */
+/** Produces the text, kills a node midway, and reads everything back with both Java clients. Not thread-safe. */
 final class Carrier {
     private static final int REPLICAS_MAX = 3;
     private static final double KILL_AT_SHARE = 0.4;
@@ -93,7 +93,7 @@ final class Carrier {
         return config;
     }
 
-    /** The partition's leader is the active controller or is not, as the story wants it. */
+    /** Orders the replicas so that the active controller leads the partition only if the target is BOTH. */
     private Roles createTopic(Admin admin, @Nullable String durability) {
         ClusterDescription cluster = admin.describeCluster();
         int controller = admin.describeQuorum().leaderId();
@@ -200,7 +200,7 @@ final class Carrier {
         return readBack;
     }
 
-    /** The roles after the kill, as soon as they show what the kill must have changed. */
+    /** Waits until the epochs show the failover, or until the timeout, and returns the roles at that time. */
     private Roles settled(Admin admin, Roles before) throws InterruptedException {
         long beganNanos = clock.nanos();
         Roles now = roles(admin);

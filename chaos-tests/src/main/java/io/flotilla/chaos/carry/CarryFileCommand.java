@@ -9,7 +9,6 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Carries a text through the death of a node. */
 @Command(
         name = "carry-file",
         description = "Send a text into a replicated topic, kill a node midway, read everything back and compare.",

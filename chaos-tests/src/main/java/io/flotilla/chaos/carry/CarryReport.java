@@ -4,17 +4,17 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What became of the text, and whether that is what was promised. */
+/** The result of a carry-file run. */
 record CarryReport(
         String topic, TextLines text, AckTimeline acks, ReadBack readBack, ReadBack kafkaReadBack, Roles roles) {
     private static final double SHARE_AFTER_KILL_MIN = 0.2;
     private static final double MB = 1e6;
 
     /**
-     * Who led before and after.
+     * The epochs before and after the kill.
      *
-     * @param ackedBeforeKill acknowledgements when the node died
-     * @param killed the node, -1 for none
+     * @param ackedBeforeKill the number of acknowledgements when the node was killed
+     * @param killed the node id, or -1 if none was killed
      */
     record Roles(
             KillTarget target,
@@ -25,7 +25,7 @@ record CarryReport(
             long controllerEpochBefore,
             long controllerEpochAfter) {}
 
-    /** Everything that is not as promised; empty when all is. */
+    /** Describes each failed check; empty if the run passed. */
     List<String> problems() {
         List<String> problems = new ArrayList<>();
         if (acks.failed() > 0) {

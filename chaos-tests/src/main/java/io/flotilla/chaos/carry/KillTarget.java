@@ -1,6 +1,6 @@
 package io.flotilla.chaos.carry;
 
-/** Which node dies midway. */
+/** Which node to kill midway. */
 enum KillTarget {
     /** The leader of the partition, which is not the active controller. */
     LEADER,
@@ -8,7 +8,7 @@ enum KillTarget {
     CONTROLLER,
     /** The node that is both. */
     BOTH,
-    /** Nobody. */
+    /** No node is killed. */
     NONE;
 
     boolean leadsPartition() {

@@ -4,11 +4,11 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A line of the text as a record: the value is its number, a tab, and the line's own bytes; the key is the number
- * modulo {@link #KEYS}.
+ * A line of the text as a record. The value is the line number, a tab and the line; the key is the line number modulo
+ * {@link #KEYS}.
  */
 record NumberedLine(int number, byte[] bytes) {
-    /** How many different keys there are. */
+    /** The number of distinct keys. */
     static final int KEYS = 1000;
 
     private static final byte TAB = '\t';
@@ -30,7 +30,7 @@ record NumberedLine(int number, byte[] bytes) {
                 .array();
     }
 
-    /** Reads a value back; throws IllegalArgumentException when it is not one of ours. */
+    /** Parses a record value; throws IllegalArgumentException if it has another format. */
     static NumberedLine ofValue(byte[] value) {
         int number = 0;
         int at = 0;

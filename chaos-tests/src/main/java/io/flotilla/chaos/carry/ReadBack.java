@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** What a fresh reader saw, compared with what was sent. Owned by one thread. */
+/** Compares the consumed records with the produced text. Not thread-safe. */
 final class ReadBack {
     private final byte[][] byNumber;
     private final int[] lastOfKey = new int[NumberedLine.KEYS];
@@ -18,7 +18,7 @@ final class ReadBack {
         Arrays.fill(lastOfKey, -1);
     }
 
-    /** Takes the next record of a partition; all records of a key come from one partition, in the order of offsets. */
+    /** Accepts the next record. The records of a key must arrive in offset order. */
     void take(byte[] value) {
         NumberedLine line;
         try {
@@ -57,12 +57,12 @@ final class ReadBack {
         return reordered;
     }
 
-    /** Records that nobody sent. */
+    /** The number of consumed records that were never produced. */
     int foreign() {
         return foreign;
     }
 
-    /** Digest of the text rebuilt by number; lost lines are left out. */
+    /** The digest of the text, reassembled by line number without the lost lines. */
     String sha256() {
         List<byte[]> lines = new ArrayList<>(byNumber.length);
         for (byte[] line : byNumber) {

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 
-/** The lines of a text without their line feeds; joined by line feeds they are the text again, byte for byte. */
+/** The lines of a text without their line feeds. Joining them restores the text byte for byte. */
 final class TextLines {
     private static final byte LINE_FEED = '\n';
 
@@ -20,9 +20,9 @@ final class TextLines {
     }
 
     /**
-     * Reads a text of up to {@code linesMax} lines; what follows is left out.
+     * Reads the first {@code linesMax} lines.
      *
-     * @throws IOException when the file cannot be read or is empty
+     * @throws IOException if the file cannot be read or is empty
      */
     static TextLines read(Path file, int linesMax) throws IOException {
         byte[] text = Files.readAllBytes(file);

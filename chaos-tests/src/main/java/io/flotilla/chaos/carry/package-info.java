@@ -1,6 +1,6 @@
 /**
- * Carries a real text through the death of a node and judges what came out. Uses the cluster as an application would;
- * knows nothing of its inside.
+ * The carry-file command: produces a text file, kills a node midway and compares what consumers read. Uses the cluster
+ * only through its client APIs.
  */
 @NullMarked
 package io.flotilla.chaos.carry;

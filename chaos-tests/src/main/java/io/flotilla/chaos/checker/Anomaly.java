@@ -3,9 +3,9 @@ package io.flotilla.chaos.checker;
 import java.util.List;
 
 /**
- * One thing that is wrong with a history.
+ * One violation in a history.
  *
- * @param text the key, the values, the offsets, and the idx of the operations that show it
+ * @param text names the partition, the values, the offsets and the operations involved
  * @param ops the idx of those operations, ascending
  */
 public record Anomaly(AnomalyKind kind, String text, List<Long> ops) {

@@ -2,7 +2,7 @@ package io.flotilla.chaos.checker;
 
 import java.util.Locale;
 
-/** What can be wrong with a history. */
+/** The violations that the checker detects. */
 public enum AnomalyKind {
     INCONSISTENT_OFFSETS("an offset holds two values"),
     DUPLICATE("a value is at two offsets"),
@@ -35,7 +35,7 @@ public enum AnomalyKind {
         return meaning;
     }
 
-    /** Its name in reports and on the command line. */
+    /** The name in reports and on the command line. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * When each workload made no progress on each partition. Progress is an acknowledged write, a delivered record or, for
- * a group, a commit of a new offset.
+ * Finds the periods in which a workload made no progress on a partition. Progress is an acknowledged write, a delivered
+ * record or, for a group, a commit of a new offset.
  *
  * <p>A fault's outage is its longest stall, not the time to the first success: requests in flight still complete, and
  * some faults take effect late. Producers and consumers are also tracked one by one, so that a working client does not

@@ -9,7 +9,7 @@ import java.util.Set;
 
 /** Checks a scenario's limits on leader changes and client errors, and that an expected loss happened. */
 final class Expectations {
-    /** What follows when a log loses its tail and reuses the offsets. */
+    /** The anomalies that result when a log loses its tail and reuses the offsets. */
     static final Set<AnomalyKind> LOSS = Set.of(
             AnomalyKind.LOST_WRITE,
             AnomalyKind.UNSEEN,

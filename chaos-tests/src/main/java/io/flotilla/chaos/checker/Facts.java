@@ -16,22 +16,22 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Everything that a history tells, by partition; read in one pass. */
+/** A history indexed by partition, built in one pass. */
 final class Facts {
-    /** A partition's end as a client was told, and the end that it must at least have been told. */
+    /** The end offset that a client received, and the minimum that is consistent with earlier operations. */
     record ToldEnd(long idx, String key, long end, long leastEnd) {}
 
     private final List<Op> ops;
     private final Map<String, PartitionFacts> partitions = new TreeMap<>();
     private final Map<Integer, Workload> workloads = new TreeMap<>();
     private final List<ToldEnd> toldEnds = new ArrayList<>();
-    /** For each process that asks where partitions end: the least it must be told. */
+    /** For each process with an end offset request in flight, the minimum valid result per partition. */
     private final Map<Integer, Map<String, Long>> askedEnds = new TreeMap<>();
 
     private final Optional<FinalReading> finalReading;
     private final Optional<Mop.Expectation> expectation;
 
-    /** @throws IllegalArgumentException when the history contradicts its own rules, so that nothing can be judged */
+    /** @throws IllegalArgumentException if the history is malformed */
     Facts(List<Op> ops) {
         this.ops = List.copyOf(ops);
         this.finalReading = FinalReading.of(this.ops);
@@ -49,7 +49,7 @@ final class Facts {
             case POLL -> takePoll(op);
             case END_OFFSETS -> takeEndOffsets(op);
             default -> {
-                // Faults and sightings are statistics; the others have readers of their own.
+                // Other checks read the remaining operations.
             }
         }
     }
@@ -123,12 +123,12 @@ final class Facts {
         return Collections.unmodifiableList(toldEnds);
     }
 
-    /** The reading of everything after healing; empty when nobody says that he did. */
+    /** The final read after healing; empty if the history has none. */
     Optional<FinalReading> finalReading() {
         return finalReading;
     }
 
-    /** What the run must amount to; empty when nobody said so. */
+    /** The scenario's requirements; empty if the history declares none. */
     Optional<Mop.Expectation> expectation() {
         return expectation;
     }
@@ -154,7 +154,7 @@ final class Facts {
         return expectation.filter(expected -> expected.rules().contains(rule)).isPresent();
     }
 
-    /** The operations of one kind, in the order of time. */
+    /** The operations of one kind, in time order. */
     List<Op> ops(Act f) {
         return ops.stream().filter(op -> op.f() == f).toList();
     }

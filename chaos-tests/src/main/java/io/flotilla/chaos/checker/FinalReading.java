@@ -10,14 +10,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The reading of everything after healing.
+ * The read of all partitions after healing.
  *
- * @param process whose polls it consists of
- * @param beganAt the idx of the process's first operation
- * @param ends where it says that it stood in the end, by partition
+ * @param process the process whose polls make up the read
+ * @param beganAt the idx of that process's first operation
+ * @param ends its final position in each partition
  */
 record FinalReading(int process, long beganAt, Map<String, Long> ends) {
-    /** The last one that a history tells of. */
+    /** Finds the last completed final read in the history. */
     static Optional<FinalReading> of(List<Op> ops) {
         return ops.stream()
                 .filter(op -> op.f() == Act.FINAL && op.type() == OpType.OK)

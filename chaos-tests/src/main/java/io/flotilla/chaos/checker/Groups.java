@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 /**
  * Applies {@link GroupPartitionRules} to each group and partition of a history.
  *
- * <p>A removed member learns of its removal late. So unless it revokes a partition in good order, it counts as the
- * owner only until it invokes its last accepted commit. Commits are ordered by invocation: an accepted one must take
- * effect before the next assignment.
+ * <p>A removed member learns of its removal late. So unless it revokes a partition gracefully, it counts as the owner
+ * only until it invokes its last accepted commit. Commits are ordered by invocation: an accepted one must take effect
+ * before the next assignment.
  */
 final class Groups {
     /** The part of an operation that concerns one partition. */
@@ -109,7 +109,7 @@ final class Groups {
         long idx = event.op().idx();
         switch (event.op().f()) {
             case GROUP_ASSIGN -> {
-                // An assignment that nothing confirms may have been outdated on arrival.
+                // An assignment that no later commit or revocation confirms may have been stale on arrival.
                 if (!lastProofs.contains(idx)) {
                     rules.assign(member);
                 }

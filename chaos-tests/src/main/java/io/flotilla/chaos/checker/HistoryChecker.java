@@ -7,15 +7,15 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** Judges a history by all predicates, in time linear in its length but for sorted maps. Stateless. */
+/** Runs all checks on a history, in O(n log n) time. Stateless. */
 public final class HistoryChecker {
     private HistoryChecker() {}
 
     /**
-     * Judges a whole run.
+     * Checks a whole run.
      *
-     * @param legal what the run's settings allow, such as lost writes with acks=1
-     * @throws IllegalArgumentException when the history contradicts its own rules, so that nothing can be judged
+     * @param legal the anomalies that the run's settings allow, such as lost writes with acks=1
+     * @throws IllegalArgumentException if the history is malformed
      */
     public static Verdict check(List<Op> ops, Collection<AnomalyKind> legal) {
         Facts facts = new Facts(ops);

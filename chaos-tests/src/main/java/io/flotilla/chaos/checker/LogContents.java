@@ -4,7 +4,7 @@ import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Mop.Fate;
 import java.util.List;
 
-/** One value an offset, one offset a value, and only values that were sent and not refused. */
+/** Checks that offsets and values map one to one, and that every value read was sent and not rejected. */
 final class LogContents {
     private LogContents() {}
 

@@ -3,8 +3,8 @@ package io.flotilla.chaos.checker;
 import java.util.List;
 
 /**
- * What was acknowledged, or read by anybody, is there: the final reader must get all of it. Without a final reader what
- * was acknowledged must have been read by somebody, as far as anybody got.
+ * Checks that the final read returns every record that was acknowledged or read earlier. Without a final read, every
+ * acknowledged record below the highest offset read must have been read.
  */
 final class Losses {
     private Losses() {}

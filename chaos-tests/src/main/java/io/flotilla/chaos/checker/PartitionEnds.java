@@ -2,7 +2,7 @@ package io.flotilla.chaos.checker;
 
 import java.util.List;
 
-/** What clients are told of the end of a partition. */
+/** Checks that a reported end offset is above every record that was acknowledged or read before the request. */
 final class PartitionEnds {
     private PartitionEnds() {}
 

@@ -17,7 +17,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What a history tells of one partition: what was sent to it, what lies where, what was read. */
+/** The sends, offsets and reads of one partition in a history. */
 final class PartitionFacts {
     private final String key;
     /** In the order of invocation. */
@@ -35,7 +35,7 @@ final class PartitionFacts {
     private long highestRead = -1;
     private final Set<Long> finallyRead = new TreeSet<>();
     private long highestFinallyRead = -1;
-    /** The offsets of the log without holes; an index into it is a dense place. Built when everything is known. */
+    /** The sorted offsets of all known records. Built on first use, and reset when a record is added. */
     private long @Nullable [] places;
 
     PartitionFacts(String key) {
@@ -68,7 +68,7 @@ final class PartitionFacts {
         highestRead = Math.max(highestRead, offset);
     }
 
-    /** The final reader got a value. */
+    /** Records a value that the final read returned. */
     void readFinally(long offset, long value) {
         if (!finallyRead.add(value)) {
             finallyDuplicated.add(value);
@@ -98,7 +98,7 @@ final class PartitionFacts {
         return ops;
     }
 
-    /** The operations of the values at an offset, and further ones. */
+    /** The operations on the values at an offset, followed by {@code further}. */
     List<Long> opsAt(long offset, List<Long> further) {
         return Stream.concat(
                         opsOf(log.getOrDefault(offset, Collections.emptyNavigableSet())).stream(), further.stream())
@@ -122,12 +122,12 @@ final class PartitionFacts {
         return sent.get(value);
     }
 
-    /** The values seen at each offset, by anybody. */
+    /** The values seen at each offset, by any client. */
     NavigableMap<Long, NavigableSet<Long>> log() {
         return Collections.unmodifiableNavigableMap(log);
     }
 
-    /** The offsets at which each value was seen, by anybody. */
+    /** The offsets at which each value was seen, by any client. */
     Map<Long, NavigableSet<Long>> offsets() {
         return Collections.unmodifiableMap(offsets);
     }
@@ -141,7 +141,7 @@ final class PartitionFacts {
         return firstReadAt.containsKey(value);
     }
 
-    /** Where a sent value is: as acknowledged, else where it was first seen; -1 when nobody knows. */
+    /** The acknowledged offset of the value, otherwise the lowest at which it was read; -1 if there is neither. */
     long knownOffset(SentValue value) {
         if (value.isAcked()) {
             return value.offset();
@@ -150,7 +150,7 @@ final class PartitionFacts {
         return seen == null ? -1 : seen.first();
     }
 
-    /** The highest offset that anybody read; -1 when nobody read anything. */
+    /** The highest offset that any client read; -1 if nothing was read. */
     long highestRead() {
         return highestRead;
     }
@@ -159,22 +159,22 @@ final class PartitionFacts {
         return finallyRead.contains(value);
     }
 
-    /** The highest offset that the final reader got; -1 when he got nothing. */
+    /** The highest offset in the final read; -1 if it returned nothing. */
     long highestFinallyRead() {
         return highestFinallyRead;
     }
 
-    /** Where the partition must end at least, by what was acknowledged and read so far. */
+    /** The minimum end offset, given the records acknowledged or read so far. */
     long leastEnd() {
         return Math.max(highestAcked, highestRead) + 1;
     }
 
-    /** Where the partition must begin at most: at the first known record. */
+    /** The maximum log start offset, which is that of the first known record. */
     long mostStart() {
         return log.isEmpty() ? Long.MAX_VALUE : log.firstKey();
     }
 
-    /** How many known records lie below an offset. */
+    /** The number of known records below the offset. Unlike offsets, these indexes have no gaps. */
     int place(long offset) {
         long[] known = places;
         if (known == null) {

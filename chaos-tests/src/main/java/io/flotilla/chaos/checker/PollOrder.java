@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A reader that assigns partitions itself gets each record once, in order, from where it started. */
+/** Checks that a consumer with assigned partitions receives each record once and in order from its start offset. */
 final class PollOrder {
     private final Facts facts;
     private final Findings findings;
-    /** By process and key: the dense place of the record that must come next. */
+    /** By process and partition, the index among known records of the one that must come next. */
     private final Map<Integer, Map<String, Integer>> nexts = new TreeMap<>();
 
     private final Map<Integer, Map<String, Long>> lastPolls = new TreeMap<>();
@@ -33,7 +33,7 @@ final class PollOrder {
                 case ASSIGN -> order.assign(op);
                 case POLL -> order.poll(op);
                 default -> {
-                    // Tells nothing about readers.
+                    // Other operations do not move a consumer.
                 }
             }
         }

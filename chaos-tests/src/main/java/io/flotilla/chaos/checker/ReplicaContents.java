@@ -11,13 +11,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * After healing every replica holds the same, and all of it. A digest covers only what all replicas hold, so replicas
- * that hold nothing agree: what counts is that the range covers every record that is known. Nothing is ever deleted.
+ * Checks that all replicas are identical and complete after healing. A digest covers only the range that all replicas
+ * hold, so empty replicas would agree; the range must therefore include every known record. Scenarios never delete
+ * records.
  */
 final class ReplicaContents {
     private ReplicaContents() {}
 
-    /** Says nothing where no digests were taken: then the run is vacuous. */
+    /** Reports nothing if the history has no digests, which {@link Vacuity} rejects. */
     static void check(Facts facts, Findings findings) {
         Map<String, List<Mop.Digest>> digests = new TreeMap<>();
         facts.partitions().forEach(partition -> digests.put(partition.key(), new ArrayList<>()));

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Sends of one process keep their order; and nobody's send lands at or below what was acknowledged before it began. */
+/**
+ * Checks that a process's sends keep their order, and that a send lands above every offset acknowledged before it
+ * began.
+ */
 final class SendOrder {
     private SendOrder() {}
 

@@ -3,16 +3,16 @@ package io.flotilla.chaos.checker;
 import io.flotilla.chaos.history.Mop.Fate;
 import java.util.List;
 
-/** A value that a process sent to one partition, and what it learnt of it. Owned by the facts of the partition. */
+/** A value that a process sent to one partition, and its outcome. Owned by {@link PartitionFacts}. */
 final class SentValue {
     private final int process;
     private final long value;
     private final long invokedAt;
-    /** The highest offset of the partition that had been acknowledged to anybody when this send began; -1 for none. */
+    /** The partition's highest acknowledged offset when this send began; -1 if there was none. */
     private final long ackedBefore;
 
     private Fate fate = Fate.UNKNOWN;
-    /** As acknowledged; -1 without acknowledgement. */
+    /** The acknowledged offset; -1 without an acknowledgement. */
     private long offset = -1;
 
     private long endedAt = -1;

@@ -9,9 +9,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a history amounts to, in numbers; filled while it is read once.
+ * Counts over a history, computed in one pass.
  *
- * <p>A fault lasts from the kill until every replica is in sync again.
+ * <p>A fault lasts from its injection until every replica is in sync again.
  */
 public final class Statistics {
     /** The longest time without an acknowledgement of one partition. */
@@ -111,32 +111,31 @@ public final class Statistics {
         }
     }
 
-    /** Records that were acknowledged. */
     public long acked() {
         return acked;
     }
 
-    /** Records that certainly were not written. */
+    /** Records that were definitely not written. */
     public long notApplied() {
         return notApplied;
     }
 
-    /** Records of which the sender does not know. */
+    /** Records with an unknown outcome. */
     public long unknown() {
         return unknown;
     }
 
-    /** Records that readers got, each reader counted. */
+    /** Records delivered, summed over all consumers. */
     public long reads() {
         return reads;
     }
 
-    /** Records that became unknown while something was broken. */
+    /** Records whose send ended with an unknown outcome during a fault. */
     public long unknownDuringFaults() {
         return unknownDuringFaults;
     }
 
-    /** Send operations that ended well while something was broken. */
+    /** Send operations that succeeded during a fault. */
     public long okSendsDuringFaults() {
         return okSendsDuringFaults;
     }
@@ -157,7 +156,7 @@ public final class Statistics {
         return longestGap;
     }
 
-    /** From a node's start until every replica was in sync, at worst. */
+    /** The longest time from a node's start until every replica was in sync. */
     public long longestRecoveryNanos() {
         return longestRecoveryNanos;
     }

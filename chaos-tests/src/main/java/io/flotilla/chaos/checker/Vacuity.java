@@ -6,7 +6,7 @@ import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
 import java.util.List;
 
-/** A run that broke nothing, or did nothing meanwhile, or did not look, proves nothing, however well it went. */
+/** Rejects a run that proves nothing: too few faults, too little load during them, or no final read or digests. */
 final class Vacuity {
     private static final int OK_SENDS_MIN = 100;
 

@@ -11,9 +11,9 @@ import java.util.OptionalLong;
 import java.util.StringJoiner;
 
 /**
- * What the checker makes of a history.
+ * The result of checking a history.
  *
- * @param counts how many anomalies of each kind that is not legal
+ * @param counts the number of anomalies of each kind that is not legal
  * @param expected the same for the loss that the scenario expects; these do not fail the run
  * @param examples the first few of each kind
  */
@@ -26,12 +26,11 @@ public record Verdict(
         List<Op> clientErrors) {
     private static final double SECOND = 1e9;
 
-    /** Whether nothing is wrong. */
     public boolean holds() {
         return counts.isEmpty();
     }
 
-    /** Prints numbers, anomalies and, last, the verdict. */
+    /** Prints the statistics, the anomalies and finally the verdict. */
     public void print(PrintWriter out) {
         Statistics.Gap gap = statistics.longestGap();
         out.printf(

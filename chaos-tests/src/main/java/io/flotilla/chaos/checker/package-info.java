@@ -1,6 +1,6 @@
 /**
- * Judges a history: what was lost, duplicated, reordered or invented, and whether the run proved anything at all. The
- * predicates are those of Jepsen's Kafka workload, in one pass each. Knows no cluster, no clock and no fault.
+ * Checks a history for lost, duplicated, reordered and phantom records, and that the run was not vacuous. The checks
+ * are those of Jepsen's Kafka workload, one pass each. Depends on no cluster, clock or fault.
  */
 @NullMarked
 package io.flotilla.chaos.checker;

@@ -21,7 +21,7 @@ public enum Capability {
         this.programs = programs;
     }
 
-    /** Returns what this host lacks and how to get it, or empty if it has the capability. */
+    /** Describes the missing requirement and how to install it; empty if the host has the capability. */
     public Optional<String> missing() {
         if (this == FAKE_TIME) {
             return FakeTime.library().isPresent()

@@ -20,7 +20,7 @@ import org.testcontainers.utility.DockerImageName;
 public final class ContainerNode {
     static final String LABEL = "io.flotilla.chaos";
 
-    /** A node lives for seconds: what the optimising compiler spends would never pay. */
+    /** Nodes run for seconds, too briefly for the C2 compiler to pay off. */
     static final String SHORT_LIVED_JVM = "-XX:TieredStopAtLevel=1";
 
     private static final int EXIT_CODE_OF_SIGKILL = 137;
@@ -78,8 +78,8 @@ public final class ContainerNode {
     }
 
     /**
-     * Names stand in the hosts file. The engine's own name server forgets a dead node, and then asks servers that an
-     * internal network cannot reach: an answer takes 20 s.
+     * Puts the node names in the hosts file. The engine's DNS server drops a dead node and then queries upstream
+     * servers, which an internal network cannot reach, so a lookup would take 20 s.
      */
     static void knowNames(GenericContainer<?> container, int size, PrivateNetwork network) {
         for (int id = 1; id <= size; id++) {
@@ -112,7 +112,7 @@ public final class ContainerNode {
         environment.put("FLOTILLA_CLUSTER_ID", "chaos");
         environment.put("FLOTILLA_CONTROLLER_QUORUM_VOTERS", voters.toString());
         environment.put("FLOTILLA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS", controllers.toString());
-        // Clients are told addresses: the host, which asks who leads, cannot resolve the names.
+        // Advertise IP addresses to clients, because the admin client on the host cannot resolve the names.
         environment.put(
                 "FLOTILLA_ADVERTISED_LISTENERS", "CLIENT://" + address + ":9092,INTERNAL://" + name(id) + ":9093");
         environment.put("FLOTILLA_HEAP", "512m");
@@ -124,7 +124,6 @@ public final class ContainerNode {
         return id;
     }
 
-    /** Returns the client listener. */
     public String endpoint() {
         return address() + ":9092";
     }
@@ -212,7 +211,7 @@ public final class ContainerNode {
     }
 
     synchronized void close() throws IOException {
-        // The disk goes first: a process that is blocked on a frozen file system cannot be killed.
+        // Close the disk first: a process that is blocked on a frozen file system cannot be killed.
         try {
             if (disk != null) {
                 disk.close();

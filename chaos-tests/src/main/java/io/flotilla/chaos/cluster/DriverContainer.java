@@ -18,13 +18,13 @@ import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
 import org.testcontainers.utility.MountableFile;
 
-/** The container that puts load on the nodes. Closed by its cluster. */
+/** The container that runs the workloads. Closed by its cluster. */
 public final class DriverContainer implements AutoCloseable {
     private static final String HISTORY = "/var/lib/flotilla/history.jsonl";
     private static final String END = "/var/lib/flotilla/end";
     private static final String JAR = "/opt/flotilla/workload.jar";
 
-    /** Not the chaos command, whose other subcommands do not link against a released image's jars. */
+    /** Bypasses the chaos command, whose other subcommands do not link against a released image's jars. */
     private static final List<String> JAVA = List.of(
             "java",
             "-Xmx1g",
@@ -96,7 +96,7 @@ public final class DriverContainer implements AutoCloseable {
         return container.isRunning();
     }
 
-    /** Ends the load, which then reads everything back; waits for that. */
+    /** Stops the load and waits for its final read. */
     public void end() throws IOException, InterruptedException {
         ExecResult touched = container.execInContainer("touch", END);
         if (touched.getExitCode() != 0) {

@@ -14,9 +14,9 @@ public final class Engine {
     private Engine() {}
 
     /**
-     * Makes sure that containers of the image can be started.
+     * Checks that containers of the image can be started.
      *
-     * @throws IllegalStateException that says what is missing and how to get it
+     * @throws IllegalStateException naming what is missing and how to get it
      */
     public static void require(String image, String buildCommand) {
         if (!"true".equals(System.getenv(REAPER_OFF))) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * point it would hit the host's file system. Thread-safe.
  */
 public final class LoopDisk implements AutoCloseable {
-    /** Also known to {@code chaos.sh clean}. */
+    /** {@code chaos.sh clean} uses the same path. */
     private static final Path HOME = Path.of("/var/lib/flotilla-chaos");
 
     /** Thaws when its input closes, which also happens if this JVM is killed. */

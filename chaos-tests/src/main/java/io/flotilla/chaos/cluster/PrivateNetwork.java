@@ -6,8 +6,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.testcontainers.containers.Network;
 
 /**
- * An internal network: containers on it reach each other and this host, and nothing else. Addresses are fixed, so that
- * a container keeps its own when it is started again. Whoever makes it closes it.
+ * An internal container network that reaches only this host. Addresses are static, so that a container keeps its
+ * address across restarts. The caller closes it.
  */
 final class PrivateNetwork implements AutoCloseable {
     private static final int ATTEMPTS_MAX = 20;
@@ -20,7 +20,7 @@ final class PrivateNetwork implements AutoCloseable {
         this.network = network;
     }
 
-    /** Takes the first range of 10.192.0.0/11 that it draws and the engine does not use yet. */
+    /** Picks a random /24 in 10.192.0.0/11 that the engine does not use yet. */
     static PrivateNetwork create() {
         ThreadLocalRandom random = ThreadLocalRandom.current();
         for (int attempt = 1; ; attempt++) {
@@ -47,7 +47,7 @@ final class PrivateNetwork implements AutoCloseable {
         return network;
     }
 
-    /** The address with this last number, 2 to 254. */
+    /** The address with this last octet, 2 to 254. */
     String address(int last) {
         return prefix + last;
     }

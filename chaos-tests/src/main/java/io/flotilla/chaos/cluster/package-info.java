@@ -1,4 +1,4 @@
-/** Three nodes and a driver in containers on a network that leads nowhere. Knows no scenario and judges nothing. */
+/** Runs nodes and a workload driver in containers on an isolated network. Depends on no scenario or checker. */
 @NullMarked
 package io.flotilla.chaos.cluster;
 

@@ -67,7 +67,7 @@ public final class Health {
         return cluster.brokers().stream().collect(Collectors.toMap(broker -> broker.id(), broker -> broker.epoch()));
     }
 
-    /** Describes what is unhealthy; empty if nothing is. */
+    /** Describes the first failed health condition; empty if the cluster is healthy. */
     private String lacking(Admin admin, Map<Integer, Long> epochsBefore) {
         try {
             ClusterDescription cluster = admin.describeCluster();

@@ -12,11 +12,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Writes down whenever it sees another leader of a partition or of the quorum; a thread of its own looks all the time.
- */
+/** Polls the partition leaders and the active controller on its own thread, and records each change in the history. */
 public final class LeaderWatch implements AutoCloseable {
-    /** The process of what nobody of the load does. */
+    /** The process number of its operations in the history. */
     public static final int WATCHER = -2;
 
     private static final int WATCH_MS = 100;
@@ -28,7 +26,7 @@ public final class LeaderWatch implements AutoCloseable {
     private final Thread thread;
     private volatile boolean ending;
 
-    /** Starts to watch. */
+    /** Starts the polling thread. */
     public LeaderWatch(Admin admin, String topic, HistoryWriter history) {
         this.admin = admin;
         this.topic = topic;
@@ -74,7 +72,7 @@ public final class LeaderWatch implements AutoCloseable {
                                     partition.leader(),
                                     partition.leaderEpoch()))));
         } catch (FlotillaException e) {
-            // Nobody answers while leaders change; what was seen until then counts.
+            // Requests fail during a failover; keep the partial result.
         }
         return seen;
     }

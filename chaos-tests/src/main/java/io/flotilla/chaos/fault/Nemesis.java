@@ -43,7 +43,7 @@ public final class Nemesis {
     private final Health health;
     private final Progress progress;
 
-    /** The broker epoch that each node stopped by the current fault had before. */
+    /** For each node that the current fault stopped, its broker epoch before the fault. */
     private final Map<Integer, Long> stoppedEpochs = new HashMap<>();
 
     private Map<Integer, Long> epochs = Map.of();
@@ -70,7 +70,7 @@ public final class Nemesis {
     }
 
     interface Condition {
-        /** Describes what is still missing; empty once the condition holds. */
+        /** Describes the unmet part of the condition; empty once it holds. */
         String unmet() throws IOException, InterruptedException;
     }
 

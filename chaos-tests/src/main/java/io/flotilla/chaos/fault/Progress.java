@@ -94,7 +94,7 @@ final class Progress {
         }
     }
 
-    /** Describes what has made no progress since the mark; empty if everything has. */
+    /** Describes the partitions or clients without progress since the mark; empty if there are none. */
     String stalled() {
         List<String> unwritten = partitions.stream()
                 .filter(partition -> newOffset(partition).isEmpty())

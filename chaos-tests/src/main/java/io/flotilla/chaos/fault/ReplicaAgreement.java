@@ -10,17 +10,17 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Whether the replicas of a topic hold the same, all of it. Digests cover what all replicas hold committed, so a
- * replica that holds nothing makes all digests equal: the leader's end says how far they must reach.
+ * Whether the replicas of a topic are identical and complete. Digests cover only the committed range that all replicas
+ * hold, so one empty replica makes them all equal; they must therefore reach the leader's end offset.
  *
- * @param digests of each replica
- * @param lacking what is not so yet; empty when nothing is
+ * @param digests one per replica
+ * @param lacking describes the first mismatch; empty if the replicas agree
  */
 public record ReplicaAgreement(List<ReplicaDigest> digests, String lacking) {
     /**
-     * Asks once.
+     * Compares the replicas once.
      *
-     * @throws io.flotilla.model.error.FlotillaException when the cluster does not say
+     * @throws io.flotilla.model.error.FlotillaException if a request fails
      */
     public static ReplicaAgreement look(Admin admin, String topic, int partitions) {
         Map<TopicPartition, OffsetSpec> latest = new TreeMap<>();
@@ -31,7 +31,7 @@ public record ReplicaAgreement(List<ReplicaDigest> digests, String lacking) {
         return new ReplicaAgreement(digests, lacking(ends, digests));
     }
 
-    /** @param ends of the leaders, asked before the digests */
+    /** @param ends the leaders' end offsets, fetched before the digests */
     static String lacking(Map<TopicPartition, Long> ends, List<ReplicaDigest> digests) {
         for (Map.Entry<TopicPartition, Long> end : ends.entrySet()) {
             List<ReplicaDigest> replicas = digests.stream()

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
 
-/** Whom a fault hits, found through the admin client at the moment of the fault. */
+/** The role of the node that a fault targets, resolved through the admin client at injection time. */
 public enum Target {
-    /** The leader of a partition that is drawn by lot. */
+    /** The leader of a random partition. */
     PARTITION_LEADER {
         @Override
         public Victim find(Admin admin, String topic, RandomGenerator random) {
@@ -45,7 +45,7 @@ public enum Target {
     };
 
     /**
-     * A node that is to be hit.
+     * The node chosen for a fault.
      *
      * @param role why it was chosen
      */
@@ -56,6 +56,6 @@ public enum Target {
         }
     }
 
-    /** @throws io.flotilla.model.error.FlotillaException when the cluster does not say */
+    /** @throws io.flotilla.model.error.FlotillaException if a request fails */
     public abstract Victim find(Admin admin, String topic, RandomGenerator random);
 }

@@ -4,25 +4,25 @@ import io.flotilla.chaos.fault.Target.Victim;
 import io.flotilla.model.error.FlotillaException;
 import java.util.function.Supplier;
 
-/** Asks whom to hit until there is somebody, some times. For one thread. */
+/** Retries the lookup of a fault's target until a node has the role, up to ten times. Not thread-safe. */
 final class VictimSearch {
     static final int ATTEMPTS_MAX = 10;
 
     private final Supplier<Victim> target;
     private final Pause pause;
 
-    /** @param target its victim has no node while nobody has the role */
+    /** @param target returns a victim without a valid node id while no node has the role */
     VictimSearch(Supplier<Victim> target, Pause pause) {
         this.target = target;
         this.pause = pause;
     }
 
-    /** What is done between two attempts. */
+    /** The backoff between two attempts. */
     interface Pause {
         void take() throws InterruptedException;
     }
 
-    /** @throws IllegalStateException with what was found last, when that is never a node */
+    /** @throws IllegalStateException with the last result, if no attempt found a node */
     Victim find() throws InterruptedException {
         String last = "";
         for (int attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {

@@ -10,14 +10,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** A history on disk, a line an operation. */
+/** Reads and writes a history file, which has one operation per line. */
 public final class HistoryFile {
     private HistoryFile() {}
 
     /**
-     * Reads all of it but a last line that was cut, as the death of its writer leaves it: the operation has not ended.
+     * Reads the file, ignoring a partial last line that a killed writer left.
      *
-     * @throws IOException that names the file and the line which is no operation
+     * @throws IOException naming the file and the line, if a line is malformed
      */
     public static List<Op> read(Path file) throws IOException {
         List<Op> ops = new ArrayList<>();
@@ -52,7 +52,7 @@ public final class HistoryFile {
         }
     }
 
-    /** One history of what several writers of one host saw, in the order of time, which now begins at 0. */
+    /** Merges the histories of several writers on one host in time order, and shifts the times to start at 0. */
     public static List<Op> merge(List<List<Op>> parts) {
         List<Op> all = parts.stream()
                 .flatMap(List::stream)

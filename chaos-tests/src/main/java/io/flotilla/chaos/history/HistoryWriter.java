@@ -9,7 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Writes operations to a file, in the order of their times. Safe for any thread. Whoever makes it closes it. */
+/** Appends operations to a file in time order. Thread-safe. The caller closes it. */
 public final class HistoryWriter implements AutoCloseable {
     private final Clock clock;
     private final BufferedWriter out;
@@ -21,9 +21,9 @@ public final class HistoryWriter implements AutoCloseable {
     }
 
     /**
-     * Writes that an operation begins or has ended, now.
+     * Records the invocation or completion of an operation at the current time.
      *
-     * @throws UncheckedIOException when the file cannot be written: a history with holes proves nothing
+     * @throws UncheckedIOException if the write fails, because an incomplete history cannot be checked
      */
     public synchronized void write(int process, OpType type, Act f, List<? extends Mop> mops) {
         try {
@@ -36,9 +36,9 @@ public final class HistoryWriter implements AutoCloseable {
     }
 
     /**
-     * Hands what was written to the system, so that it survives this process.
+     * Flushes to the operating system, so that the operations survive a kill of this process.
      *
-     * @throws UncheckedIOException when the file cannot be written
+     * @throws UncheckedIOException if the write fails
      */
     public synchronized void flush() {
         try {

@@ -3,16 +3,16 @@ package io.flotilla.chaos.history;
 import java.util.List;
 import java.util.Set;
 
-/** A part of an operation. A key is a partition, "topic-number"; values are unique per key. */
+/** A micro-operation, in Jepsen's terms. A key is a partition, such as "orders-0"; values are unique per key. */
 public sealed interface Mop {
-    /** A part that names a partition and an offset. */
+    /** A micro-operation that names a partition and an offset. */
     sealed interface AtOffset extends Mop {
         String key();
 
         long offset();
     }
 
-    /** What a client knows of a record that it sent. */
+    /** The outcome of a send, as the client sees it. */
     enum Fate {
         ACKED,
         NOT_APPLIED,
@@ -20,12 +20,12 @@ public sealed interface Mop {
     }
 
     /**
-     * A record is sent.
+     * The send of one record.
      *
-     * @param offset where it is, when acknowledged; else -1
+     * @param offset the acknowledged offset, or -1
      */
     record Send(String key, long value, Fate fate, long offset) implements AtOffset {
-        /** As it is when the operation begins, or when nobody can say what became of it. */
+        /** A send that was just invoked, or whose outcome is unknown. */
         public static Send unknown(String key, long value) {
             return new Send(key, value, Fate.UNKNOWN, -1);
         }
@@ -39,13 +39,13 @@ public sealed interface Mop {
         }
     }
 
-    /** A record is read; a value that nobody can have sent is negative. */
+    /** The delivery of one record. The value is negative if the payload is not one that a workload produces. */
     record Read(String key, long offset, long value) implements AtOffset {}
 
-    /** Where a consumer starts in a partition, or where a partition is said to end. */
+    /** A consumer's position, a committed offset or a reported end offset. */
     record Position(String key, long offset) implements AtOffset {}
 
-    /** Who leads a partition, or the quorum when the key is {@link #CONTROLLER}. */
+    /** The leader of a partition, or of the quorum if the key is {@link #CONTROLLER}. */
     record Leader(String key, int node, long epoch) implements Mop {
         /** The key of the metadata quorum. */
         public static final String CONTROLLER = "controller";
@@ -55,9 +55,9 @@ public sealed interface Mop {
     record Node(int node) implements Mop {}
 
     /**
-     * What a node holds of a partition's readable range [start, end).
+     * The digest of a replica over the offsets [start, end).
      *
-     * @param error why the node's replica could not be read; empty when it could
+     * @param error why the replica could not be read; empty on success
      */
     record Digest(String key, int node, long start, long end, String sha256, String error) implements Mop {
         public static Digest of(String key, int node, long start, long end, String sha256) {

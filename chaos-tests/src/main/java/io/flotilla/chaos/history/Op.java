@@ -3,24 +3,23 @@ package io.flotilla.chaos.history;
 import java.util.List;
 
 /**
- * One line of a history: an operation begins or ends. A process has one operation outstanding at most; after INFO, or
- * when its operation never ends, the process is retired and its number never used again.
+ * One line of a history: the invocation or completion of an operation. A process has at most one operation in flight.
+ * After INFO, or if its operation never completes, the process is retired and its number is never reused.
  *
- * @param idx dense from 0, in the order of time
- * @param process who did it; negative for the fault injector and the leader watcher
- * @param mops what it consists of; for an operation that begins, as far as that is known then
- * @param tNanos of the monotonic clock, which all processes of a host share
+ * @param idx consecutive from 0, in time order
+ * @param process the client; negative for the fault injector and the leader watcher
+ * @param mops the micro-operations; in an invocation, without their results
+ * @param tNanos from the monotonic clock, which all processes on a host share
  */
 public record Op(long idx, int process, OpType type, Act f, List<Mop> mops, long tNanos) {
     public Op {
         mops = List.copyOf(mops);
     }
 
-    /** What is done. */
     public enum Act {
         SEND,
         POLL,
-        /** A consumer is given partitions and where to start in each. */
+        /** A consumer is assigned partitions and start offsets. */
         ASSIGN,
         /** A group member is assigned partitions. The offsets are -1. */
         GROUP_ASSIGN,
@@ -28,11 +27,11 @@ public record Op(long idx, int process, OpType type, Act f, List<Mop> mops, long
         GROUP_REVOKE,
         /** A group member commits offsets. Several commits of a Consume stream can be outstanding beside its polls. */
         COMMIT,
-        /** A client asks where partitions end. */
+        /** A client requests the partitions' end offsets. */
         END_OFFSETS,
-        /** What the run must amount to, said before anything is done. */
+        /** The scenario's requirements, recorded before the run starts. */
         EXPECT,
-        /** A reader that began after healing has read every partition from its beginning to the position named. */
+        /** A consumer that started after healing has read every partition from offset 0 to the given position. */
         FINAL,
         /** A process declares its workload before its first operation. */
         CLIENT,
@@ -47,9 +46,9 @@ public record Op(long idx, int process, OpType type, Act f, List<Mop> mops, long
         START,
         /** Every broker serves and every replica is in sync again. */
         HEAL,
-        /** The watcher sees who leads. */
+        /** The leader watcher observed a change. */
         LEADER,
-        /** What a replica holds, asked after healing. */
+        /** The replicas' digests after healing. */
         DIGEST
     }
 }

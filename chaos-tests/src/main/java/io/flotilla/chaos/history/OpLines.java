@@ -16,13 +16,13 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * An operation as a line of JSON. Its parts are arrays: {@code ["send",key,value]} of unknown fate,
- * {@code ["send",key,value,offset]} acknowledged, {@code ["send",key,value,"not_applied"]},
+ * Encodes an operation as a line of JSON. Micro-operations are arrays: {@code ["send",key,value]} with an unknown
+ * outcome, {@code ["send",key,value,offset]} acknowledged, {@code ["send",key,value,"not_applied"]},
  * {@code ["read",key,offset,value]}, {@code ["position",key,offset]}, {@code ["leader",key,node,epoch]},
- * {@code ["node",n]}, {@code ["digest",key,node,start,end,sha256]} with an error behind it when there was one,
- * {@code ["expectation",replicas,kills,partitionLeaderChanges,controllerChanges]}, optionally followed by
- * {@code faults,maxPartitionLeaderChanges,maxControllerChanges,[rules]},
- * {@code ["fault",name,[nodes],detail,survivable]}, {@code ["client",workload]}, {@code ["failure",message]}.
+ * {@code ["node",n]}, {@code ["digest",key,node,start,end,sha256]}, optionally followed by an error, {@code
+ * ["expectation",replicas,kills,partitionLeaderChanges,controllerChanges]}, optionally followed by {@code
+ * faults,maxPartitionLeaderChanges,maxControllerChanges,[rules]}, {@code ["fault",name,[nodes],detail,survivable]},
+ * {@code ["client",workload]}, {@code ["failure",message]}.
  */
 final class OpLines {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -113,7 +113,7 @@ final class OpLines {
         json.writeEndArray();
     }
 
-    /** @throws IllegalArgumentException that says what is wrong with the line */
+    /** @throws IllegalArgumentException if the line is malformed */
     static Op parse(String line) {
         try {
             JsonNode json = JSON.readTree(line);
@@ -199,7 +199,7 @@ final class OpLines {
     }
 
     private static String key(JsonNode mop) {
-        // There are few keys and many records.
+        // Interned, because many records share few keys.
         return mop.required(1).asText().intern();
     }
 

@@ -1,12 +1,12 @@
 package io.flotilla.chaos.history;
 
-/** How far an operation is. */
+/** Whether an entry invokes an operation or completes it, and with which outcome. */
 public enum OpType {
     INVOKE,
-    /** Done, all of it. */
+    /** The whole operation succeeded. */
     OK,
-    /** For certain without effect. */
+    /** The operation definitely had no effect. */
     FAIL,
-    /** Nobody can say of all its parts whether they had an effect; also what nobody invoked, such as a sighting. */
+    /** The outcome is unknown or mixed. Also used for events without an invocation, such as a leader change. */
     INFO
 }

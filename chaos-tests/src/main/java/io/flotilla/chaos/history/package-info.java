@@ -1,6 +1,6 @@
 /**
- * What clients and faults did, operation by operation, as JSON lines. Knows no cluster and no verdict: a history can be
- * judged long after its cluster is gone.
+ * The record of client operations and faults, as JSON lines. Depends on neither the cluster nor the checker, so that a
+ * history can be checked offline.
  */
 @NullMarked
 package io.flotilla.chaos.history;

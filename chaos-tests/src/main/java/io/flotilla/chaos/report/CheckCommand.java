@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** Judges a history on disk again. */
+/** Checks a saved history file. */
 @Command(
         name = "check",
         description = "Check a history for lost, duplicated or reordered records, and that it is not vacuous.",
@@ -63,7 +63,7 @@ public final class CheckCommand implements Callable<Integer> {
         return verdict.holds() ? 0 : 1;
     }
 
-    /** Reads a kind by its name in reports. */
+    /** Parses an anomaly's name as reports print it. */
     static final class KindConverter implements ITypeConverter<AnomalyKind> {
         @Override
         public AnomalyKind convert(String text) {

@@ -18,7 +18,7 @@ final class Markup {
         html.append(String.format(Locale.ROOT, template, escaped)).append('\n');
     }
 
-    /** Says how many items a list left out, if any. */
+    /** Adds a note with the number of omitted items, if there are any. */
     void omitted(int total, int shown, String items) {
         if (total > shown) {
             add("<p class=note>%,d more %s are not shown.</p>", total - shown, items);

@@ -46,7 +46,7 @@ final class Timeline {
         this.availability = availability;
         this.faults =
                 availability.faults().stream().limit(HtmlReport.FAULTS_MAX).toList();
-        // Startup and the final read would look like outages. Leaders are watched once the load is under way.
+        // Exclude startup and the final read, which would look like outages. The leader watch starts with the load.
         var load = ops.stream()
                 .filter(op -> op.f() == Act.SEND || op.f() == Act.FAULT_END)
                 .mapToLong(Op::tNanos)

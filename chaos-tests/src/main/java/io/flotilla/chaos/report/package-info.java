@@ -1,4 +1,4 @@
-/** Presents a checked history. Knows no cluster and decides no verdict. */
+/** Renders a checked history as HTML. Depends on no cluster, and does not affect the verdict. */
 @NullMarked
 package io.flotilla.chaos.report;
 

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Writes down what the replicas hold in the end, whether they agree or not. For one thread. */
+/** Records the replicas' digests at the end of a run, whether or not they agree. Not thread-safe. */
 final class FinalDigests {
     /** A high watermark reaches followers a little later than the leader. */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -28,7 +28,7 @@ final class FinalDigests {
     private final int partitions;
     private final Clock clock;
 
-    /** @param admin with minutes of patience: a digest reads whole logs */
+    /** @param admin needs a timeout of minutes, because a digest reads the whole log */
     FinalDigests(Admin admin, String topic, int partitions, Clock clock) {
         this.admin = admin;
         this.topic = topic;
@@ -36,7 +36,7 @@ final class FinalDigests {
         this.clock = clock;
     }
 
-    /** Asks until the replicas agree, and writes the last answer; without any, that it failed. */
+    /** Retries until the replicas agree or the timeout expires. Records the last result, or FAIL without one. */
     void write(HistoryWriter history, PrintWriter out) throws InterruptedException {
         ReplicaAgreement last = await(out);
         history.write(

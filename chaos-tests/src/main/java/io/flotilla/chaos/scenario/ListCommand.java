@@ -6,7 +6,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Lists the scenarios. */
 @Command(name = "list", description = "List the scenarios.", mixinStandardHelpOptions = true)
 public final class ListCommand implements Callable<Integer> {
     @Spec

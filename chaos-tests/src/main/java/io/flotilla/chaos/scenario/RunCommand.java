@@ -15,7 +15,6 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Runs scenarios in containers, one by one. */
 @Command(
         name = "run",
         description = "Run scenarios one by one in containers of the image, and check their histories.",
@@ -74,7 +73,7 @@ public final class RunCommand implements Callable<Integer> {
         return failed.isEmpty() ? 0 : 1;
     }
 
-    /** A scenario that breaks off has not held; the next one has its turn all the same. */
+    /** An aborted scenario counts as failed, and does not stop the remaining ones. */
     private boolean holds(Scenario scenario, RunSettings settings) throws InterruptedException {
         try {
             return new ScenarioRun(scenario, settings, spec.commandLine().getOut())

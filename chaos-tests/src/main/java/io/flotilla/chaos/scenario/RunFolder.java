@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Where a run leaves its history and its logs. For one thread. */
+/** The folder for a run's history, logs and report. Not thread-safe. */
 final class RunFolder {
     private static final String HISTORY = "history.jsonl";
 
@@ -25,22 +25,22 @@ final class RunFolder {
         return new RunFolder(Files.createDirectories(folder), out);
     }
 
-    /** What can fail while something is kept. */
+    /** Writes one file. */
     interface Keeping {
         void to(Path file) throws IOException;
     }
 
-    /** What the load writes down, in a container. */
+    /** The history that the driver container writes. */
     Path load() {
         return folder.resolve("load.jsonl");
     }
 
-    /** What is done to the cluster. */
+    /** The history that the fault injector writes. */
     Path faults() {
         return folder.resolve("faults.jsonl");
     }
 
-    /** Keeps what is there: whatever fails is told, and hides neither the rest nor why the run failed. */
+    /** Prints a failure instead of throwing it, so that it hides neither the other files nor the run's own failure. */
     void keep(Path file, Keeping keeping) {
         try {
             keeping.to(file);
@@ -53,7 +53,7 @@ final class RunFolder {
         keep(folder.resolve(name + ".log"), file -> Files.writeString(file, log));
     }
 
-    /** Makes one history of the parts that there are, however far they go, and keeps that instead of them. */
+    /** Replaces the load and fault histories, which may be missing or incomplete, with one merged history. */
     List<Op> merge() throws IOException {
         List<List<Op>> parts = new ArrayList<>();
         List<Path> merged = new ArrayList<>();

@@ -5,11 +5,11 @@ import java.nio.file.Path;
 /**
  * How to run a scenario.
  *
- * @param seed draws victims, pauses and load; the engine and the network draw the rest
- * @param minutes how long to break things, 0.1 to 10
- * @param acks of the senders: all, or 1, which loses records
+ * @param seed determines targets, pauses and load, but not the timing of the engine and the network
+ * @param minutes how long to inject faults, 0.1 to 10
+ * @param acks the producers' setting: all, or 1, which loses records
  * @param folder for the history and the logs
- * @param keep whether they stay although the verdict is good
+ * @param keep whether to keep them after a passing run
  */
 public record RunSettings(String image, long seed, double minutes, String acks, Path folder, boolean keep) {
     private static final double MINUTES_MIN = 0.1;
@@ -26,7 +26,7 @@ public record RunSettings(String image, long seed, double minutes, String acks, 
         }
     }
 
-    /** Below this a run is too calm to prove anything: 5 in 2 minutes. */
+    /** A run with fewer faults is vacuous: 2.5 per minute, at least 1 and at most 5. */
     int minFaults() {
         return (int) Math.max(1, Math.min(5, Math.floor(minutes * 2.5)));
     }

@@ -122,8 +122,8 @@ public enum Scenario {
     }
 
     /**
-     * Returns what a run with at least this many faults must show. One in three may leave leadership unchanged, because
-     * a role can move between the choice of a node and the fault.
+     * Returns the requirements for a run with at least this many faults. One in three may leave leadership unchanged,
+     * because a role can move between the choice of a node and the fault.
      */
     public Mop.Expectation expectation(int replicas, int faults) {
         int moves = faults - faults / 3;

@@ -31,7 +31,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 
-/** One run of a scenario, from an empty cluster to the verdict. For one thread. */
+/** One run of a scenario, from an empty cluster to the verdict. Not thread-safe. */
 public final class ScenarioRun {
     private static final int NODES = 3;
     private static final String TOPIC = "chaos";
@@ -52,9 +52,9 @@ public final class ScenarioRun {
     }
 
     /**
-     * Runs it, prints how it went, and keeps the history when the verdict is bad or there is none.
+     * Runs the scenario and prints the result. Keeps the history if the run fails or aborts.
      *
-     * @throws IllegalStateException when the cluster does not start or does not recover
+     * @throws IllegalStateException if the cluster does not start or does not recover
      */
     public Verdict run() throws IOException, InterruptedException {
         scenario.unsupported().ifPresent(reason -> {

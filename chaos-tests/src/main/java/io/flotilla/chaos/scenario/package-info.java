@@ -1,4 +1,4 @@
-/** The stories: which fault hits whom under which load, run from an empty cluster to a verdict. */
+/** Defines the scenarios, and runs each from an empty cluster to a verdict. */
 @NullMarked
 package io.flotilla.chaos.scenario;
 

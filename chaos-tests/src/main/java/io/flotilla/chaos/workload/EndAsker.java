@@ -9,7 +9,7 @@ import io.flotilla.model.error.FlotillaException;
 import java.util.List;
 import java.util.Map;
 
-/** Asks again and again where the partitions end. Owned by one thread. */
+/** Periodically requests the partitions' end offsets. Owned by one thread. */
 final class EndAsker implements Runnable {
     private static final int PAUSE_MS = 200;
 

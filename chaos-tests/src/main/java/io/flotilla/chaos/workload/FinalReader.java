@@ -22,7 +22,7 @@ final class FinalReader {
         this.clock = clock;
     }
 
-    /** Whether all of it could be read in time. */
+    /** Returns false if a poll failed or the read timed out. */
     boolean readAll() {
         int process = load.newProcess();
         long beganNanos = clock.nanos();

@@ -20,7 +20,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 /**
- * What the clients of one run share: the partitions, the history, numbers that nobody uses twice. Safe for any thread.
+ * The state that a run's clients share: the partitions, the history, and unique process numbers and values.
+ * Thread-safe.
  */
 final class Load {
     private final String bootstrapServer;
@@ -156,7 +157,7 @@ final class Load {
         return last.incrementAndGet();
     }
 
-    /** Remembers that somebody has read a partition up to and with an offset. */
+    /** Records that a consumer has read this offset. */
     void readUpTo(TopicPartition partition, long offset) {
         readUpTo.merge(partition, offset, Math::max);
     }
@@ -166,7 +167,7 @@ final class Load {
         readUpTo.clear();
     }
 
-    /** The offset behind what anybody has read of a partition; 0 at first. */
+    /** The offset after the highest that any consumer has read; initially 0. */
     long readEnd(TopicPartition partition) {
         return readUpTo.getOrDefault(partition, -1L) + 1;
     }

@@ -5,7 +5,7 @@ import io.flotilla.client.TopicPartition;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** A value as bytes: it carries its partition, so that a record that turns up elsewhere betrays itself. */
+/** Encodes a value together with its partition, so that a record in the wrong partition is detected. */
 final class Payload {
     private static final String FILLING = " and some more, so that it is not all numbers: " + "flotilla ".repeat(8);
 
@@ -19,7 +19,7 @@ final class Payload {
         return (partition + ":" + value + FILLING).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The value of a record; a negative number, which nobody sends, when its bytes are not what was sent there. */
+    /** Returns the record's value, or a negative number if the bytes are malformed or belong to another partition. */
     static long decode(ConsumerRecord record) {
         return decode(record.topicPartition(), record.offset(), record.value());
     }

@@ -26,13 +26,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Puts load on a topic until it is told to stop, reads everything back, and leaves a history. */
+/** Runs the workloads on a topic until a stop file appears, then reads everything back. Writes a history. */
 @Command(
         name = "workload",
         description = "Send to and read from a topic until a file appears, then read everything; write a history.",
         mixinStandardHelpOptions = true)
 public final class WorkloadCommand implements Callable<Integer> {
-    /** What it prints once every workload has made progress. */
+    /** Printed once every workload has made progress; DriverContainer waits for it. */
     public static final String UNDER_WAY = "load is under way";
 
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -203,7 +203,7 @@ public final class WorkloadCommand implements Callable<Integer> {
         }
     }
 
-    /** A client that dies of something unforeseen takes the whole run with it: its history would have a hole. */
+    /** An uncaught exception in a client halts the JVM, because the history would be incomplete. */
     private void start(String name, Runnable client) {
         Thread thread = new Thread(client, name);
         thread.setUncaughtExceptionHandler((dead, cause) -> {

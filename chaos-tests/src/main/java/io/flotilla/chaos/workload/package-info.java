@@ -1,6 +1,6 @@
 /**
- * Clients that send, read and ask, and write down what they did. Runs inside a container beside the nodes; knows
- * nothing of faults, and judges nothing.
+ * The clients that generate load and record their operations. They run in the driver container, and depend on neither
+ * faults nor the checker.
  */
 @NullMarked
 package io.flotilla.chaos.workload;

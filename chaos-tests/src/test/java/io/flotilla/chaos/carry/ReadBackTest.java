@@ -14,7 +14,7 @@ class ReadBackTest {
     private static final int LINES = 2500;
 
     @Test
-    void whatComesBackWholeIsTheTextAgain(@TempDir Path folder) throws IOException {
+    void completeReadMatchesTheDigestOfTheText(@TempDir Path folder) throws IOException {
         TextLines text = text(folder);
         ReadBack readBack = new ReadBack(text.count());
         IntStream.range(0, text.count()).forEach(n -> readBack.take(text.line(n).value()));
@@ -38,7 +38,7 @@ class ReadBackTest {
     }
 
     @Test
-    void aLineThatComesTwiceIsRepeated(@TempDir Path folder) throws IOException {
+    void lineReadTwiceCountsAsRepeated(@TempDir Path folder) throws IOException {
         TextLines text = text(folder);
         ReadBack readBack = new ReadBack(text.count());
         readBack.take(text.line(5).value());
@@ -60,7 +60,7 @@ class ReadBackTest {
     }
 
     @Test
-    void aRecordThatNobodySentIsForeign() {
+    void recordThatWasNeverProducedCountsAsForeign() {
         ReadBack readBack = new ReadBack(3);
         readBack.take("3\tbeyond the end".getBytes(StandardCharsets.UTF_8));
         readBack.take("no number".getBytes(StandardCharsets.UTF_8));

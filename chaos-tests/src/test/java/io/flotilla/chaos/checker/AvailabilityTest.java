@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Each way to be unavailable, and the nearest history that is available. */
+/** Each kind of unavailability, and a similar history that passes. */
 class AvailabilityTest {
     private static final Mop.Fault PAUSE = new Mop.Fault("pause", List.of(1), "", true);
     private static final Mop.Fault POWER_LOSS = new Mop.Fault("power-loss", List.of(1, 2, 3), "", false);
@@ -39,7 +39,7 @@ class AvailabilityTest {
     }
 
     @Test
-    void writesResumeOnlyAfterTheFault() {
+    void writesThatResumeOnlyAfterTheFaultAreAnOutage() {
         assertThat(paused().waits(15).removes(PAUSE).sent(1, 1, 1).anomalies()).containsOnly(AnomalyKind.UNAVAILABLE);
         assertThat(paused().waits(15).sent(1, 1, 1).removes(PAUSE).anomalies()).isEmpty();
     }
@@ -57,7 +57,7 @@ class AvailabilityTest {
     }
 
     @Test
-    void shortAndUnsurvivableFaultsAreNotJudged() {
+    void shortAndUnsurvivableFaultsAreNotChecked() {
         assertThat(paused().waits(9).removes(PAUSE).anomalies()).isEmpty();
         assertThat(producing().injects(POWER_LOSS).waits(15).removes(POWER_LOSS).anomalies())
                 .isEmpty();
@@ -94,7 +94,7 @@ class AvailabilityTest {
     }
 
     @Test
-    void aGroupGetsASessionTimeoutMoreToCommitANewOffset() {
+    void groupGetsAnExtraSessionTimeoutToCommitANewOffset() {
         Supplier<Told> run = () -> failedOver(producing()
                         .runs(2, Workload.GROUP)
                         .gains(2)
@@ -121,7 +121,7 @@ class AvailabilityTest {
     }
 
     @Test
-    void aKillIsAFaultOnlyOutsideAnother() {
+    void killDuringAnotherFaultIsNotCountedSeparately() {
         assertThat(FaultWindow.of(paused().kills(1).removes(PAUSE).kills(2).ops()))
                 .extracting(FaultWindow::label)
                 .containsExactly("pause of node 1", "kill of node 2");

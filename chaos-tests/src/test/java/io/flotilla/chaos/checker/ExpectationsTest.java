@@ -29,7 +29,7 @@ class ExpectationsTest {
     }
 
     @Test
-    void tooManyLeaderChanges() {
+    void tooManyLeaderChangesAreFlapping() {
         assertThat(expecting().leads("t-0", 1).leads("t-0", 2).anomalies()).isEmpty();
         assertThat(expecting().leads("t-0", 1).leads("t-0", 2).leads("t-0", 1).anomalies())
                 .containsOnly(AnomalyKind.FLAPPING);
@@ -38,7 +38,7 @@ class ExpectationsTest {
     }
 
     @Test
-    void clientErrors() {
+    void clientErrorsFailOnlyScenariosThatForbidThem() {
         assertThat(fails(expecting(Mop.Rule.NO_CLIENT_ERRORS), Workload.GROUP).anomalies())
                 .containsOnly(AnomalyKind.CLIENT_ERROR);
         assertThat(fails(expecting(Mop.Rule.NO_CLIENT_ERRORS), Workload.HASTY).anomalies())
@@ -47,13 +47,13 @@ class ExpectationsTest {
     }
 
     @Test
-    void tooFewFaults() {
+    void tooFewFaultsAreReported() {
         assertThat(findings(expecting())).contains("faults were injected: 0");
         assertThat(findings(expecting().kills(1))).doesNotContain("faults were injected");
     }
 
     @Test
-    void optionalUnknownOutcomes() {
+    void unknownOutcomesAreRequiredUnlessDeclaredOptional() {
         assertThat(findings(expecting())).contains("unknown outcome");
         assertThat(findings(expecting(Mop.Rule.UNKNOWN_OUTCOMES_OPTIONAL))).doesNotContain("unknown outcome");
     }

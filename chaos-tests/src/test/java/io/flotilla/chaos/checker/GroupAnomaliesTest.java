@@ -11,7 +11,7 @@ import io.flotilla.chaos.history.OpType;
 import io.flotilla.chaos.history.Workload;
 import org.junit.jupiter.api.Test;
 
-/** Each group anomaly, and the nearest history without it. */
+/** Each group anomaly, and a similar history that passes. */
 class GroupAnomaliesTest {
     /** Of four records, member 1 has read two and committed one. */
     private static Told group() {
@@ -33,13 +33,13 @@ class GroupAnomaliesTest {
     }
 
     @Test
-    void resumingBehindAnAcknowledgedCommit() {
+    void resumingBelowAnAcknowledgedCommitIsARewind() {
         assertThat(takeOver(group().revokes(1, OK), 0).anomalies()).containsOnly(AnomalyKind.GROUP_REWIND);
         assertThat(takeOver(group().revokes(1, OK), 1).anomalies()).isEmpty();
     }
 
     @Test
-    void resumingAtAnOffsetThatWasNeverCommitted() {
+    void resumingAtAnUncommittedOffsetIsASkip() {
         assertThat(takeOver(group().revokes(1, OK), 2).anomalies()).containsOnly(AnomalyKind.GROUP_SKIP);
         assertThat(takeOver(group().commits(1, 2, INFO).revokes(1, INFO), 2).anomalies())
                 .isEmpty();
@@ -48,13 +48,13 @@ class GroupAnomaliesTest {
     }
 
     @Test
-    void committingPastAnUndeliveredRecord() {
+    void committingPastAnUndeliveredRecordIsASkip() {
         assertThat(group().commits(1, 3, OK).anomalies()).containsOnly(AnomalyKind.GROUP_SKIP);
         assertThat(group().commits(1, 2, OK).anomalies()).isEmpty();
     }
 
     @Test
-    void jumpingWithinAnAssignment() {
+    void jumpWithinAnAssignmentIsASkipOrARewind() {
         assertThat(group().polls(1, at(3, 3)).anomalies()).containsOnly(AnomalyKind.GROUP_SKIP);
         assertThat(group().polls(1, at(1, 1)).anomalies()).containsOnly(AnomalyKind.GROUP_REWIND);
         assertThat(group().polls(1, at(2, 2)).anomalies()).isEmpty();
@@ -63,7 +63,7 @@ class GroupAnomaliesTest {
     }
 
     @Test
-    void twoOwners() {
+    void twoOwnersAtOnceViolateOwnership() {
         assertThat(takeOver(group(), 1).polls(1, at(2, 2)).revokes(1, OK).anomalies())
                 .containsOnly(AnomalyKind.GROUP_OWNERSHIP);
         assertThat(takeOver(group(), 1).polls(1, at(2, 2)).revokes(1, INFO).anomalies())
@@ -71,13 +71,13 @@ class GroupAnomaliesTest {
     }
 
     @Test
-    void readingAfterARevocation() {
+    void readAfterRevocationViolatesOwnership() {
         assertThat(group().revokes(1, INFO).polls(1, at(2, 2)).anomalies()).containsOnly(AnomalyKind.GROUP_OWNERSHIP);
         assertThat(group().polls(1, at(2, 2)).revokes(1, INFO).anomalies()).isEmpty();
     }
 
     @Test
-    void aCommitOfThePreviousOwner() {
+    void acceptedCommitOfThePreviousOwnerIsStale() {
         assertThat(takeOver(group(), 1).commits(1, 2, OK).anomalies())
                 .containsOnly(AnomalyKind.GROUP_OWNERSHIP, AnomalyKind.GROUP_STALE_COMMIT);
         assertThat(takeOver(group(), 1).commits(1, 2, INFO).anomalies()).isEmpty();

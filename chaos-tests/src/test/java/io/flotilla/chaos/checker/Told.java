@@ -11,7 +11,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** A history written by hand, an operation a millisecond, about one partition. */
+/** Builds a history of one partition, with one operation per millisecond. */
 final class Told {
     static final String KEY = "t-0";
 
@@ -55,7 +55,7 @@ final class Told {
         return this;
     }
 
-    /** A process begins to send values. */
+    /** The process invokes a send of these values. */
     Told sends(int process, long... values) {
         return tell(
                 process,
@@ -83,7 +83,7 @@ final class Told {
         return sends(process, value).acked(process, value, offset);
     }
 
-    /** A process polls and gets records; each is an offset and a value. */
+    /** The process polls and receives these records, each an offset and a value. */
     Told polls(int process, long[]... records) {
         tell(process, OpType.INVOKE, Act.POLL);
         return tell(
@@ -115,7 +115,7 @@ final class Told {
         return tell(-1, OpType.OK, Act.DIGEST, Mop.Digest.of(KEY, node, 0, end, sha256));
     }
 
-    /** What three replicas hold, which is the same. */
+    /** Three replicas report equal digests of this range. */
     Told hold(long start, long end) {
         for (int node = 1; node <= 3; node++) {
             tell(-1, OpType.OK, Act.DIGEST, Mop.Digest.of(KEY, node, start, end, "aa"));
@@ -127,7 +127,7 @@ final class Told {
         return tell(-1, OpType.OK, Act.DIGEST, Mop.Digest.failed(KEY, node, error));
     }
 
-    /** The run must have three replicas of each partition, and so many kills and changes at least. */
+    /** Requires three replicas per partition, and at least this many kills and leader changes. */
     Told expects(int kills, int partitionLeaderChanges, int controllerChanges) {
         return tell(
                 -1, OpType.INFO, Act.EXPECT, new Mop.Expectation(3, kills, partitionLeaderChanges, controllerChanges));
@@ -146,7 +146,7 @@ final class Told {
         return tell(-1, OpType.OK, Act.HEAL, new Mop.Node(node));
     }
 
-    /** A reader that began after healing says that it has read everything up to an end. */
+    /** The process completes the final read at this offset. */
     Told finishes(int process, long end) {
         return tell(process, OpType.OK, Act.FINAL, new Mop.Position(KEY, end));
     }
@@ -159,7 +159,7 @@ final class Told {
         return HistoryChecker.check(ops, EnumSet.noneOf(AnomalyKind.class));
     }
 
-    /** What is wrong with the records; a short history is always vacuous. */
+    /** The anomalies other than VACUOUS, which every short history has. */
     Set<AnomalyKind> anomalies() {
         return HistoryChecker.check(ops, EnumSet.of(AnomalyKind.VACUOUS))
                 .counts()

@@ -8,11 +8,11 @@ import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
 import org.junit.jupiter.api.Test;
 
-/** A run must have broken what it was to break while something was done, and have looked, or it proves nothing. */
+/** A run is vacuous without the expected faults, load during them, a final read and a replica comparison. */
 class VacuityTest {
     private static final int ENOUGH = 100;
 
-    /** A run with so many sends during its fault that lacks nothing else until then. */
+    /** A run up to healing that meets all requirements, except possibly the number of sends during its fault. */
     private static Told run(int sendsDuringFault) {
         Told run = killsLeader(new Told().expects(1, 1, 0));
         return sends(run, sendsDuringFault).sends(2, 1_000).inDoubt(2, 1_000).heals(1);
@@ -42,7 +42,7 @@ class VacuityTest {
     }
 
     @Test
-    void aRunThatLacksNothing() {
+    void runThatMeetsAllRequirementsPasses() {
         Verdict verdict = readAll(run(ENOUGH), ENOUGH).hold(0, ENOUGH).verdict();
         assertThat(verdict.examples()).isEmpty();
         assertThat(verdict.holds()).isTrue();
@@ -51,7 +51,7 @@ class VacuityTest {
     }
 
     @Test
-    void tooFewSendsDuringFaults() {
+    void tooFewSendsDuringFaultsAreVacuous() {
         assertVacuous(readAll(run(ENOUGH - 1), ENOUGH - 1).hold(0, ENOUGH), "99 sends succeeded");
     }
 
@@ -62,12 +62,12 @@ class VacuityTest {
     }
 
     @Test
-    void nobodyReadEverything() {
+    void runWithoutAFinalReadIsVacuous() {
         assertVacuous(polls(run(ENOUGH), 3, ENOUGH).hold(0, ENOUGH), "no final read");
     }
 
     @Test
-    void aFinalReaderThatBeganTooEarly() {
+    void finalReadThatBeganBeforeHealingIsVacuous() {
         Told run = sends(killsLeader(new Told().expects(1, 1, 0)), ENOUGH)
                 .sends(2, 1_000)
                 .inDoubt(2, 1_000);
@@ -76,25 +76,25 @@ class VacuityTest {
     }
 
     @Test
-    void aFinalReaderThatPassedAPartition() {
+    void finalReadThatOmitsAPartitionIsVacuous() {
         Told run = polls(run(ENOUGH), 3, ENOUGH);
         run.tell(3, OpType.OK, Act.FINAL, new Mop.Position("t-1", 0)).hold(0, ENOUGH);
         assertVacuous(run, "the final reader did not report reading t-0");
     }
 
     @Test
-    void nobodyComparedTheReplicas() {
+    void runWithoutDigestsIsVacuous() {
         assertVacuous(readAll(run(ENOUGH), ENOUGH), "no replica comparison");
     }
 
     @Test
-    void nobodySaidWhatMustHappen() {
+    void runWithoutExpectationsIsVacuous() {
         Told run = sends(killsLeader(new Told()), ENOUGH).sends(2, 1_000).inDoubt(2, 1_000);
         assertVacuous(readAll(run.heals(1), ENOUGH).hold(0, ENOUGH), "the history declares no expectations");
     }
 
     @Test
-    void anotherLeaderChangesThanTheOneAimedAt() {
+    void controllerChangeDoesNotCountAsAPartitionLeaderChange() {
         Told run = new Told()
                 .expects(1, 1, 0)
                 .leads(Told.KEY, 1)
@@ -106,14 +106,14 @@ class VacuityTest {
     }
 
     @Test
-    void aControllerThatDoesNotChangeThoughPartitionLeadersDo() {
+    void partitionLeaderChangeDoesNotCountAsAControllerChange() {
         Told run = new Told().expects(1, 0, 1).leads("controller", 3);
         sends(killsLeader(run), ENOUGH).sends(2, 1_000).inDoubt(2, 1_000).heals(1);
         assertVacuous(readAll(run, ENOUGH).hold(0, ENOUGH), "changes of the active controller: 0; at least 1 required");
     }
 
     @Test
-    void tooFewKills() {
+    void tooFewKillsAreVacuous() {
         Told run = sends(killsLeader(new Told().expects(2, 1, 0)), ENOUGH)
                 .sends(2, 1_000)
                 .inDoubt(2, 1_000)
@@ -122,27 +122,27 @@ class VacuityTest {
     }
 
     @Test
-    void nothingInDoubt() {
+    void runWithoutUnknownOutcomesIsVacuous() {
         Told run = sends(killsLeader(new Told().expects(1, 1, 0)), ENOUGH).heals(1);
         assertVacuous(readAll(run, ENOUGH).hold(0, ENOUGH), "no record had an unknown outcome during a fault");
     }
 
     @Test
-    void whatIsInDoubtBeforeAndAfterFaultsDoesNotCount() {
+    void unknownOutcomesOutsideFaultsDoNotCount() {
         Told run = new Told().expects(1, 1, 0).sends(2, 1_000).inDoubt(2, 1_000);
         sends(killsLeader(run), ENOUGH).heals(1).sends(4, 1_001).inDoubt(4, 1_001);
         assertVacuous(readAll(run, ENOUGH).hold(0, ENOUGH), "no record had an unknown outcome during a fault");
     }
 
     @Test
-    void anOperationInDoubtWithoutAnyUnknownRecordDoesNotCount() {
+    void infoOperationWithoutAnUnknownRecordDoesNotCount() {
         Told run = sends(killsLeader(new Told().expects(1, 1, 0)), ENOUGH).sends(2, 1_000);
         run.tell(2, OpType.INFO, Act.SEND, Mop.Send.notApplied(Told.KEY, 1_000)).heals(1);
         assertVacuous(readAll(run, ENOUGH).hold(0, ENOUGH), "no record had an unknown outcome during a fault");
     }
 
     @Test
-    void theLongestGapIsThatOfOnePartition() {
+    void longestGapIsMeasuredBetweenAcknowledgementsOfOnePartition() {
         Told run =
                 new Told().sent(1, 0, 0).leads(Told.KEY, 1).leads(Told.KEY, 2).sent(1, 1, 1);
         assertThat(run.verdict().statistics().longestGap())

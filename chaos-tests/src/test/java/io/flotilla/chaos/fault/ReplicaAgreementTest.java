@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Equal digests are not enough: they must cover all that the leader has. */
+/** Equal digests are not enough: they must reach the leader's end offset. */
 class ReplicaAgreementTest {
     private static final Map<TopicPartition, Long> ENDS_AT_5 = Map.of(new TopicPartition("t", 0), 5L);
 
@@ -32,31 +32,31 @@ class ReplicaAgreementTest {
     }
 
     @Test
-    void equalDigestsUpToTheLeadersEnd() {
+    void equalDigestsUpToTheLeadersEndAgree() {
         assertThat(ReplicaAgreement.lacking(ENDS_AT_5, List.of(digest(1, 5, "a"), digest(2, 5, "a"))))
                 .isEmpty();
     }
 
     @Test
-    void equalDigestsOfNothing() {
+    void equalDigestsOfEmptyReplicasDoNotAgree() {
         assertThat(ReplicaAgreement.lacking(ENDS_AT_5, List.of(digest(1, 0, "a"), digest(2, 0, "a"))))
                 .isEqualTo("a replica of t-0 ends at 0, below its leader's end 5");
     }
 
     @Test
-    void digestsThatDiffer() {
+    void differentDigestsAreReported() {
         assertThat(ReplicaAgreement.lacking(ENDS_AT_5, List.of(digest(1, 5, "a"), digest(2, 5, "b"))))
                 .startsWith("replicas of t-0 differ");
     }
 
     @Test
-    void replicasThatCannotBeRead() {
+    void unreadableReplicasAreReported() {
         assertThat(ReplicaAgreement.lacking(ENDS_AT_5, List.of(unreadable(1), unreadable(2))))
                 .contains("cannot be read", "the disk is gone");
     }
 
     @Test
-    void noDigests() {
+    void missingDigestsAreReported() {
         assertThat(ReplicaAgreement.lacking(ENDS_AT_5, List.of())).isEqualTo("no replica responded for t-0");
     }
 }

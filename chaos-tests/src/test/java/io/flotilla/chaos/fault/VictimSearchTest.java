@@ -12,12 +12,12 @@ import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Whoever has nobody to kill says so, and does not look for ever. */
+/** The search for a fault's target gives up after a bounded number of attempts. */
 class VictimSearchTest {
     private final AtomicInteger asked = new AtomicInteger();
 
     @Test
-    void aRoleThatNobodyEverHas() {
+    void searchFailsIfNoNodeEverHasTheRole() {
         VictimSearch search = new VictimSearch(
                 () -> {
                     asked.incrementAndGet();
@@ -31,7 +31,7 @@ class VictimSearchTest {
     }
 
     @Test
-    void aClusterThatNeverAnswers() {
+    void searchFailsIfEveryRequestFails() {
         VictimSearch search = new VictimSearch(
                 () -> {
                     asked.incrementAndGet();
@@ -46,7 +46,7 @@ class VictimSearchTest {
     }
 
     @Test
-    void aLeaderThatIsElectedMeanwhile() throws InterruptedException {
+    void searchFindsALeaderElectedBetweenAttempts() throws InterruptedException {
         Queue<Victim> answers = new ArrayDeque<>(List.of(new Victim(-1, "none yet"), new Victim(2, "leader")));
         assertThat(new VictimSearch(answers::remove, () -> {}).find().node()).isEqualTo(2);
     }

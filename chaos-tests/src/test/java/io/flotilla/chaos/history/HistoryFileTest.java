@@ -14,7 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A history survives the disk, and several parts of it become one. */
+/** Writing, reading and merging history files. */
 class HistoryFileTest {
     @TempDir
     private Path folder;
@@ -24,7 +24,7 @@ class HistoryFileTest {
     }
 
     @Test
-    void everyPartOfAnOperationSurvivesTheDisk() throws IOException {
+    void everyKindOfMicroOperationRoundTrips() throws IOException {
         List<Op> ops = List.of(
                 op(0, OpType.INVOKE, Act.SEND, 1, Mop.Send.unknown("t-0", 7)),
                 op(1, OpType.INFO, Act.SEND, 2, Mop.Send.acked("t-0", 7, 3), Mop.Send.notApplied("t-1", 8)),
@@ -45,7 +45,7 @@ class HistoryFileTest {
     }
 
     @Test
-    void aLineIsWhatOthersWouldExpect() throws IOException {
+    void lineHasTheReleasedJsonFormat() throws IOException {
         Path file = folder.resolve("history.jsonl");
         HistoryFile.write(file, List.of(op(0, OpType.OK, Act.SEND, 9, Mop.Send.acked("t-0", 7, 3))));
         assertThat(Files.readString(file)).isEqualTo("""
@@ -54,7 +54,7 @@ class HistoryFileTest {
     }
 
     @Test
-    void aBrokenLineIsNamed() throws IOException {
+    void malformedLineIsReportedWithItsNumber() throws IOException {
         Path file = folder.resolve("history.jsonl");
         Files.writeString(file, """
                 {"idx":0,"process":1,"type":"ok","f":"send","mops":[["send","t-0",7,3]],"tNanos":9}
@@ -67,7 +67,7 @@ class HistoryFileTest {
     }
 
     @Test
-    void aCutLastLineIsLeftOut() throws IOException {
+    void partialLastLineIsIgnored() throws IOException {
         Path file = folder.resolve("history.jsonl");
         List<Op> ops = List.of(op(0, OpType.OK, Act.SEND, 9, Mop.Send.acked("t-0", 7, 3)));
         HistoryFile.write(file, ops);
@@ -76,14 +76,14 @@ class HistoryFileTest {
     }
 
     @Test
-    void aBrokenLastLineThatIsWholeIsNamed() throws IOException {
+    void malformedCompleteLastLineIsReported() throws IOException {
         Path file = folder.resolve("history.jsonl");
         Files.writeString(file, "{\"idx\":1,\"process\":1,\"type\":\"o\n");
         assertThatThrownBy(() -> HistoryFile.read(file)).hasMessageContaining("line 1");
     }
 
     @Test
-    void whatIsFlushedCanBeReadWhileMoreIsWritten() throws IOException {
+    void flushedOperationsAreReadableWhileTheWriterIsOpen() throws IOException {
         Path file = folder.resolve("history.jsonl");
         try (HistoryWriter writer = new HistoryWriter(file, new SystemClock())) {
             writer.write(1, OpType.INVOKE, Act.POLL, List.of());

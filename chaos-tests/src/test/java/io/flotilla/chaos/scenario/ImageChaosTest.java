@@ -12,13 +12,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The image is small and unprivileged; the compose file makes a cluster of it. */
+/** The image is small and unprivileged, and the compose file starts a working cluster from it. */
 @Tag("chaos")
 class ImageChaosTest {
     private static final long BYTES_BEYOND_DEBIAN_MAX = 300_000_000;
     private static final long DEBIAN_BYTES = 115_000_000;
 
-    /** An address of this host that nothing else is likely to listen at. */
+    /** A loopback address that is unlikely to be in use. */
     private static final Map<String, String> ENVIRONMENT =
             Map.of("FLOTILLA_IMAGE", ImageUnderTest.NAME, "FLOTILLA_PUBLISH", "127.0.0.77");
 
@@ -45,7 +45,7 @@ class ImageChaosTest {
     }
 
     @Test
-    void aMistypedVariableStopsTheNodeAndIsNamed() throws IOException, InterruptedException {
+    void mistypedVariableStopsTheNodeWithASuggestion() throws IOException, InterruptedException {
         String said = ImageUnderTest.run(
                 Map.of(),
                 "",
@@ -57,7 +57,7 @@ class ImageChaosTest {
     }
 
     @Test
-    void composeMakesAClusterThatTakesARecordAndGivesItBack() throws IOException, InterruptedException {
+    void composeClusterProducesAndConsumesARecord() throws IOException, InterruptedException {
         up = true;
         compose("", "up", "-d");
         String all = "node-1:9092,node-2:9102,node-3:9112";
@@ -94,7 +94,7 @@ class ImageChaosTest {
         return compose(input, all.toArray(String[]::new));
     }
 
-    /** By the engine's compose plugin where it is there, else by Debian's docker-compose. */
+    /** Uses the engine's compose plugin if it is installed, otherwise Debian's docker-compose. */
     private String compose(String input, String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(
                 "bash",

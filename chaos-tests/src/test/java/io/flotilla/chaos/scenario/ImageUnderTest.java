@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** The image of what was just built, and commands around it. Stateless. */
+/** Builds the image of the current build and runs commands for the container tests. Stateless. */
 final class ImageUnderTest {
     static final String NAME = "flotilla:chaos-test";
 
@@ -17,7 +17,7 @@ final class ImageUnderTest {
 
     private ImageUnderTest() {}
 
-    /** Builds it; quick when its base is there and nothing has changed. */
+    /** Fast if the base image exists and nothing has changed. */
     static void build() throws IOException, InterruptedException {
         Path script = ROOT.resolve("scripts/build-image.sh");
         Process build =
@@ -25,7 +25,7 @@ final class ImageUnderTest {
         assertThat(build.waitFor()).as("exit code of " + script).isZero();
     }
 
-    /** Runs a command in the root of the tree, and gives its output; fails when it fails. */
+    /** Runs a command in the repository root, expects exit code 0 and returns the output. */
     static String run(Map<String, String> environment, String input, List<String> command)
             throws IOException, InterruptedException {
         Path out = Files.createTempFile("command", ".out");

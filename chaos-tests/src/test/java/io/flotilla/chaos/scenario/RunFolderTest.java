@@ -18,7 +18,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A run that fails leaves what there is. */
+/** A failed run keeps its partial history and its logs. */
 class RunFolderTest {
     @TempDir
     private Path disk;
@@ -36,7 +36,7 @@ class RunFolderTest {
     }
 
     @Test
-    void aLoadWhoseLastLineWasCut() throws IOException {
+    void mergeIgnoresAPartialLastLine() throws IOException {
         RunFolder folder = folder();
         write(folder.faults(), Act.KILL);
         write(folder.load(), Act.POLL);
@@ -47,14 +47,14 @@ class RunFolderTest {
     }
 
     @Test
-    void aLoadThatNeverBegan() throws IOException {
+    void mergeToleratesAMissingLoadHistory() throws IOException {
         RunFolder folder = folder();
         write(folder.faults(), Act.KILL);
         assertThat(folder.merge()).extracting(Op::f).containsExactly(Act.KILL);
     }
 
     @Test
-    void whatCannotBeKeptIsToldAndHidesNothing() throws IOException {
+    void failureToKeepOneFileIsPrintedAndOtherFilesAreKept() throws IOException {
         RunFolder folder = folder();
         folder.keep(folder.load(), file -> {
             throw new IllegalStateException("the engine is gone");

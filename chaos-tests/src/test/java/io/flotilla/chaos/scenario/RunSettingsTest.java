@@ -7,27 +7,26 @@ import io.flotilla.chaos.history.Mop;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** What can be asked of a run. */
 class RunSettingsTest {
     private static RunSettings settings(double minutes, String acks) {
         return new RunSettings("flotilla:latest", 1, minutes, acks, Path.of("x"), false);
     }
 
     @Test
-    void twoMinutesTakeAtLeastFiveKills() {
+    void minimumFaultCountGrowsWithDurationUpToFive() {
         assertThat(settings(2, "all").minFaults()).isEqualTo(5);
         assertThat(settings(0.5, "all").minFaults()).isEqualTo(1);
         assertThat(settings(10, "all").minFaults()).isEqualTo(5);
     }
 
     @Test
-    void aScenarioExpectsThatWhatItAimsAtMoves() {
+    void killScenarioRequiresItsTargetRoleToMove() {
         assertThat(Scenario.KILL_LEADER.expectation(3, 5)).isEqualTo(new Mop.Expectation(3, 5, 4, 0));
         assertThat(Scenario.KILL_CONTROLLER.expectation(3, 5)).isEqualTo(new Mop.Expectation(3, 5, 0, 4));
     }
 
     @Test
-    void nonsenseIsNamed() {
+    void invalidSettingsAreRejected() {
         assertThatThrownBy(() -> settings(0, "all")).hasMessageContaining("minutes 0.0");
         assertThatThrownBy(() -> settings(Double.NaN, "all")).hasMessageContaining("minutes NaN");
         assertThatThrownBy(() -> settings(11, "all"))

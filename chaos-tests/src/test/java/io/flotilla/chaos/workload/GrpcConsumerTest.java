@@ -73,7 +73,7 @@ class GrpcConsumerTest {
                 .build();
     }
 
-    /** The history reads the clock once per operation: the client, its poll, then the commit that it is to send. */
+    /** The history reads the clock once per operation: the client declaration, the poll, then the commit. */
     private final class OpCounter implements Clock {
         private long ops;
 

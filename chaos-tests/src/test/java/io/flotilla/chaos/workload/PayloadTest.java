@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A value tells when its bytes or its place are not those of the send. */
+/** Decoding detects a corrupt payload and a record from another partition. */
 class PayloadTest {
     private static final TopicPartition HOME = new TopicPartition("t", 1);
 
@@ -17,25 +17,25 @@ class PayloadTest {
     }
 
     @Test
-    void comesBack() {
+    void valueRoundTrips() {
         assertThat(Payload.decode(record(HOME, Payload.encode(HOME, 7)))).isEqualTo(7);
     }
 
     @Test
-    void elsewhereItIsForeign() {
+    void payloadFromAnotherPartitionDecodesAsNegative() {
         TopicPartition elsewhere = new TopicPartition("t", 2);
         assertThat(Payload.decode(record(elsewhere, Payload.encode(HOME, 7)))).isEqualTo(-43);
     }
 
     @Test
-    void cutShortItIsForeign() {
+    void truncatedPayloadDecodesAsNegative() {
         String whole = new String(Payload.encode(HOME, 7), StandardCharsets.UTF_8);
         byte[] cut = whole.substring(0, whole.length() - 1).getBytes(StandardCharsets.UTF_8);
         assertThat(Payload.decode(record(HOME, cut))).isEqualTo(-43);
     }
 
     @Test
-    void anotherTextIsForeign() {
+    void malformedPayloadDecodesAsNegative() {
         assertThat(Payload.decode(record(HOME, "7".getBytes(StandardCharsets.UTF_8))))
                 .isEqualTo(-43);
     }
