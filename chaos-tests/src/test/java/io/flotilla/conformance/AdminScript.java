@@ -1,5 +1,6 @@
 package io.flotilla.conformance;
 
+import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package io.flotilla.conformance;
 
+import io.flotilla.system.support.KafkaFixture;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-
 import io.flotilla.client.Consumer;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.NewTopic;

@@ -1,8 +1,10 @@
 package io.flotilla.conformance;
 
+import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.KafkaRequests;
+import io.flotilla.system.support.KafkaSocket;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;

@@ -1,8 +1,9 @@
 package io.flotilla.conformance;
 
+import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.KafkaSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.testkit.internal.Await;

@@ -1,7 +1,9 @@
 package io.flotilla.conformance;
 
+import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.KafkaRequests;
+import io.flotilla.system.support.KafkaSocket;
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.common.collect.Lists;
 import com.google.common.collect.MoreCollectors;
 import com.google.protobuf.ByteString;

@@ -1,7 +1,7 @@
 package io.flotilla.conformance;
 
+import io.flotilla.system.support.KafkaFixture;
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.protobuf.Empty;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.testkit.internal.Await;

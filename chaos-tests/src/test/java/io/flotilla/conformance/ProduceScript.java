@@ -1,5 +1,7 @@
 package io.flotilla.conformance;
 
+import io.flotilla.system.support.KafkaRequests;
+import io.flotilla.system.support.KafkaSocket;
 import com.google.common.collect.Lists;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;

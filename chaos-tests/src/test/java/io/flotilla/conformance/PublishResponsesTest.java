@@ -1,7 +1,7 @@
 package io.flotilla.conformance;
 
+import io.flotilla.system.support.KafkaFixture;
 import static org.assertj.core.api.Assertions.assertThat;
-
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.client.NewTopic;

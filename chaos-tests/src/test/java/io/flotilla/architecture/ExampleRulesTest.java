@@ -1,0 +1,52 @@
+package io.flotilla.architecture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The stub examples stay short and self-contained. StubLanguagesTest runs them. */
+class ExampleRulesTest {
+    private static final Path EXAMPLES = Path.of("..", "examples");
+    private static final String ALLOWED_IMPORT = "(import|from) (sys|queue|grpc|flotilla\\.v1\\.\\w+)( import .*)?"
+            + "|import .* from \"@grpc/.*"
+            + "|import (io\\.grpc|com\\.google\\.protobuf|io\\.flotilla\\.proto\\.v1)\\..*";
+
+    static List<Path> programs() throws IOException {
+        List<Path> programs = new ArrayList<>();
+        for (String language : List.of("python", "node", "java", "grpcurl", "curl")) {
+            try (DirectoryStream<Path> files =
+                    Files.newDirectoryStream(EXAMPLES.resolve(language), "*.{py,js,java,sh}")) {
+                files.forEach(programs::add);
+            }
+        }
+        return programs;
+    }
+
+    @ParameterizedTest
+    @MethodSource("programs")
+    void hasAtMost25Lines(Path program) throws IOException {
+        assertThat(Files.readAllLines(program)).hasSizeLessThanOrEqualTo(25).allMatch(line -> line.length() <= 120);
+    }
+
+    @ParameterizedTest
+    @MethodSource("programs")
+    void usesOnlyStubsAndDoesNoRouting(Path program) throws IOException {
+        assertThat(Files.readAllLines(program))
+                .noneMatch(line -> line.matches("(?i).*(leader|coordinator|metadata).*"))
+                .filteredOn(line -> line.matches("(import|from) .*"))
+                .allMatch(line -> line.matches(ALLOWED_IMPORT));
+    }
+
+    @ParameterizedTest
+    @MethodSource("programs")
+    void hasACommandInTheReadme(Path program) {
+        assertThat(EXAMPLES.resolve("README.md")).content().contains("examples/" + EXAMPLES.relativize(program) + " ");
+    }
+}

@@ -1,0 +1,285 @@
+package io.flotilla.architecture;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.lang.ArchRule;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** The dependency rules. Each names the allowed places in its predicate and has no other exception. */
+final class ImportRules {
+    private static final Set<String> FILE_CLASSES =
+            Set.of("File", "FileInputStream", "FileOutputStream", "FileReader", "FileWriter", "RandomAccessFile");
+
+    private ImportRules() {}
+
+    static final ArchRule NO_PACKAGE_CYCLES = slices().matching("io.flotilla.(**)")
+            .should()
+            .beFreeOfCycles()
+            .because("packages in a cycle cannot be understood or changed separately");
+
+    static final ArchRule KNOWN_ROOTS = classes()
+            .should()
+            .resideInAnyPackage(
+                    "io.flotilla.proto..",
+                    "io.flotilla.model..",
+                    "io.flotilla.quorum..",
+                    "io.flotilla.broker..",
+                    "io.flotilla.client..",
+                    "io.flotilla.gateway..",
+                    "io.flotilla.kafka..",
+                    "io.flotilla.server..",
+                    "io.flotilla.testkit..",
+                    "io.flotilla.cli..",
+                    "io.flotilla.chaos..",
+                    "io.flotilla.example..",
+                    "io.flotilla.bench..",
+                    "io.flotilla.sim..")
+            .because("the layer rule covers only these roots");
+
+    static final ArchRule MODULES_POINT_DOWN = layeredArchitecture()
+            .consideringOnlyDependenciesInLayers()
+            .withOptionalLayers(true)
+            .layer("proto")
+            .definedBy("io.flotilla.proto..")
+            .layer("model")
+            .definedBy("io.flotilla.model..")
+            .layer("quorum")
+            .definedBy("io.flotilla.quorum..")
+            .layer("broker")
+            .definedBy("io.flotilla.broker..")
+            .layer("client")
+            .definedBy("io.flotilla.client..")
+            .layer("gateway")
+            .definedBy("io.flotilla.gateway..")
+            .layer("kafka")
+            .definedBy("io.flotilla.kafka..")
+            .layer("server")
+            .definedBy("io.flotilla.server..")
+            .layer("testkit")
+            .definedBy("io.flotilla.testkit..")
+            .layer("cli")
+            .definedBy("io.flotilla.cli..")
+            .layer("tests")
+            .definedBy("io.flotilla.chaos..", "io.flotilla.example..", "io.flotilla.bench..", "io.flotilla.sim..")
+            .whereLayer("proto")
+            .mayNotAccessAnyLayer()
+            .whereLayer("model")
+            .mayOnlyAccessLayers("proto")
+            .whereLayer("quorum")
+            .mayOnlyAccessLayers("proto", "model")
+            .whereLayer("broker")
+            .mayOnlyAccessLayers("proto", "model")
+            .whereLayer("client")
+            .mayOnlyAccessLayers("proto", "model")
+            .whereLayer("gateway")
+            .mayOnlyAccessLayers("proto", "model", "broker", "client")
+            .whereLayer("kafka")
+            .mayOnlyAccessLayers("proto", "model", "broker")
+            .whereLayer("server")
+            .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "gateway", "kafka")
+            .whereLayer("testkit")
+            .mayOnlyAccessLayers("model", "client", "server")
+            .whereLayer("cli")
+            .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "server")
+            .whereLayer("tests")
+            .mayNotBeAccessedByAnyLayer()
+            .because("brokers, controllers and clients interact only over the network");
+
+    static final ArchRule RATIS_IN_ONE_PACKAGE = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.flotilla.quorum.raft")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("org.apache.ratis..")
+            .because("all use of Ratis and its workarounds belongs in one package");
+
+    static final ArchRule KAFKA_IN_ONE_MODULE = noClasses()
+            .that()
+            .resideOutsideOfPackages("io.flotilla.kafka..", "io.flotilla.bench..", "io.flotilla.chaos.workload")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("org.apache.kafka..")
+            .because("Kafka's codecs are internal classes that move between versions");
+
+    static final ArchRule METRICS_IN_ONE_PACKAGE = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.flotilla.server.metrics")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("io.prometheus..", "io.micrometer..")
+            .because("components report values and events without depending on a metrics library");
+
+    static final ArchRule GRPC_AT_THE_EDGE = noClasses()
+            .that(describe(
+                    "are not stubs, rpc packages, model.wire, Grpc* adapters, server or *Wiring",
+                    type -> !facesTheWire(type)))
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("io.grpc..", "io.netty..")
+            .because("decisions and logs must run in the simulator, which has no network");
+
+    static final ArchRule ADAPTERS_USE_THE_REQUEST_LAYER = noClasses()
+            .that()
+            .resideInAnyPackage("io.flotilla.broker.rpc..", "io.flotilla.gateway..", "io.flotilla.kafka..")
+            .and()
+            .resideOutsideOfPackage("io.flotilla.broker.rpc.replication..")
+            .should()
+            .dependOnClassesThat()
+            .haveFullyQualifiedName("io.flotilla.broker.partition.Partition")
+            .because("every client protocol must pass through broker.api");
+
+    static final ArchRule FILES_BEHIND_THE_DISK_PORT = noClasses()
+            .that()
+            .resideOutsideOfPackages(
+                    "io.flotilla.broker.log.disk", // the real Disk
+                    "io.flotilla.quorum.raft", // Ratis keeps its own files
+                    "io.flotilla.client.internal.security", // reads key stores and tokens
+                    "io.flotilla.server..", // reads server.properties, checks directories before start
+                    "io.flotilla.cli..", // reads the user's input files
+                    "io.flotilla.testkit..", // creates and deletes node directories
+                    "io.flotilla.example..", // opens a database
+                    "io.flotilla.sim.cli..", // reads mutants and seeds
+                    "io.flotilla.chaos..", // reads and writes histories and node files
+                    "io.flotilla.bench..") // reads and writes results
+            .and()
+            .areNotAssignableTo("io.netty.channel.FileRegion") // sendfile needs the real Disk's descriptor
+            .should()
+            .dependOnClassesThat(describe("touch files", ImportRules::touchesFiles))
+            .because("the simulator can lose, tear and corrupt only what goes through the Disk port");
+
+    static final ArchRule THREADS_FROM_WIRING = noClasses()
+            .that(describe(
+                    "are neither a process (server, testkit, cli, chaos, bench) nor wiring (a class named *Wiring)",
+                    type -> !isProcess(type) && !isWiring(type)))
+            .should()
+            .accessTargetWhere(described("start threads", ImportRules::startsThreads))
+            .because("the creator of a thread must stop it; other classes are given an executor");
+
+    static final ArchRule TIME_FROM_THE_CLOCK_PORT = noClasses()
+            .that()
+            .doNotHaveFullyQualifiedName("io.flotilla.model.time.SystemClock")
+            .should()
+            .accessTargetWhere(described("read the machine's clock", ImportRules::readsTheClock))
+            .because("time is an argument, so that a test and the simulator can set it");
+
+    static final ArchRule GENERATED_TYPES_STAY_OUT = noClasses()
+            .that()
+            .resideInAnyPackage(
+                    "io.flotilla.model.image..",
+                    "io.flotilla.model.delta..",
+                    "io.flotilla.broker.isr..",
+                    "io.flotilla.broker.log..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("io.flotilla.proto..", "com.google.protobuf..")
+            .because("state and logs must not depend on the schema; io.flotilla.model.wire translates");
+
+    static final ArchRule CONSOLE_FOR_THE_COMMAND = noClasses()
+            .that()
+            .resideOutsideOfPackages(
+                    "io.flotilla.cli..", "io.flotilla.sim.cli..", "io.flotilla.chaos..", "io.flotilla.bench..")
+            .should()
+            .accessTargetWhere(described(
+                    "print to standard output", access -> isMember(access, "java.lang.System", Set.of("out"))))
+            .because("libraries and servers log; only commands print");
+
+    static DescribedPredicate<JavaAccess<?>> described(String text, Predicate<JavaAccess<?>> test) {
+        return describe(text, test);
+    }
+
+    static boolean isMember(JavaAccess<?> access, String owner, Set<String> names) {
+        return access.getTargetOwner().getName().equals(owner)
+                && names.contains(access.getTarget().getName());
+    }
+
+    private static boolean facesTheWire(JavaClass type) {
+        String home = type.getPackageName();
+        boolean adapterPackage = Stream.of(
+                        "io.flotilla.chaos.workload",
+                        "io.flotilla.broker.peer",
+                        "io.flotilla.broker.fetcher",
+                        "io.flotilla.broker.registration",
+                        "io.flotilla.broker.metadata")
+                .anyMatch(root -> isUnder(root, home));
+        return home.startsWith("io.flotilla.proto.")
+                || (home + ".").contains(".rpc.")
+                || isUnder("io.flotilla.broker.network", home)
+                || isUnder("io.flotilla.model.wire", home)
+                || (adapterPackage && outermostName(type).startsWith("Grpc"))
+                || isUnder("io.flotilla.server", home)
+                || isWiring(type);
+    }
+
+    private static boolean touchesFiles(JavaClass type) {
+        String home = type.getPackageName();
+        return home.startsWith("java.nio.file")
+                || home.startsWith("java.nio.channels")
+                || (home.equals("java.io") && FILE_CLASSES.contains(type.getSimpleName()));
+    }
+
+    private static boolean isProcess(JavaClass type) {
+        return Stream.of("server", "testkit", "cli", "chaos", "bench", "example", "sim.cli")
+                .anyMatch(root -> isUnder("io.flotilla." + root, type.getPackageName()));
+    }
+
+    private static boolean isWiring(JavaClass type) {
+        return outermostName(type).endsWith("Wiring");
+    }
+
+    static boolean isUnder(String root, String packageName) {
+        return (packageName + ".").startsWith(root + ".");
+    }
+
+    private static boolean startsThreads(JavaAccess<?> access) {
+        JavaClass owner = access.getTargetOwner();
+        boolean created = access.getTarget().getName().equals("<init>");
+        return owner.getName().equals("java.util.concurrent.Executors")
+                || (created && owner.isAssignableTo(Thread.class))
+                || (created && owner.isAssignableTo(Executor.class) && isForeign(owner))
+                || (created && owner.getName().equals("java.util.Timer"))
+                || (created && owner.isAssignableTo("io.netty.channel.EventLoopGroup"))
+                || isMember(access, "java.lang.Thread", Set.of("ofPlatform", "ofVirtual", "startVirtualThread"))
+                || isMember(access, "java.util.concurrent.ForkJoinPool", Set.of("commonPool"))
+                || usesTheCommonPool(access);
+    }
+
+    private static boolean isForeign(JavaClass type) {
+        return !type.getPackageName().startsWith("io.flotilla.");
+    }
+
+    /**
+     * Without an executor, the asynchronous methods of CompletableFuture run on the common pool, which we do not
+     * control.
+     */
+    private static boolean usesTheCommonPool(JavaAccess<?> access) {
+        return access.getTargetOwner().getName().equals("java.util.concurrent.CompletableFuture")
+                && access.getTarget().getName().endsWith("Async")
+                && !access.getTarget().getFullName().contains("java.util.concurrent.Executor");
+    }
+
+    private static boolean readsTheClock(JavaAccess<?> access) {
+        String owner = access.getTargetOwner().getName();
+        String name = access.getTarget().getName();
+        return isMember(access, "java.lang.System", Set.of("currentTimeMillis", "nanoTime"))
+                || (owner.startsWith("java.time.") && name.equals("now"))
+                || (owner.equals("java.time.Clock") && (name.startsWith("system") || name.startsWith("tick")))
+                || access.getTarget().getFullName().equals("java.util.Date.<init>()")
+                || isMember(access, "java.util.Calendar", Set.of("getInstance"));
+    }
+
+    private static String outermostName(JavaClass type) {
+        String name = type.getName().substring(type.getPackageName().length() + 1);
+        int nested = name.indexOf('$');
+        return nested < 0 ? name : name.substring(0, nested);
+    }
+}

@@ -1,0 +1,206 @@
+package io.flotilla.architecture;
+
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static io.flotilla.architecture.ImportRules.described;
+import static io.flotilla.architecture.ImportRules.isMember;
+import static io.flotilla.architecture.ImportRules.isUnder;
+
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.lang.ArchCondition;
+import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.ConditionEvents;
+import com.tngtech.archunit.lang.SimpleConditionEvent;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Decision code must be deterministic: the same input gives the same result on every node and in the simulator. */
+final class PurityRules {
+    /** The pure packages, including their subpackages. checkstyle.xml repeats this list. */
+    static final List<String> PURE = List.of(
+            "io.flotilla.model",
+            "io.flotilla.sim.disk",
+            "io.flotilla.quorum.log",
+            "io.flotilla.quorum.command",
+            "io.flotilla.quorum.placement",
+            "io.flotilla.quorum.liveness",
+            "io.flotilla.broker.isr",
+            "io.flotilla.broker.group");
+
+    private static final Set<String> JAVA_BASE = Set.of(
+            "java.lang",
+            "java.lang.annotation",
+            "java.lang.invoke",
+            "java.util",
+            "java.util.function",
+            "java.util.regex",
+            "java.util.stream",
+            "java.util.zip",
+            "java.io",
+            "java.math",
+            "java.nio",
+            "java.nio.charset",
+            "java.time");
+
+    private static final List<String> LIBRARIES = List.of("org.jspecify.", "org.pcollections.", "io.flotilla.model.");
+
+    private static final Set<String> SHARED_STATE = Set.of(
+            "java.lang.Thread",
+            "java.lang.ThreadLocal",
+            "java.lang.InheritableThreadLocal",
+            "java.lang.Process",
+            "java.lang.ProcessBuilder",
+            "java.lang.Runtime",
+            "java.util.Timer",
+            "java.util.TimerTask");
+
+    private PurityRules() {}
+
+    static final ArchRule PURE_VOCABULARY = classes()
+            .that(describe("are pure", PurityRules::isPure))
+            .should(speakOnlyThePureVocabulary())
+            .because("threads, locks, futures, logging, sockets and files belong outside decision code");
+
+    static final ArchRule NO_LOCKED_METHODS = noClasses()
+            .that(describe("are pure", PurityRules::isPure))
+            .should(new ArchCondition<>("have synchronized methods") {
+                @Override
+                public void check(JavaClass type, ConditionEvents events) {
+                    type.getMethods().stream()
+                            .filter(method -> method.getModifiers().contains(JavaModifier.SYNCHRONIZED))
+                            .forEach(method ->
+                                    events.add(SimpleConditionEvent.satisfied(method, method.getDescription())));
+                }
+            })
+            .because("a decision runs on one thread");
+
+    static final ArchRule NO_CHANCE = noClasses()
+            .that(describe("are pure", PurityRules::isPure))
+            .should()
+            .accessTargetWhere(described("use unseeded randomness", PurityRules::drawsChance))
+            .because("ids and seeds are part of the command, so that every node decides the same");
+
+    static final ArchRule NO_HASH_ORDER = noClasses()
+            .that(describe("are pure", PurityRules::isPure))
+            .should()
+            .accessTargetWhere(described("create unordered collections", PurityRules::losesOrder))
+            .because("their iteration order differs between JVMs: use LinkedHashMap, TreeMap or TreePMap");
+
+    private static boolean isPure(String packageName) {
+        return PURE.stream().anyMatch(pure -> isUnder(pure, packageName));
+    }
+
+    private static boolean isPure(JavaClass type) {
+        return isPure(type.getPackageName());
+    }
+
+    private static ArchCondition<JavaClass> speakOnlyThePureVocabulary() {
+        return new ArchCondition<>("depend only on java.base values, the model, and their allowed libraries") {
+            @Override
+            public void check(JavaClass type, ConditionEvents events) {
+                type.getDirectDependenciesFromSelf().stream()
+                        .filter(dependency -> !maySpeak(type, dependency.getTargetClass()))
+                        .forEach(dependency ->
+                                events.add(SimpleConditionEvent.violated(dependency, dependency.getDescription())));
+            }
+        };
+    }
+
+    private static boolean maySpeak(JavaClass speaker, JavaClass word) {
+        JavaClass type = word.getBaseComponentType();
+        String home = type.getPackageName();
+        return type.isPrimitive()
+                || home.equals(speaker.getPackageName())
+                || (JAVA_BASE.contains(home) && !SHARED_STATE.contains(type.getName()))
+                || type.getName().equals("java.util.concurrent.TimeUnit")
+                || LIBRARIES.stream().anyMatch(home.concat(".")::startsWith)
+                || isPure(home)
+                || mayPersist(speaker.getPackageName(), home)
+                || mayFaceTheWire(speaker.getPackageName(), type)
+                || mayCompress(speaker.getPackageName(), home)
+                || mayHash(speaker.getPackageName(), type)
+                || mayMatch(speaker.getPackageName(), home);
+    }
+
+    /** Controller commands, groups and the wire mapping produce generated protobuf records. */
+    private static boolean mayPersist(String speaker, String word) {
+        return Stream.of("io.flotilla.quorum.command", "io.flotilla.broker.group", "io.flotilla.model.wire")
+                        .anyMatch(root -> isUnder(root, speaker))
+                && (word.startsWith("io.flotilla.proto.") || word.startsWith("com.google.protobuf"));
+    }
+
+    /**
+     * model.wire maps errors to gRPC statuses, recognizes refused connections, and splices messages through a
+     * thread-local buffer.
+     */
+    private static boolean mayFaceTheWire(String speaker, JavaClass word) {
+        String home = word.getPackageName();
+        return isUnder("io.flotilla.model.wire", speaker)
+                && (home.startsWith("io.grpc")
+                        || home.startsWith("com.google.rpc")
+                        || word.getName().equals("java.net.ConnectException")
+                        || word.getName().equals("java.lang.ThreadLocal"));
+    }
+
+    /** Compression codecs are deterministic functions of their input. */
+    private static boolean mayCompress(String speaker, String word) {
+        return isUnder("io.flotilla.model.record", speaker)
+                && (word.startsWith("com.github.luben.zstd")
+                        || word.startsWith("net.jpountz")
+                        || word.startsWith("org.xerial.snappy"));
+    }
+
+    /** Digests, MACs and PBKDF2 are deterministic. Generating keys or salts is not. */
+    private static boolean mayHash(String speaker, JavaClass word) {
+        return isUnder("io.flotilla.model.security", speaker)
+                && word.getName()
+                        .matches("java\\.security\\.(MessageDigest|GeneralSecurityException)"
+                                + "|javax\\.crypto\\.(Mac|SecretKey|SecretKeyFactory|spec\\.\\w+KeySpec)");
+    }
+
+    /** Subscription patterns are matched with RE2, which is deterministic. */
+    private static boolean mayMatch(String speaker, String word) {
+        return isUnder("io.flotilla.broker.group", speaker) && word.startsWith("com.google.re2j");
+    }
+
+    private static boolean drawsChance(JavaAccess<?> access) {
+        String target = access.getTarget().getFullName();
+        return isMember(access, "java.lang.Math", Set.of("random"))
+                || isMember(access, "java.util.UUID", Set.of("randomUUID"))
+                || isMember(access, "java.util.Collections", Set.of("shuffle")) && !target.contains("java.util.Random")
+                || target.equals("java.util.Random.<init>()")
+                || target.equals("java.util.SplittableRandom.<init>()");
+    }
+
+    /**
+     * Hash maps, and java.util's immutable sets and maps, whose order varies between JVM runs once they have two
+     * entries.
+     */
+    private static boolean losesOrder(JavaAccess<?> access) {
+        String target = access.getTarget().getFullName();
+        int parameters = target.endsWith("()")
+                ? 0
+                : 1 + (int) target.chars().filter(c -> c == ',').count();
+        boolean list = target.contains("[]") || target.contains("[L");
+        return isMember(access, "java.util.HashMap", Set.of("<init>"))
+                || isMember(access, "java.util.HashSet", Set.of("<init>"))
+                || isMember(access, "java.util.IdentityHashMap", Set.of("<init>"))
+                || access.getTargetOwner().getName().startsWith("org.pcollections.Hash")
+                || isMember(access, "java.util.Map", Set.of("copyOf", "ofEntries"))
+                || (isMember(access, "java.util.Map", Set.of("of")) && parameters > 2)
+                || isMember(access, "java.util.Set", Set.of("copyOf"))
+                || (isMember(access, "java.util.Set", Set.of("of")) && (parameters > 1 || list))
+                || collectsWithoutOrder(access, parameters);
+    }
+
+    private static boolean collectsWithoutOrder(JavaAccess<?> access, int parameters) {
+        String collectors = "java.util.stream.Collectors";
+        return isMember(access, collectors, Set.of("toSet", "toUnmodifiableSet", "toUnmodifiableMap"))
+                || (isMember(access, collectors, Set.of("toMap")) && parameters < 4)
+                || (isMember(access, collectors, Set.of("groupingBy")) && parameters < 3);
+    }
+}

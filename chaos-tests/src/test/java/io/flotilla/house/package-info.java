@@ -1,5 +1,0 @@
-/** Architecture rules over the compiled classes of all modules: layers, cycles and purity. */
-@NullMarked
-package io.flotilla.house;
-
-import org.jspecify.annotations.NullMarked;

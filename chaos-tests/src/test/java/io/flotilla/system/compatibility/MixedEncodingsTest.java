@@ -1,0 +1,143 @@
+package io.flotilla.system.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigResource;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.OperationResult;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.compatibility.MixedWriter.Written;
+import io.flotilla.testkit.internal.Await;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * A log with both encodings and every codec gives equal records through every protocol and every released client. The
+ * nodes run in this JVM, but compiling the releases needs the packaged build.
+ */
+@Tag("process")
+class MixedEncodingsTest {
+    @RegisterExtension
+    static final KafkaFixture CLUSTER = KafkaFixture.ofNodes(
+            2,
+            Map.of(
+                    "http.api.enable",
+                    "true",
+                    "log.cleaner.backoff.ms",
+                    "100",
+                    "offsets.topic.replication.factor",
+                    "1"));
+
+    private static final Duration WITHIN = Duration.ofMinutes(2);
+
+    private static EveryReader readers;
+
+    @BeforeAll
+    static void loadReleases() throws Exception {
+        readers = new EveryReader(CLUSTER);
+    }
+
+    @AfterAll
+    static void closeReleases() throws IOException {
+        readers.close();
+    }
+
+    @Test
+    void recordsAreEqualBeforeAndAfterCompaction() throws Exception {
+        createTopic("compacted", Map.of());
+        try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), "compacted")) {
+            writer.writeEdgeCases();
+            writer.writeUniqueKeys();
+            List<Written> log = writer.written();
+            assertHoldsEveryFormat("compacted");
+            readers.assertAllRead("compacted", log);
+            // The fourth record of the second Kafka batch, which compaction removes.
+            long withinKafkaBatchMs = log.get(17).timestampMs();
+            readers.assertAllReadFrom("compacted", withinKafkaBatchMs, log);
+
+            var compact = List.of(
+                    ConfigChange.set("cleanup.policy", "compact"), ConfigChange.set("max.compaction.lag.ms", "1"));
+            CLUSTER.admin()
+                    .alterConfigs(Map.of(ConfigResource.topic("compacted"), compact))
+                    .forEach(OperationResult::orThrow);
+            String servers = CLUSTER.layout().bootstrapServers();
+            Await.until("the log is compacted", WITHIN, () -> {
+                writer.writeUniqueKeys(); // only an append rolls the segment
+                return JavaClientReader.read(servers, "compacted", 0, log.size() - 1).stream()
+                                .filter(record -> RecordText.offset(record) < log.size())
+                                .count()
+                        <= lastOfEachKey(log).size();
+            });
+            List<Written> survivors = lastOfEachKey(writer.written());
+            assertThat(survivors).doesNotContain(log.get(17));
+
+            assertHoldsEveryFormat("compacted");
+            readers.assertAllRead("compacted", survivors);
+            readers.assertAllReadFrom("compacted", withinKafkaBatchMs, survivors);
+        }
+    }
+
+    @Test
+    void recordsAreEqualWithLogAppendTime() throws Exception {
+        long startMs = System.currentTimeMillis();
+        List<Written> log = write("stamped", Map.of("message.timestamp.type", "LogAppendTime"));
+
+        assertThat(log).allMatch(record -> record.timestampMs() >= startMs);
+        readers.assertAllRead("stamped", log);
+        readers.assertAllReadFrom("stamped", log.get(17).timestampMs(), log);
+    }
+
+    @Test
+    void recordsAreEqualAfterReassignment() throws Exception {
+        List<Written> log = write("moved", Map.of());
+
+        CLUSTER.admin()
+                .alterPartitionReassignments(Map.of(new TopicPartition("moved", 0), List.of(2)))
+                .forEach(OperationResult::orThrow);
+        Await.until(
+                "only broker 2 has the partition",
+                WITHIN,
+                () -> CLUSTER.led("moved", 0).replicas().equals(List.of(2)));
+        readers.awaitLeader("moved");
+
+        assertHoldsEveryFormat("moved");
+        readers.assertAllRead("moved", log);
+        readers.assertAllReadFrom("moved", log.get(17).timestampMs(), log);
+    }
+
+    private static void createTopic(String topic, Map<String, String> configs) {
+        CLUSTER.createTopic(new NewTopic(topic, 0, 0, configs, Map.of(0, List.of(1))));
+    }
+
+    private static List<Written> write(String topic, Map<String, String> configs) {
+        createTopic(topic, configs);
+        try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), topic)) {
+            writer.writeEdgeCases();
+            writer.writeUniqueKeys();
+            assertHoldsEveryFormat(topic);
+            return writer.written();
+        }
+    }
+
+    private static void assertHoldsEveryFormat(String topic) {
+        assertThat(readers.storedFormats(topic)).isEqualTo(EveryReader.formats("kafka", "protobuf"));
+    }
+
+    /** Compaction also removes records without a key. */
+    private static List<Written> lastOfEachKey(List<Written> log) {
+        Map<String, Written> last = new HashMap<>();
+        log.forEach(record -> last.put(record.key(), record));
+        last.remove(RecordText.hex(null));
+        return log.stream().filter(last::containsValue).toList();
+    }
+}

@@ -1,0 +1,111 @@
+package io.flotilla.system.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.ConfigResource;
+import io.flotilla.client.Consumer;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.client.TopicResult;
+import io.flotilla.testkit.internal.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** This build on a data directory that a release wrote and left by kill -9; see {@link ReleasedDataWriter}. */
+@Tag("process")
+@Tag("smoke")
+class ReleasedDataTest {
+    private static final Path FIXTURES = Path.of("src", "test", "resources", "released");
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    Path home;
+
+    @ParameterizedTest
+    @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1"})
+    void releasedDataIsIntactAcceptsWritesAndSurvivesAFeatureUpgrade(String release, int level, long producerId)
+            throws IOException {
+        Path fixture = FIXTURES.resolve(release);
+        List<String> security = level < 7 ? List.of() : Files.readAllLines(fixture.resolve(ReleasedData.SECURITY));
+        ReleasedData.tar("-xzf", fixture.resolve(ReleasedData.ARCHIVE).toString(), "-C", home.toString());
+        var configs = Files.readAllLines(fixture.resolve(ReleasedData.CONFIGS));
+        try (var data = new ReleasedData(home, Map.of())) {
+            data.awaitReady();
+            assertThat(data.content())
+                    .containsExactlyElementsOf(Files.readAllLines(fixture.resolve(ReleasedData.CONTENT)));
+            assertThat(data.configs()).containsAll(configs);
+            assertThat(data.admin().describeConfigs(ConfigResource.allBrokers()))
+                    .anyMatch(entry -> entry.key().equals("message.max.bytes")
+                            && entry.value().equals("3145728"));
+            assertThat(data.admin().describeFeatures().level()).isEqualTo(level);
+            assertThat(data.security()).isEqualTo(security);
+            assertProducerContinuesAt(data, producerId, 2);
+            assertEveryTopicTakesAWrite(data);
+            assertGroupResumes(data);
+
+            int latest = data.admin().describeFeatures().brokers().get(0).maxLevel();
+            assertThat(data.admin().upgradeFeatures(latest)).isEqualTo(latest);
+            assertThat(data.admin().createTopics(List.of(new NewTopic("new", 1, 1))))
+                    .allMatch(TopicResult::succeeded);
+            Await.until(
+                    "the new topic is listed",
+                    ReleasedData.TIMEOUT,
+                    () -> data.topics().contains("new"));
+            var content = data.content();
+            data.node().stop();
+            data.node().start();
+            data.awaitReady();
+
+            assertThat(data.content()).containsExactlyElementsOf(content);
+            assertThat(data.configs()).containsAll(configs);
+            assertThat(data.security()).isEqualTo(security);
+            assertProducerContinuesAt(data, producerId, 3);
+            assertEveryTopicTakesAWrite(data);
+            // Expected after kill -9: "trimmed" has one replica and acknowledges without an fsync.
+            assertThat(data.node().output().lines().filter(line -> line.contains(" ERROR ")))
+                    .allMatch(line -> line.contains("possible data loss") && line.contains("topic trimmed"));
+        }
+    }
+
+    private static void assertProducerContinuesAt(ReleasedData data, long producerId, int sequence) {
+        for (int sent = 0; sent < sequence; sent++) {
+            assertThat(data.produceSequence(producerId, sent).getDuplicate()).isTrue();
+        }
+        assertThat(data.produceSequence(producerId, sequence).getDuplicate()).isFalse();
+    }
+
+    /** A producer id that was allocated twice would have its record dropped as a duplicate. */
+    private static void assertEveryTopicTakesAWrite(ReleasedData data) {
+        try (var producer = new Producer(data.config(Map.of()));
+                var consumer = new Consumer(data.config(Map.of()))) {
+            for (String topic : data.topics()) {
+                var partition = new TopicPartition(topic, 0);
+                long end = consumer.endOffsets(List.of(partition)).get(partition);
+                byte[] bytes = {'n', 'e', 'w'};
+                assertThat(producer.send(new ProducerRecord(topic, 0, bytes, bytes))
+                                .join()
+                                .offset())
+                        .as(topic)
+                        .isEqualTo(end);
+            }
+        }
+    }
+
+    /** The group's previous member was still in it when the node was killed. */
+    private static void assertGroupResumes(ReleasedData data) {
+        try (var member = new Consumer(data.config(Map.of("group.id", "live")))) {
+            member.subscribe(List.of("codecs"));
+            assertThat(member.poll(ReleasedData.TIMEOUT).get(0).offset()).isEqualTo(17);
+            member.commitSync();
+        }
+    }
+}

@@ -1,0 +1,205 @@
+package io.flotilla.system.compatibility;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.util.concurrent.Futures;
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigResource;
+import io.flotilla.client.Consumer;
+import io.flotilla.client.NewPartitions;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.OffsetAndMetadata;
+import io.flotilla.client.OperationResult;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.client.TopicResult;
+import io.flotilla.model.record.RecordHeader;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.QuotaKey;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.testkit.internal.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+/**
+ * Writes the fixture of {@link ReleasedDataTest} with a release's node and client; the command is in
+ * src/test/resources/released/README.md. The first run ends cleanly and leaves a Raft snapshot. The second adds Raft
+ * entries and records after it, and is killed.
+ */
+public final class ReleasedDataWriter {
+    private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
+    private static final long FIRST_PRODUCER_ID = 1;
+    private static final long BASE_TIMESTAMP_MS = 1_700_000_000_000L;
+
+    private ReleasedDataWriter() {}
+
+    /** Arguments: an empty working directory, and the directory of the fixture. */
+    public static void main(String[] args) throws IOException {
+        Path home = Path.of(args[0]).toAbsolutePath();
+        Path fixture = Files.createDirectories(Path.of(args[1]));
+        try (var data = new ReleasedData(
+                home,
+                Map.of(
+                        "message.max.bytes",
+                        "2097152",
+                        "min.insync.replicas",
+                        "1",
+                        "unclean.leader.election.enable",
+                        "true",
+                        "log.cleaner.backoff.ms",
+                        "200"))) {
+            data.awaitReady();
+            beforeSnapshot(data);
+            data.node().stop();
+        }
+        try (var data = new ReleasedData(home, Map.of("message.max.bytes", "4096"))) {
+            data.awaitReady();
+            afterSnapshot(data);
+            try (var member = new Consumer(data.config(Map.of(
+                            "group.id", "live", "auto.offset.reset", "earliest", "enable.auto.commit", "false")));
+                    var classic = new KafkaConsumer<>(
+                            new HashMap<String, Object>(data.config(Map.of(
+                                    "group.id",
+                                    "classic",
+                                    "auto.offset.reset",
+                                    "earliest",
+                                    "enable.auto.commit",
+                                    "false",
+                                    "request.timeout.ms",
+                                    "2000"))),
+                            new StringDeserializer(),
+                            new StringDeserializer())) {
+                member.subscribe(List.of("codecs"));
+                assertThat(member.poll(ReleasedData.TIMEOUT)).isNotEmpty();
+                classic.subscribe(List.of("kafka"));
+                assertThat(classic.poll(ReleasedData.TIMEOUT)).hasSize(CODECS.size());
+                classic.commitSync();
+                member.commitSync(Map.of(new TopicPartition("codecs", 0), new OffsetAndMetadata(17)));
+                Files.write(fixture.resolve(ReleasedData.CONTENT), data.content());
+                Files.write(fixture.resolve(ReleasedData.CONFIGS), data.configs());
+                Files.write(fixture.resolve(ReleasedData.SECURITY), data.security());
+                data.node().kill();
+            }
+        }
+        ReleasedData.tar("-czf", fixture.resolve(ReleasedData.ARCHIVE).toString(), "-C", home.toString(), "data");
+    }
+
+    private static void beforeSnapshot(ReleasedData data) {
+        create(data, "codecs", Map.of("segment.ms", "5000"));
+        create(data, "idempotent", Map.of());
+        create(data, "recreated", Map.of());
+        create(data, "trimmed", Map.of("segment.ms", "1", "durability", "replicated"));
+        create(
+                data,
+                "compacted",
+                Map.of("cleanup.policy", "compact", "segment.ms", "1", "min.cleanable.dirty.ratio", "0.01"));
+        for (int i = 0; i < CODECS.size(); i++) {
+            produce(data, "codecs", CODECS.get(i), 3 * i);
+            produce(data, "compacted", CODECS.get(i), 3 * i);
+            produce(data, "trimmed", "none", 3 * i);
+        }
+        produce(data, "recreated", "none", 0);
+        data.produceSequence(FIRST_PRODUCER_ID, 0);
+        secure(data, "alice");
+        commit(data, "assigned", new TopicPartition("codecs", 0), 4);
+        commit(data, "deleted", new TopicPartition("codecs", 0), 1);
+        Await.until(
+                "the topic is compacted",
+                ReleasedData.TIMEOUT,
+                () -> data.content().stream().noneMatch(line -> line.startsWith("record compacted-0@7 ")));
+    }
+
+    private static void afterSnapshot(ReleasedData data) {
+        var admin = data.admin();
+        create(data, "file-default", Map.of("message.timestamp.type", "LogAppendTime"));
+        set(data, ConfigResource.allBrokers(), "message.max.bytes", "3145728");
+        create(data, "dynamic-default", Map.of());
+        set(data, ConfigResource.topic("trimmed"), "max.message.bytes", "65536");
+        assertThat(admin.createPartitions(List.of(new NewPartitions("trimmed", 2))))
+                .allMatch(OperationResult::succeeded);
+        assertThat(admin.deleteTopics(List.of("recreated"))).allMatch(TopicResult::succeeded);
+        create(data, "recreated", Map.of());
+        for (int i = 0; i < CODECS.size(); i++) {
+            produce(data, "codecs", CODECS.get(i), 15 + 3 * i);
+        }
+        produce(data, "recreated", "none", 100);
+        produce(data, "file-default", "zstd", 0);
+        admin.deleteRecords(Map.of(new TopicPartition("trimmed", 0), 10L));
+        data.produceSequence(FIRST_PRODUCER_ID, 1);
+        secure(data, "bob");
+        create(data, "kafka", Map.of());
+        CODECS.forEach(codec -> produceAsKafka(data, codec));
+        commit(data, "assigned", new TopicPartition("compacted", 0), 9);
+        assertThat(admin.groups().deleteConsumerGroups(List.of("deleted"))).allMatch(OperationResult::succeeded);
+    }
+
+    private static void secure(ReleasedData data, String user) {
+        var security = data.admin().security();
+        security.setPassword(user, user + "-secret", 4096);
+        security.createAcls(List.of(new Acl(
+                new ResourcePattern(Resource.Type.TOPIC, false, "codecs"),
+                Acl.USER + user,
+                Acl.ANY_HOST,
+                AclOperation.READ,
+                true)));
+        security.alterQuotas(
+                Map.of(new QuotaKey(user, "", QuotaKey.Type.PRODUCER_BYTE_RATE), OptionalLong.of(1 << 20)));
+    }
+
+    private static void produceAsKafka(ReleasedData data, String codec) {
+        var config = new HashMap<String, Object>(data.config(Map.of("compression.type", codec)));
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            Futures.getUnchecked(producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>(
+                    "kafka", 0, BASE_TIMESTAMP_MS, codec, codec.repeat(40))));
+        }
+    }
+
+    private static void create(ReleasedData data, String topic, Map<String, String> configs) {
+        assertThat(data.admin().createTopics(List.of(new NewTopic(topic, 1, 1).withConfigs(configs))))
+                .allMatch(TopicResult::succeeded);
+    }
+
+    private static void set(ReleasedData data, ConfigResource resource, String key, String value) {
+        assertThat(data.admin().alterConfigs(Map.of(resource, List.of(ConfigChange.set(key, value)))))
+                .allMatch(OperationResult::succeeded);
+    }
+
+    /** One batch of three records from a new idempotent producer. Keys repeat, and record 10 is a tombstone. */
+    private static void produce(ReleasedData data, String topic, String codec, int first) {
+        try (var producer = new Producer(data.config(Map.of("compression.type", codec, "linger.ms", "1000")))) {
+            var acks = IntStream.range(first, first + 3)
+                    .mapToObj(i -> producer.send(new ProducerRecord(
+                            topic,
+                            0,
+                            BASE_TIMESTAMP_MS + 1000L * i,
+                            ("k" + i % 4).getBytes(UTF_8),
+                            i == 10 ? null : (i + "-".repeat(40)).getBytes(UTF_8),
+                            List.of(new RecordHeader("codec", UTF_8.encode(codec))))))
+                    .toList();
+            producer.flush();
+            acks.forEach(CompletableFuture::join);
+        }
+    }
+
+    private static void commit(ReleasedData data, String group, TopicPartition partition, long offset) {
+        try (var consumer = new Consumer(data.config(Map.of("group.id", group, "enable.auto.commit", "false")))) {
+            consumer.assign(List.of(partition));
+            consumer.commitSync(Map.of(partition, new OffsetAndMetadata(offset, "at-" + offset)));
+        }
+    }
+}

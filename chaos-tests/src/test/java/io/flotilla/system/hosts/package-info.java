@@ -1,0 +1,5 @@
+/** The cluster scripts on several hosts, over ssh. */
+@NullMarked
+package io.flotilla.system.hosts;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,231 @@
+package io.flotilla.system.kafka;
+
+import io.flotilla.system.support.ApacheKafka;
+import io.flotilla.system.support.ClientProcess;
+import io.flotilla.system.support.TestCluster;
+import static org.assertj.core.api.Assertions.assertThat;
+import io.flotilla.testkit.internal.Await;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.Deserializer;
+import org.apache.kafka.common.serialization.LongDeserializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Kafka Streams, Connect, and MirrorMaker 2 from a Kafka broker. Takes minutes; scripts/test.sh --kafka runs it. */
+@Tag("process")
+@EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
+class KafkaEcosystemTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+    @RegisterExtension
+    static final TestCluster CLUSTER = TestCluster.ofNodes(1, Map.of("offsets.topic.num.partitions", "1"));
+
+    @TempDir
+    static Path folder;
+
+    private static KafkaBroker broker;
+    private static String kafka;
+
+    @BeforeAll
+    static void startKafka() throws IOException {
+        broker = new KafkaBroker(folder);
+        kafka = broker.address();
+    }
+
+    @AfterAll
+    static void stopKafka() {
+        broker.close();
+    }
+
+    @Test
+    void aStreamsWordCountRestoresItsStateAfterARestart() throws Exception {
+        CLUSTER.createTopic("streams-plaintext-input", 2, 1);
+        CLUSTER.createTopic("streams-wordcount-output", 2, 1);
+        for (long run = 1; run <= 2; run++) {
+            send(CLUSTER.client(1), "streams-plaintext-input", "to be or not to be");
+            Path file = write(
+                    "streams.properties",
+                    "bootstrap.servers=" + CLUSTER.client(1)
+                            + "\ncommit.interval.ms=100\nsession.timeout.ms=6000\nstate.dir="
+                            + folder.resolve("state-" + run));
+            try (var streams = ApacheKafka.start(
+                            folder, "org.apache.kafka.streams.examples.wordcount.WordCountDemo " + file);
+                    Admin admin = admin(CLUSTER.client(1))) {
+                awaitRecord(streams, "streams-wordcount-output", new LongDeserializer(), "be=" + 2 * run);
+                long read = run * (1 + 6);
+                Await.until(
+                        "the input and the words are committed",
+                        PATIENCE,
+                        () -> committed(admin, "streams-wordcount") == read);
+            }
+        }
+    }
+
+    @Test
+    void distributedConnectCopiesAFileThroughATopic() throws Exception {
+        String url = "http://127.0.0.1:" + freePort();
+        Path file = write("connect.properties", """
+                bootstrap.servers=%s
+                listeners=%s
+                group.id=connect
+                key.converter=org.apache.kafka.connect.storage.StringConverter
+                value.converter=org.apache.kafka.connect.storage.StringConverter
+                offset.storage.topic=connect-offsets
+                config.storage.topic=connect-configs
+                status.storage.topic=connect-status
+                offset.storage.replication.factor=1
+                config.storage.replication.factor=1
+                status.storage.replication.factor=1
+                plugin.discovery=service_load
+                """.formatted(CLUSTER.client(1), url));
+        Path source = write("source.txt", "one\n");
+        Path sink = write("sink.txt", "");
+        try (var worker = ApacheKafka.start(folder, "org.apache.kafka.connect.cli.ConnectDistributed " + file)) {
+            addConnector(worker, url, "FileStreamSource", "topic", source);
+            addConnector(worker, url, "FileStreamSink", "topics", sink);
+            Files.writeString(source, "two\n", StandardOpenOption.APPEND);
+            Await.until("the sink has both lines", PATIENCE, () -> sink.toFile().length() >= 8);
+        }
+        assertThat(sink).hasContent("one\ntwo\n");
+    }
+
+    private static void addConnector(ClientProcess worker, String url, String type, String topicKey, Path file) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(url + "/connectors/" + type + "/config"))
+                .header("Content-Type", "application/json")
+                .PUT(HttpRequest.BodyPublishers.ofString(
+                        "{\"connector.class\": \"%s\", \"%s\": \"lines\", \"file\": \"%s\"}"
+                                .formatted(type, topicKey, file)))
+                .build();
+        HttpClient http = HttpClient.newHttpClient();
+        Await.until("Connect accepts " + type, PATIENCE, () -> {
+            worker.assertRunning();
+            return http.sendAsync(request, HttpResponse.BodyHandlers.discarding())
+                    .handle((response, failure) -> failure == null && response.statusCode() < 300)
+                    .join();
+        });
+    }
+
+    @Test
+    void mirrorMakerCopiesATopicAndAGroupsPosition() throws Exception {
+        try (Admin source = admin(kafka)) {
+            source.createTopics(
+                            List.of(new NewTopic("orders", 1, (short) 1).configs(Map.of("compression.type", "lz4"))))
+                    .all()
+                    .get();
+            send(kafka, "orders", "first", "second", "third");
+            source.alterConsumerGroupOffsets(
+                            "billing", Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(3)))
+                    .all()
+                    .get();
+        }
+        Path file = write("mm2.properties", """
+                clusters=kafka,flotilla
+                kafka.bootstrap.servers=%s
+                flotilla.bootstrap.servers=%s
+                kafka->flotilla.enabled=true
+                topics=orders
+                groups=billing
+                replication.policy.class=org.apache.kafka.connect.mirror.IdentityReplicationPolicy
+                sync.group.offsets.enabled=true
+                sync.group.offsets.interval.seconds=1
+                emit.checkpoints.interval.seconds=1
+                offset.lag.max=0
+                emit.heartbeats.enabled=false
+                replication.factor=1
+                checkpoints.topic.replication.factor=1
+                offset-syncs.topic.replication.factor=1
+                offset.storage.replication.factor=1
+                status.storage.replication.factor=1
+                config.storage.replication.factor=1
+                plugin.discovery=service_load
+                """.formatted(kafka, CLUSTER.client(1)));
+        try (var mirror = ApacheKafka.start(
+                        folder, "org.apache.kafka.connect.mirror.MirrorMaker " + file + " --clusters flotilla");
+                Admin target = admin(CLUSTER.client(1))) {
+            awaitRecord(mirror, "orders", new StringDeserializer(), "null=third");
+            Await.until("the group's position is copied", PATIENCE, () -> committed(target, "billing") == 3);
+        }
+    }
+
+    private static long committed(Admin admin, String group) {
+        return admin
+                .listConsumerGroupOffsets(group)
+                .partitionsToOffsetAndMetadata()
+                .toCompletionStage()
+                .toCompletableFuture()
+                .join()
+                .values()
+                .stream()
+                .mapToLong(OffsetAndMetadata::offset)
+                .sum();
+    }
+
+    private static void awaitRecord(ClientProcess writer, String topic, Deserializer<?> values, String wanted) {
+        Map<String, Object> config = Map.of(
+                "bootstrap.servers", CLUSTER.client(1),
+                "group.id", UUID.randomUUID().toString(),
+                "auto.offset.reset", "earliest",
+                "metadata.max.age.ms", "500",
+                "allow.auto.create.topics", "false");
+        List<String> read = new ArrayList<>();
+        try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), values)) {
+            consumer.subscribe(List.of(topic));
+            Await.nothingLacks(PATIENCE, () -> {
+                writer.assertRunning();
+                consumer.poll(Duration.ofMillis(200)).forEach(record -> read.add(record.key() + "=" + record.value()));
+                return read.contains(wanted) ? "" : wanted + " is not in " + read + "; " + writer;
+            });
+        }
+    }
+
+    private static void send(String bootstrap, String topic, String... values) throws Exception {
+        Map<String, Object> config = Map.of("bootstrap.servers", bootstrap);
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            for (String value : values) {
+                producer.send(new ProducerRecord<>(topic, value)).get();
+            }
+        }
+    }
+
+    private static Admin admin(String bootstrap) {
+        return Admin.create(Map.of("bootstrap.servers", bootstrap));
+    }
+
+    private static Path write(String name, String text) throws IOException {
+        return Files.writeString(folder.resolve(name), text);
+    }
+
+    private static int freePort() throws IOException {
+        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
+}

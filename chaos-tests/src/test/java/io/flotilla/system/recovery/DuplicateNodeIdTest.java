@@ -1,0 +1,51 @@
+package io.flotilla.system.recovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.testkit.internal.FreePorts;
+import io.flotilla.testkit.internal.InProcessNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A broker's configuration is copied to another host. */
+class DuplicateNodeIdTest {
+    @TempDir
+    Path folder;
+
+    @Test
+    void duplicateNodeExitsUntilTheOperatorDeletesItsMarkerFile() throws IOException {
+        try (RecoveryCluster cluster = new RecoveryCluster(folder.resolve("cluster"), 1, 2);
+                InProcessNode copy = copyOf(cluster, 2)) {
+            cluster.start(1, 2);
+            Path marker = folder.resolve("copy/data/duplicate-node-id");
+
+            assertThat(RecoveryCluster.refusal(copy))
+                    .contains("node.id 2 is in use", cluster.layout().internal(2));
+
+            cluster.stop(2);
+            assertThat(RecoveryCluster.refusal(copy))
+                    .as("a supervisor restarts the copy while the broker restarts")
+                    .contains("node.id 2", marker.toString());
+            cluster.start(2);
+
+            cluster.stop(2);
+            Files.delete(marker);
+            copy.start();
+            cluster.awaitReady(2);
+        }
+    }
+
+    private InProcessNode copyOf(RecoveryCluster cluster, int id) {
+        Map<String, String> properties = cluster.layout().properties(id, folder.resolve("copy"), false);
+        List<Integer> ports = FreePorts.take(3);
+        properties.put(
+                "listeners", "CLIENT://127.0.0.1:%d,INTERNAL://127.0.0.1:%d".formatted(ports.get(0), ports.get(1)));
+        properties.put("http.listener", "127.0.0.1:" + ports.get(2));
+        return RecoveryCluster.newNode(properties);
+    }
+}

@@ -1,0 +1,369 @@
+package io.flotilla.system.security;
+
+import io.flotilla.system.support.Scrape;
+import static org.assertj.core.api.Assertions.assertThat;
+import com.google.common.base.Ascii;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.flotilla.system.support.KafkaRequests;
+import io.flotilla.kafka.protocol.SupportedApi;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.time.SystemClock;
+import io.flotilla.server.config.HttpApiConfig;
+import io.flotilla.server.http.api.HttpApi;
+import io.flotilla.testkit.internal.Await;
+import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Calls every gRPC method, Kafka API and HTTP route without credentials, without ACLs, and with exactly the ACLs of its
+ * rule. A call without a rule fails.
+ */
+@Tag("process")
+class AuthorizationRulesTest {
+    @RegisterExtension
+    static final SecureCluster CLUSTER = new SecureCluster();
+
+    /** The name of both the topic and the group. */
+    private static final String NAME = "subject";
+
+    private static final String SASL_USER = "sasl";
+    private static final Pattern KAFKA_DENIAL = Pattern.compile("[eE]rrorCode=(29|30|31)\\b");
+
+    /**
+     * Each line is a rule, a colon, and its calls. {@code shows=TEXT} marks a filtered response, which has the text
+     * only with the ACLs. A word after a call selects another request.
+     */
+    private static final Map<String, Rule> GRPC = table("""
+            public: Health/Check, Health/Watch, ServerReflection/ServerReflectionInfo
+            authenticated: AdminService/DescribeFeatures
+            topic.DESCRIBE shows=subject: MetadataService/Describe all, MetadataService/Watch all
+            group.DESCRIBE shows=subject: GroupsService/ListGroups
+            topic.DESCRIBE: MetadataService/Describe, MetadataService/Watch, AdminService/ExplainPartition
+            topic.DESCRIBE: LogService/ListOffsets, LogService/OffsetsForLeaderEpoch
+            topic.WRITE: LogService/Produce, LogService/InitProducer, StreamService/CreateProducerToken
+            topic.WRITE: StreamService/Publish, StreamService/PublishStream
+            topic.READ: LogService/Fetch, StreamService/Read, AdminService/VerifyReplicas
+            topic.CREATE: AdminService/CreateTopics
+            topic.DELETE: AdminService/DeleteTopics, AdminService/DeleteRecords
+            topic.ALTER: AdminService/CreatePartitions
+            topic.DESCRIBE_CONFIGS: AdminService/DescribeConfigs
+            topic.ALTER_CONFIGS: AdminService/AlterConfigs
+            group.READ topic.READ: StreamService/Consume, GroupsService/CommitOffsets, GroupsService/ResetOffsets
+            group.READ group.DELETE topic.READ: GroupsService/ResetOffsets delete
+            group.READ topic.DESCRIBE: GroupsService/Join
+            group.DESCRIBE: GroupsService/FindCoordinators, GroupsService/DescribeGroups
+            group.DESCRIBE topic.DESCRIBE: GroupsService/FetchOffsets
+            group.DELETE: GroupsService/DeleteGroups
+            cluster.DESCRIBE: MetadataService/DescribeQuorum, AdminService/ListPartitionReassignments
+            cluster.DESCRIBE: AdminService/DescribeLogDirs, SecurityService/DescribeAcls, SecurityService/DescribeUsers
+            cluster.ALTER: AdminService/ElectLeaders, AdminService/AlterPartitionReassignments
+            cluster.ALTER: AdminService/AlterReplicaLogDirs, AdminService/UpdateFeatures
+            cluster.ALTER: QuorumAdminService/AddController, QuorumAdminService/RemoveController
+            cluster.ALTER: QuorumAdminService/TransferLeadership
+            cluster.ALTER: SecurityService/CreateAcls, SecurityService/DeleteAcls, SecurityService/AlterUsers
+            cluster.DESCRIBE_CONFIGS: SecurityService/DescribeClientQuotas, AdminService/DescribeConfigs broker
+            cluster.ALTER_CONFIGS: SecurityService/AlterClientQuotas, AdminService/AlterConfigs broker
+            """);
+
+    private static final Map<String, Rule> KAFKA = table("""
+            public: API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE
+            authenticated: DESCRIBE_CLUSTER, ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT
+            authenticated: DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS, CREATE_DELEGATION_TOKEN
+            authenticated: RENEW_DELEGATION_TOKEN, EXPIRE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN
+            topic.DESCRIBE shows=subject: METADATA all, DESCRIBE_TOPIC_PARTITIONS all
+            group.DESCRIBE shows=subject: LIST_GROUPS
+            topic.DESCRIBE: METADATA, LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH, DESCRIBE_TOPIC_PARTITIONS
+            topic.WRITE: PRODUCE, INIT_PRODUCER_ID
+            topic.READ: FETCH
+            topic.CREATE: CREATE_TOPICS
+            topic.DELETE: DELETE_TOPICS, DELETE_RECORDS
+            topic.ALTER: CREATE_PARTITIONS
+            topic.DESCRIBE_CONFIGS: DESCRIBE_CONFIGS
+            topic.ALTER_CONFIGS: ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS
+            group.READ: SYNC_GROUP, HEARTBEAT, LEAVE_GROUP
+            group.READ topic.DESCRIBE: JOIN_GROUP, CONSUMER_GROUP_HEARTBEAT
+            group.READ topic.READ: OFFSET_COMMIT
+            group.DESCRIBE: FIND_COORDINATOR, DESCRIBE_GROUPS, CONSUMER_GROUP_DESCRIBE
+            group.DESCRIBE topic.DESCRIBE: OFFSET_FETCH
+            group.DELETE: DELETE_GROUPS
+            group.DELETE topic.READ: OFFSET_DELETE
+            cluster.DESCRIBE: DESCRIBE_QUORUM, LIST_PARTITION_REASSIGNMENTS, DESCRIBE_LOG_DIRS, DESCRIBE_ACLS
+            cluster.DESCRIBE: DESCRIBE_USER_SCRAM_CREDENTIALS
+            cluster.ALTER: ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, ALTER_REPLICA_LOG_DIRS
+            cluster.ALTER: CREATE_ACLS, DELETE_ACLS, ALTER_USER_SCRAM_CREDENTIALS
+            cluster.DESCRIBE_CONFIGS: DESCRIBE_CLIENT_QUOTAS, DESCRIBE_CONFIGS broker, LIST_CONFIG_RESOURCES
+            cluster.ALTER_CONFIGS: ALTER_CLIENT_QUOTAS, ALTER_CONFIGS broker, INCREMENTAL_ALTER_CONFIGS broker
+            """);
+
+    private static final Map<String, Rule> HTTP = table("""
+            public: GET /health/live, GET /health/ready
+            authenticated: GET /v1/openapi.yaml, GET /v1/cluster, GET /, GET /console/{file}
+            topic.CREATE: POST /v1/topics
+            topic.DELETE: DELETE /v1/topics/{topic}
+            topic.DESCRIBE_CONFIGS: GET /v1/topics/{topic}/configs
+            group.READ topic.READ: POST /v1/groups/{group}/offsets
+            cluster.DESCRIBE shows=voters: GET /v1/cluster quorum
+            topic.DESCRIBE shows=subject: GET /v1/topics
+            group.DESCRIBE shows=subject: GET /v1/groups
+            topic.DESCRIBE: GET /v1/topics/{topic}, GET /v1/topics/{topic}/explanation
+            topic.WRITE: POST /v1/topics/{topic}/records, POST /v1/topics/{topic}/producer-tokens
+            topic.READ: GET /v1/topics/{topic}/records, GET /v1/topics/{topic}/offsets
+            group.DESCRIBE: GET /v1/groups/{group}
+            cluster.DESCRIBE: GET /metrics, GET /v1/cluster/log-dirs, GET /v1/cluster/traffic
+            """);
+
+    private final SoftAssertions softly = new SoftAssertions();
+
+    private enum Verdict {
+        UNAUTHENTICATED,
+        DENIED,
+        /** Any response but the two above, including another error. */
+        ADMITTED,
+        NO_RESPONSE
+    }
+
+    private record Reply(Verdict verdict, String text) {}
+
+    private record Rule(boolean isPublic, List<String> needs, String shows) {
+        static Rule parse(String text) {
+            List<String> words = List.of(text.split(" ", -1));
+            int shows = text.indexOf('=');
+            return new Rule(
+                    text.equals("public"),
+                    words.stream().filter(word -> word.contains(".")).toList(),
+                    shows < 0 ? "" : text.substring(shows + 1));
+        }
+
+        List<Acl> acls(String group) {
+            return needs.stream().map(need -> acl(need, group)).toList();
+        }
+
+        private static Acl acl(String need, String group) {
+            Resource resource = need.startsWith("topic")
+                    ? Resource.topic(NAME)
+                    : need.startsWith("group") ? Resource.group(group) : Resource.CLUSTER;
+            return SecureCluster.acl(
+                    "CN=holder", AclOperation.valueOf(need.substring(need.indexOf('.') + 1)), resource);
+        }
+    }
+
+    private interface Call {
+        Reply send(TlsClient client, String group, String variant) throws Exception;
+    }
+
+    private static Map<String, Rule> table(String text) {
+        Map<String, Rule> rules = new TreeMap<>();
+        for (String line : text.lines().toList()) {
+            String[] parts = line.split(": ", 2);
+            for (String call : parts[1].split(", ", -1)) {
+                assertThat(rules.put(call, Rule.parse(parts[0]))).as(call).isNull();
+            }
+        }
+        return rules;
+    }
+
+    @BeforeAll
+    static void createUsersTopicAndGroup() throws Exception {
+        CLUSTER.secrets().issueClient("nobody", 1);
+        CLUSTER.secrets().issueClient("holder", 1);
+        CLUSTER.createUser(SASL_USER);
+        restoreTopicAndGroup();
+    }
+
+    private static void restoreTopicAndGroup() {
+        CLUSTER.fill(NAME, "v");
+        Await.nothingLacks(TlsClient.TIMEOUT, () -> {
+            try (Socket socket = CLUSTER.as("admin").socket(CLUSTER.client())) {
+                TlsClient.call(socket, KafkaRequests.findCoordinator(NAME, 4), (short) 4);
+                String committed = TlsClient.call(socket, KafkaRequests.commit(NAME, NAME, 0), (short) 9)
+                        .toString();
+                return committed.contains("errorCode=0") ? "" : committed;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+    }
+
+    @Test
+    void everyGrpcMethodFollowsItsRule() throws Exception {
+        Map<TlsClient, ManagedChannel> channels = new HashMap<>();
+        try {
+            for (TlsClient client : List.of(CLUSTER.anonymous(), CLUSTER.as("nobody"), CLUSTER.as("holder"))) {
+                channels.put(client, client.channel(CLUSTER.client()));
+            }
+            Map<String, Call> calls = new TreeMap<>();
+            for (var method : GrpcSamples.servedMethods(Objects.requireNonNull(channels.get(CLUSTER.anonymous())))) {
+                calls.put(
+                        method.getFullMethodName().replaceAll(".*\\.", ""),
+                        (client, group, variant) -> grpc(
+                                Objects.requireNonNull(channels.get(client)),
+                                method,
+                                new GrpcSamples(NAME, group, CLUSTER.raft()).request(method, variant)));
+            }
+            check(GRPC, calls);
+        } finally {
+            channels.values().forEach(ManagedChannel::shutdownNow);
+        }
+    }
+
+    private static Reply grpc(Channel channel, MethodDescriptor<?, ?> method, Message request)
+            throws InterruptedException {
+        try {
+            String text = TextFormat.printer().printToString(GrpcSamples.first(channel, method, request));
+            boolean denied = text.contains("_AUTHORIZATION_FAILED") || text.contains("unauthorized_topics");
+            return new Reply(denied ? Verdict.DENIED : Verdict.ADMITTED, text);
+        } catch (ExecutionException e) {
+            Verdict verdict = switch (Status.fromThrowable(e).getCode()) {
+                case UNAUTHENTICATED -> Verdict.UNAUTHENTICATED;
+                case PERMISSION_DENIED -> Verdict.DENIED;
+                case DEADLINE_EXCEEDED, UNAVAILABLE, UNIMPLEMENTED, INTERNAL, UNKNOWN -> Verdict.NO_RESPONSE;
+                default -> Verdict.ADMITTED;
+            };
+            return new Reply(verdict, e.toString());
+        }
+    }
+
+    @Test
+    void everyKafkaApiFollowsItsRule() throws Exception {
+        Map<String, Call> calls = new TreeMap<>();
+        for (SupportedApi api : SupportedApi.values()) {
+            calls.put(api.key().name(), (client, group, variant) -> kafka(client, api, group, variant));
+        }
+        check(KAFKA, calls);
+    }
+
+    private static Reply kafka(TlsClient client, SupportedApi api, String group, String variant) throws IOException {
+        boolean byId = api.key() == ApiKeys.FETCH || api.key() == ApiKeys.PRODUCE;
+        var samples = new KafkaSamples(NAME, byId ? topicId() : Uuid.ZERO_UUID, group, SASL_USER);
+        ApiMessage request = samples.request(api.key(), api.maxVersion(), variant);
+        try (Socket socket = client.socket(CLUSTER.client())) {
+            try {
+                if (api.key() == ApiKeys.SASL_AUTHENTICATE) {
+                    TlsClient.call(socket, samples.request(ApiKeys.SASL_HANDSHAKE, (short) 1, ""), (short) 1);
+                }
+                String text = TlsClient.call(socket, request, api.maxVersion()).toString();
+                return new Reply(KAFKA_DENIAL.matcher(text).find() ? Verdict.DENIED : Verdict.ADMITTED, text);
+            } catch (SocketTimeoutException e) {
+                return new Reply(Verdict.NO_RESPONSE, e.toString());
+            } catch (IOException e) {
+                return new Reply(Verdict.UNAUTHENTICATED, "closed after " + request + ": " + e);
+            }
+        }
+    }
+
+    private static Uuid topicId() throws IOException {
+        try (Socket socket = CLUSTER.as("admin").socket(CLUSTER.client())) {
+            var metadata = (MetadataResponseData) TlsClient.call(socket, KafkaRequests.metadata(NAME), (short) 12);
+            return metadata.topics().find(NAME).topicId();
+        }
+    }
+
+    @Test
+    void everyHttpRouteFollowsItsRule() throws Exception {
+        List<String> routes = new ArrayList<>(List.of("GET /metrics", "GET /health/live", "GET /health/ready"));
+        var api = new HttpApi(new HttpApiConfig(true, Set.of(), 2), true, Runnable::run, new SystemClock());
+        Stream.concat(api.routes().stream(), api.consoleRoutes().stream())
+                .forEach(route -> routes.add(route.method() + " " + route.path()));
+        Map<String, Call> calls = new TreeMap<>();
+        routes.forEach(route -> calls.put(route, (client, group, variant) -> http(client, route, group)));
+        check(HTTP, calls);
+    }
+
+    private static Reply http(TlsClient client, String route, String group) {
+        String[] request = route.split(" ", 2);
+        String path =
+                request[1].replace("{topic}", NAME).replace("{group}", group).replace("{file}", "main.js");
+        String json = switch (route) {
+            case "POST /v1/topics" -> "{'name':'subject'}";
+            case "POST /v1/topics/{topic}/records" -> "{'records':[{'value':'v'}]}";
+            case "POST /v1/groups/{group}/offsets" -> "{'topic':'subject','offsets':{'0':0}}";
+            default -> request[0].equals("POST") ? "{}" : "";
+        };
+        Scrape.Answer answer = client.https(request[0], CLUSTER.http(), path, json.replace('\'', '"'));
+        boolean admitted = answer.status() == 200
+                || Stream.of("TOPIC_ALREADY_EXISTS", "COORDINATOR_LOAD_IN_PROGRESS")
+                        .anyMatch(answer.body()::contains);
+        Verdict verdict = admitted ? Verdict.ADMITTED : Verdict.NO_RESPONSE;
+        if (answer.status() == 401) {
+            verdict = Verdict.UNAUTHENTICATED;
+        } else if (answer.status() == 403 && answer.body().contains("_AUTHORIZATION_FAILED")) {
+            verdict = Verdict.DENIED;
+        }
+        return new Reply(verdict, answer.toString());
+    }
+
+    private void check(Map<String, Rule> rules, Map<String, Call> served) throws Exception {
+        softly.assertThat(rules.keySet()).as("a rule for each served call").containsAll(served.keySet());
+        for (Map.Entry<String, Rule> entry : rules.entrySet()) {
+            String name = entry.getKey().replaceAll(" [a-z]+$", "");
+            Call call = served.get(name);
+            if (call == null) {
+                softly.fail("%s has a rule, but is not served", name);
+            } else {
+                check(entry.getKey(), entry.getValue(), call, entry.getKey().substring(name.length()));
+            }
+        }
+        softly.assertAll();
+    }
+
+    private void check(String name, Rule rule, Call call, String variant) throws Exception {
+        // A member left over from one call must not delay a later call.
+        String group = rule.needs().contains("group.READ") ? "group-" + UUID.randomUUID() : NAME;
+        boolean filtered = !rule.shows().isEmpty();
+
+        Reply anonymous = call.send(CLUSTER.anonymous(), group, variant);
+        expect(name + " without credentials", anonymous, rule.isPublic() ? Verdict.ADMITTED : Verdict.UNAUTHENTICATED);
+        Reply without = call.send(CLUSTER.as("nobody"), group, variant);
+        expect(name + " without ACLs", without, filtered || rule.needs().isEmpty() ? Verdict.ADMITTED : Verdict.DENIED);
+
+        CLUSTER.grant(rule.acls(group));
+        try {
+            Reply with = call.send(CLUSTER.as("holder"), group, variant);
+            expect(name + " with " + rule.needs(), with, Verdict.ADMITTED);
+            if (filtered) {
+                softly.assertThat(without.text()).as("%s without ACLs", name).doesNotContain(rule.shows());
+                softly.assertThat(with.text()).as("%s with its ACLs", name).contains(rule.shows());
+            }
+        } finally {
+            CLUSTER.revoke(rule.acls(group));
+        }
+        if (rule.needs().stream().anyMatch(need -> need.endsWith(".DELETE"))) {
+            restoreTopicAndGroup();
+        }
+    }
+
+    private void expect(String call, Reply reply, Verdict expected) {
+        softly.assertThat(reply.verdict())
+                .as("%s: %s", call, Ascii.truncate(reply.text(), 600, "..."))
+                .isEqualTo(expected);
+    }
+}

@@ -1,0 +1,5 @@
+/** Startup, configuration and metrics of a node. */
+@NullMarked
+package io.flotilla.system.server;
+
+import org.jspecify.annotations.NullMarked;

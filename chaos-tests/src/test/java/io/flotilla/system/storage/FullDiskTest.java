@@ -1,0 +1,168 @@
+package io.flotilla.system.storage;
+
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.TestCluster;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.flotilla.client.Consumer;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.client.TopicResult;
+import io.flotilla.testkit.internal.Await;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The file system of a node's only log directory fills up under load, and is then enlarged. */
+@Tag("process")
+class FullDiskTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final int MIB = 1 << 20;
+    private static final int DISK_MIB = 48;
+    private static final int FREE_MIB_MIN = 16;
+    private static final int RESUME_BYTES = FREE_MIB_MIN * MIB / 8 * 9;
+    private static final int VALUE_CHARS = 8_000;
+    private static final String LOW = "bytes free, too few to accept writes with log.free.bytes.min";
+    private static final String RESUMED = "accepts writes again";
+
+    @RegisterExtension
+    static final SmallDisk DISK = SmallDisk.inMemory(DISK_MIB);
+
+    @RegisterExtension
+    static final TestCluster CLUSTER = TestCluster.ofNodes(
+            1,
+            Map.of(
+                    "log.dirs",
+                    DISK.path().resolve("data").toString(),
+                    "metadata.log.dir",
+                    DISK.path().resolveSibling("metadata").toString(),
+                    "log.segment.bytes",
+                    Integer.toString(MIB),
+                    "log.free.bytes.min",
+                    Integer.toString(FREE_MIB_MIN * MIB)));
+
+    @BeforeAll
+    static void requireMount() {
+        DISK.assumeMounted();
+    }
+
+    @BeforeEach
+    void makeRoom() {
+        DISK.resize((int) (usedBytes() / MIB) + DISK_MIB);
+    }
+
+    private long usedBytes() {
+        try {
+            var store = Files.getFileStore(DISK.path());
+            return store.getTotalSpace() - store.getUsableSpace();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void lowSpaceRejectsWritesButServesReadsAndRecoversWhenSpaceReturns() throws IOException {
+        CLUSTER.createTopic("filling", 2, 1);
+        try (AckedLoad load = AckedLoad.on(CLUSTER, "filling").valuesOf(VALUE_CHARS)) {
+            Await.until("the node logs low disk space", PATIENCE, FullDiskTest::saysLow);
+            assertThat(DISK.freeBytes()).isBetween(FREE_MIB_MIN / 2L * MIB, FREE_MIB_MIN * (long) MIB);
+            Await.until(
+                    "releasing the commit journal cannot resume writes",
+                    PATIENCE,
+                    () -> saysLow() && journalBytes() + DISK.freeBytes() < RESUME_BYTES);
+
+            assertThatThrownBy(FullDiskTest::produceOne)
+                    .hasMessageContaining("KAFKA_STORAGE_ERROR")
+                    .hasMessageContaining(DISK.path().toString())
+                    .hasMessageContaining(LOW + " " + FREE_MIB_MIN * MIB)
+                    .hasMessageContaining("Free space on its file system");
+            assertThat(readSome("filling")).isPositive();
+            assertThat(CLUSTER.node(1).isRunning()).isTrue();
+            assertThat(CLUSTER.admin()
+                            .describeLogDirs(List.of(1), List.of())
+                            .get(0)
+                            .dirs())
+                    .allMatch(dir -> dir.online());
+
+            int refusing = CLUSTER.node(1).output().length();
+            DISK.resize(3 * DISK_MIB);
+            load.awaitMore(500);
+            assertThat(CLUSTER.node(1).output().substring(refusing)).contains(RESUMED);
+            load.end();
+            assertThat(load.judge()).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+        }
+    }
+
+    @Test
+    void diskFilledByAnotherProcessLosesNoAcknowledgedRecord() throws IOException {
+        CLUSTER.createTopic("crowded", 2, 1);
+        try (AckedLoad load = AckedLoad.on(CLUSTER, "crowded").valuesOf(VALUE_CHARS)) {
+            load.awaitMore(500);
+            Path filler = DISK.fill();
+            Await.until("the node rejects writes", PATIENCE, FullDiskTest::saysLow);
+            assertThat(readSome("crowded")).isPositive();
+
+            CLUSTER.createTopic("late", 1, 1);
+            CLUSTER.admin().deleteTopics(List.of("late")).forEach(TopicResult::orThrow);
+            CLUSTER.node(1).kill();
+            CLUSTER.node(1).start();
+            CLUSTER.awaitReady(1);
+            assertThat(readSome("crowded")).isPositive();
+
+            Files.delete(filler);
+            load.awaitMore(500);
+            load.end();
+            assertThat(load.judge()).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+        }
+        assertThat(CLUSTER.node(1).output()).doesNotContain("is offline until this node is restarted");
+        CLUSTER.node(1).kill();
+        CLUSTER.node(1).start();
+        CLUSTER.awaitFullIsr();
+        assertThat(readSome("crowded")).isPositive();
+    }
+
+    private static boolean saysLow() {
+        String output = CLUSTER.node(1).output();
+        return output.lastIndexOf(LOW) > output.lastIndexOf(RESUMED);
+    }
+
+    private static long journalBytes() {
+        File[] files = DISK.path().resolve("data").toFile().listFiles((parent, name) -> name.contains("journal"));
+        return Stream.of(Objects.requireNonNull(files)).mapToLong(File::length).sum();
+    }
+
+    private static void produceOne() {
+        try (Producer producer = new Producer(CLUSTER.config(
+                Map.of("delivery.timeout.ms", "3000", "request.timeout.ms", "1000", "linger.ms", "0")))) {
+            producer.send(ProducerRecord.of("filling", "key", "0")).join();
+        }
+    }
+
+    /** Polls until records arrive, and returns their number. */
+    private static int readSome(String topic) {
+        List<TopicPartition> partitions = List.of(new TopicPartition(topic, 0), new TopicPartition(topic, 1));
+        try (Consumer consumer = new Consumer(CLUSTER.config(Map.of()))) {
+            consumer.assign(partitions);
+            consumer.seekToBeginning(partitions);
+            int[] read = {0};
+            Await.until("records can be read", PATIENCE, () -> {
+                read[0] += consumer.poll(Duration.ofSeconds(1)).size();
+                return read[0] > 0;
+            });
+            return read[0];
+        }
+    }
+}

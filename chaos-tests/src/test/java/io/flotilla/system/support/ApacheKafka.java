@@ -1,0 +1,32 @@
+package io.flotilla.system.support;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Runs the programs of Apache Kafka that scripts/test.sh downloads. */
+public final class ApacheKafka {
+    private ApacheKafka() {}
+
+    public static void assumeDownloaded() {
+        assumeTrue(
+                Files.isDirectory(ClientProcess.ROOT.resolve("target/kafka/old")) || System.getenv("CI") != null,
+                "Kafka's jars are missing; scripts/test.sh --no-containers downloads them");
+    }
+
+    /** @param command a main class and its arguments, in the shell's syntax */
+    public static ClientProcess start(Path folder, String command) throws IOException {
+        return new ClientProcess(
+                "java -Xmx512m -XX:+UseSerialGC -cp 'target/kafka/lib/*' " + command,
+                Files.createTempFile(folder, "kafka", ".out"));
+    }
+
+    /** Runs a tool of org.apache.kafka.tools to its end, and returns its output. */
+    public static String tool(Path folder, String command) throws IOException {
+        try (ClientProcess tool = start(folder, "org.apache.kafka.tools." + command)) {
+            return String.join("\n", tool.finish());
+        }
+    }
+}

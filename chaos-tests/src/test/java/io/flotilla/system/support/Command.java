@@ -1,0 +1,91 @@
+package io.flotilla.system.support;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The result of running the flotilla command in a child JVM. The output includes stderr. */
+public record Command(int code, String output) {
+    public static Command run(String... args) {
+        return runWithInput("", args);
+    }
+
+    /** Runs the command with this text on stdin, in UTF-8. */
+    public static Command runWithInput(String input, String... args) {
+        try {
+            Process process = start(args);
+            try (OutputStream in = process.getOutputStream()) {
+                in.write(input.getBytes(StandardCharsets.UTF_8));
+            }
+            return end(process);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Starts the command. The caller must end the process. */
+    public static Process start(String... args) {
+        return start(NodeProcess.distribution() + "/*", "io.flotilla.cli.Main", args);
+    }
+
+    /** Starts a {@code flotilla chaos} command. The caller must end the process. */
+    public static Process startChaos(String... args) {
+        String harness = Path.of("target", "flotilla", "lib").toAbsolutePath() + "/*";
+        return start(NodeProcess.distribution() + "/*:" + harness, "io.flotilla.chaos.Main", args);
+    }
+
+    /** Runs the command with additional JVM options. */
+    public static Command runWithJvmOptions(List<String> options, String... args) throws IOException {
+        ProcessBuilder builder = builder(NodeProcess.distribution() + "/*", "io.flotilla.cli.Main", args);
+        builder.command().addAll(1, options);
+        return end(builder.redirectErrorStream(true).start());
+    }
+
+    /** Runs the command with stdout redirected to /dev/full. The result's output is stderr. */
+    public static Command runOnFullDisk(String... args) {
+        try {
+            Process process = builder(NodeProcess.distribution() + "/*", "io.flotilla.cli.Main", args)
+                    .redirectOutput(new File("/dev/full"))
+                    .start();
+            String errors = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
+            return new Command(end(process).code(), errors);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Process start(String classpath, String main, String... args) {
+        try {
+            return builder(classpath, main, args).redirectErrorStream(true).start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static ProcessBuilder builder(String classpath, String main, String... args) {
+        List<String> command = new ArrayList<>();
+        command.add(ProcessHandle.current().info().command().orElse("java"));
+        command.addAll(NodeProcess.quickStart());
+        command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-cp", classpath, main));
+        command.addAll(List.of(args));
+        return new ProcessBuilder(command);
+    }
+
+    /** Waits for the process to exit. The result holds the output that was not read before. */
+    public static Command end(Process process) {
+        try {
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            return new Command(process.waitFor(), output);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package io.flotilla.system.support;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import io.flotilla.server.config.ConfigException;
+import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.ServerProperties;
+import io.flotilla.testkit.internal.ClusterLayout;
+import io.flotilla.testkit.internal.InProcessNode;
+import io.flotilla.testkit.internal.LocalCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Nodes in the test's JVM, for tests of requests that need no process. Register it in a static field, or call
+ * {@link #start} and {@link #close}. Not thread-safe.
+ */
+public final class KafkaFixture extends LocalCluster<InProcessNode>
+        implements BeforeAllCallback, AfterAllCallback, TestExecutionExceptionHandler {
+    private final Logger logger = (Logger) LoggerFactory.getLogger("io.flotilla");
+    private final List<String> log = new CopyOnWriteArrayList<>();
+    private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+        @Override
+        protected void append(ILoggingEvent event) {
+            log.add(event.toString());
+        }
+    };
+
+    private KafkaFixture(ClusterLayout layout, Map<String, String> overrides) {
+        super(
+                layout,
+                Path.of("target", "fixtures", UUID.randomUUID().toString()).toAbsolutePath());
+        for (int id : layout.ids()) {
+            Map<String, String> properties = layout.properties(id, home(id), false);
+            properties.put("offsets.topic.num.partitions", "1");
+            properties.putAll(overrides);
+            try {
+                put(
+                        id,
+                        new InProcessNode(
+                                NodeConfig.of("fixture", ServerProperties.of("fixture", properties, Map.of()))));
+            } catch (ConfigException e) {
+                throw new IllegalArgumentException(e.getMessage(), e);
+            }
+        }
+    }
+
+    /** Nodes 1 to {@code size}, each a broker and controller. */
+    public static KafkaFixture ofNodes(int size) {
+        return ofNodes(size, Map.of());
+    }
+
+    /** @param overrides server keys for every node */
+    public static KafkaFixture ofNodes(int size, Map<String, String> overrides) {
+        return of(ClusterLayout.combined(size), overrides);
+    }
+
+    public static KafkaFixture of(ClusterLayout layout, Map<String, String> overrides) {
+        return new KafkaFixture(layout, overrides);
+    }
+
+    /** Starts all nodes and waits until they are ready. */
+    public KafkaFixture start() {
+        appender.start();
+        logger.addAppender(appender);
+        nodes().stream()
+                .map(node -> CompletableFuture.runAsync(node::start, task -> new Thread(task, "start-node").start()))
+                .toList()
+                .forEach(CompletableFuture::join);
+        layout.ids().forEach(this::awaitNodeReady);
+        awaitReady(layout.brokers().size());
+        return this;
+    }
+
+    /** The client listener of a node, as host:port. */
+    public String address(int id) {
+        return layout.client(id);
+    }
+
+    /** The caller closes the socket. */
+    public KafkaSocket connect(int id) throws IOException {
+        return new KafkaSocket(address(id));
+    }
+
+    /** The warnings and errors that Flotilla has logged since the start, each as "[LEVEL] message". */
+    public List<String> log() {
+        return List.copyOf(log);
+    }
+
+    @Override
+    public void close() {
+        logger.detachAppender(appender);
+        super.close();
+    }
+
+    @Override
+    public void beforeAll(ExtensionContext context) {
+        start();
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) {
+        close();
+    }
+
+    @Override
+    public void handleTestExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
+        reportFailure();
+        throw failure;
+    }
+}

@@ -1,0 +1,150 @@
+package io.flotilla.system.support;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A loopback TCP proxy that can reset its connections, and refuse new ones while the target is alive. Thread-safe. */
+public final class TcpProxy implements AutoCloseable {
+    private static final int BACKLOG = 128;
+    private static final int BUFFER_BYTES = 64 * 1024;
+    private static final int CONNECT_MS = 2_000;
+
+    private final int port;
+    private final int target;
+    private final List<Socket> open = new ArrayList<>();
+    private @Nullable ServerSocket listener;
+
+    public TcpProxy(int port, int target) {
+        this.port = port;
+        this.target = target;
+        accept();
+    }
+
+    /** Accepts connections again after {@link #refuse}. */
+    public synchronized void accept() {
+        if (listener != null) {
+            return;
+        }
+        try {
+            ServerSocket bound = new ServerSocket();
+            bound.setReuseAddress(true);
+            bound.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), BACKLOG);
+            listener = bound;
+            start("accept", () -> acceptFrom(bound));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Refuses new connections. Open ones are not affected. */
+    public synchronized void refuse() {
+        if (listener != null) {
+            closeQuietly(listener);
+            listener = null;
+        }
+    }
+
+    /** Resets every open connection in both directions. */
+    public synchronized void reset() {
+        for (Socket socket : open) {
+            try {
+                socket.setSoLinger(true, 0);
+            } catch (IOException e) {
+                // Already closed.
+            }
+            closeQuietly(socket);
+        }
+        open.clear();
+    }
+
+    private void acceptFrom(ServerSocket bound) {
+        while (true) {
+            try {
+                Socket client = bound.accept();
+                Socket server = new Socket();
+                if (join(client, server)) {
+                    start("to", () -> carry(client, server));
+                    start("from", () -> carry(server, client));
+                }
+            } catch (IOException e) {
+                return; // the listener was closed
+            }
+        }
+    }
+
+    /** Returns false, after resetting the client's connection, if the target is unreachable. */
+    private boolean join(Socket client, Socket server) {
+        try {
+            client.setTcpNoDelay(true);
+            server.setTcpNoDelay(true);
+            server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target), CONNECT_MS);
+        } catch (IOException e) {
+            cut(client, server);
+            return false;
+        }
+        synchronized (this) {
+            open.add(client);
+            open.add(server);
+        }
+        return true;
+    }
+
+    private void carry(Socket from, Socket to) {
+        byte[] buffer = new byte[BUFFER_BYTES];
+        try (InputStream in = from.getInputStream();
+                OutputStream out = to.getOutputStream()) {
+            for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+                out.write(buffer, 0, read);
+            }
+        } catch (IOException e) {
+            cut(from, to);
+        }
+        synchronized (this) {
+            open.remove(from);
+            open.remove(to);
+        }
+        closeQuietly(from);
+        closeQuietly(to);
+    }
+
+    /** Resets both connections. */
+    private static void cut(Socket one, Socket other) {
+        for (Socket socket : List.of(one, other)) {
+            try {
+                socket.setSoLinger(true, 0);
+            } catch (IOException e) {
+                // Already closed.
+            }
+            closeQuietly(socket);
+        }
+    }
+
+    private static void closeQuietly(AutoCloseable closed) {
+        try {
+            closed.close();
+        } catch (Exception e) {
+            // The socket is being discarded.
+        }
+    }
+
+    private void start(String what, Runnable work) {
+        Thread thread = new Thread(work, "proxy-" + port + "-" + what);
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    @Override
+    public void close() {
+        refuse();
+        reset();
+    }
+}

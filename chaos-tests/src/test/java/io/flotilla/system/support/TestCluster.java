@@ -1,0 +1,235 @@
+package io.flotilla.system.support;
+
+import io.flotilla.chaos.fault.ReplicaAgreement;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.ReplicaDigest;
+import io.flotilla.client.TopicDescription;
+import io.flotilla.client.TopicDescription.PartitionDescription;
+import io.flotilla.testkit.internal.Await;
+import io.flotilla.testkit.internal.ClusterLayout;
+import io.flotilla.testkit.internal.LocalCluster;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
+
+/**
+ * A cluster of node processes that runs for the duration of a test class. When a test fails, it prints the end of each
+ * node's log and keeps the nodes' folders. Register it in a static field.
+ */
+public final class TestCluster extends LocalCluster<NodeProcess>
+        implements BeforeAllCallback, AfterEachCallback, AfterAllCallback, TestExecutionExceptionHandler {
+    /** The proxy in front of each node's internal listener; empty unless the layout has proxies. */
+    private final Map<Integer, TcpProxy> proxies = new TreeMap<>();
+
+    /** Overrides for every node's server.properties. */
+    private final Map<String, String> settings = new TreeMap<>();
+
+    private TestCluster(
+            List<Integer> controllers, List<Integer> founders, List<Integer> brokers, boolean behindProxies) {
+        super(
+                new ClusterLayout(controllers, founders, brokers, behindProxies),
+                Path.of("target", "process", UUID.randomUUID().toString().substring(0, 8))
+                        .toAbsolutePath());
+        with(Map.of());
+    }
+
+    /** Nodes 1 to {@code size}, each a broker and a controller. */
+    public static TestCluster ofNodes(int size) {
+        return new TestCluster(upTo(1, size), upTo(1, size), upTo(1, size), false);
+    }
+
+    /** Like {@link #ofNodes(int)}, with overrides for every node's server.properties. */
+    public static TestCluster ofNodes(int size, Map<String, String> more) {
+        return ofNodes(size).with(more);
+    }
+
+    /** Like {@link #ofNodes(int)}, with several log directories per node and the minimum segment size. */
+    public static TestCluster ofNodesWithLogDirs(int size, int logDirs) {
+        TestCluster cluster = ofNodes(size);
+        for (NodeProcess node : cluster.nodes()) {
+            node.setProperty(
+                    "log.dirs",
+                    IntStream.rangeClosed(1, logDirs)
+                            .mapToObj(number -> node.data() + "-" + number)
+                            .collect(Collectors.joining(",")));
+            node.setProperty("log.segment.bytes", Integer.toString(1 << 20));
+        }
+        return cluster;
+    }
+
+    /** Replaces one log directory of a node. Call it before the cluster starts. */
+    public TestCluster withLogDir(int id, int number, Path place) {
+        List<String> dirs =
+                new ArrayList<>(List.of(node(id).property("log.dirs").split(",")));
+        dirs.set(number, place.toString());
+        node(id).setProperty("log.dirs", String.join(",", dirs));
+        return this;
+    }
+
+    /**
+     * Like {@link #ofNodes(int)}, with a proxy in front of each internal listener. Heartbeats, probes, the metadata
+     * feed and replication pass through it; Raft traffic does not.
+     */
+    public static TestCluster ofNodesBehindProxies(int size) {
+        return new TestCluster(upTo(1, size), upTo(1, size), upTo(1, size), true);
+    }
+
+    /** Dedicated controllers numbered from 1, followed by dedicated brokers. */
+    public static TestCluster ofRoles(int controllers, int brokers) {
+        return ofFounders(controllers, controllers, brokers);
+    }
+
+    /** Like {@link #ofRoles}, but only the first controllers are initial voters; the others are not started. */
+    public static TestCluster ofFounders(int founders, int controllers, int brokers) {
+        return new TestCluster(
+                upTo(1, controllers), upTo(1, founders), upTo(controllers + 1, controllers + brokers), false);
+    }
+
+    /** Adds these keys to every node's server.properties. Call it before the cluster starts. */
+    public TestCluster with(Map<String, String> more) {
+        settings.putAll(more);
+        layout.ids().forEach(id -> put(id, newNode(id, !layout.founders().contains(id))));
+        return this;
+    }
+
+    /** Reconfigures a stopped controller to join the quorum instead of being an initial voter. Does not start it. */
+    public NodeProcess joining(int id) {
+        put(id, newNode(id, true));
+        return node(id);
+    }
+
+    private static List<Integer> upTo(int first, int last) {
+        return IntStream.rangeClosed(first, last).boxed().toList();
+    }
+
+    private NodeProcess newNode(int id, boolean joins) {
+        Map<String, String> properties = layout.properties(id, home(id), joins);
+        properties.putAll(settings);
+        return new NodeProcess(home(id), properties);
+    }
+
+    public String client(int id) {
+        return layout.client(id);
+    }
+
+    public String http(int id) {
+        return layout.http(id);
+    }
+
+    public String internal(int id) {
+        return layout.internal(id);
+    }
+
+    /** The proxy in front of the node's internal listener. */
+    public TcpProxy proxy(int id) {
+        return Objects.requireNonNull(proxies.get(id), () -> "no proxy for node " + id);
+    }
+
+    @Override
+    public void beforeAll(ExtensionContext context) {
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> nodes().forEach(NodeProcess::close), "end-nodes"));
+        try {
+            if (layout.behindProxies()) {
+                layout.ids()
+                        .forEach(id -> proxies.put(id, new TcpProxy(layout.proxyPort(id), layout.internalPort(id))));
+            }
+            for (int id : layout.ids()) {
+                if (layout.founders().contains(id) || layout.brokers().contains(id)) {
+                    node(id).start();
+                }
+            }
+            awaitReady(layout.brokers().size());
+        } catch (AssertionError e) {
+            reportFailure();
+            nodes().forEach(NodeProcess::close);
+            throw e;
+        }
+    }
+
+    @Override
+    public void handleTestExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
+        reportFailure();
+        throw failure;
+    }
+
+    /** Restarts the nodes that a failed test left down, so that later tests can run. */
+    @Override
+    public void afterEach(ExtensionContext context) {
+        if (hasFailed()) {
+            nodes().stream().filter(node -> !node.isRunning()).forEach(NodeProcess::start);
+        }
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) {
+        try {
+            close();
+        } finally {
+            proxies.values().forEach(TcpProxy::close);
+        }
+    }
+
+    public TopicDescription createTopic(String name, int partitions, int replicationFactor) {
+        return createTopic(new NewTopic(name, partitions, replicationFactor));
+    }
+
+    @Override
+    public TopicDescription createTopic(NewTopic topic) {
+        TopicDescription created = super.createTopic(topic);
+        awaitEqualReplicas(topic.name());
+        return created;
+    }
+
+    /**
+     * Waits until the leader has quarantined its corrupt log, the leader epoch has increased and the ISR is full again.
+     * The broker must keep running, and must log the corruption.
+     */
+    public void awaitRepaired(String topic, PartitionDescription before) {
+        String partition = topic + "-" + before.partition();
+        NodeProcess damaged = node(before.leader());
+        Await.until(
+                "broker " + before.leader() + " quarantines the corrupt log of " + partition,
+                READY,
+                () -> Segments.folders(damaged, partition).stream().anyMatch(name -> name.endsWith(".damaged-1")));
+        Await.until( // the broker that serves the request may have stale metadata
+                "the leader epoch of " + partition + " is above " + before.leaderEpoch(),
+                READY,
+                () -> partition(topic, before.partition()).leaderEpoch() > before.leaderEpoch());
+        awaitFullIsr();
+        String output = damaged.output();
+        if (!damaged.isRunning()) {
+            throw new AssertionError("broker " + before.leader() + " has exited");
+        }
+        if (!output.contains("on this broker is corrupt from offset ")
+                || !output.contains("is kept as " + partition + ".")) {
+            throw new AssertionError("broker " + before.leader() + " did not log the corruption and the quarantine");
+        }
+    }
+
+    /** Waits until the replicas of every partition of a topic hold the same bytes, up to the leader's end. */
+    public List<ReplicaDigest> awaitEqualReplicas(String topic) {
+        List<ReplicaDigest> last = new ArrayList<>();
+        Await.nothingLacks(READY, () -> {
+            int partitions = Objects.requireNonNull(
+                            admin().describeTopics(List.of(topic)).get(topic))
+                    .partitions()
+                    .size();
+            ReplicaAgreement now = ReplicaAgreement.look(admin(), topic, partitions);
+            last.clear();
+            last.addAll(now.digests());
+            return now.lacking();
+        });
+        return List.copyOf(last);
+    }
+}

@@ -1,0 +1,235 @@
+package io.flotilla.system.tools;
+
+import io.flotilla.system.support.Shell;
+import static org.assertj.core.api.Assertions.assertThat;
+import io.flotilla.testkit.internal.FreePorts;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The launcher and the cluster scripts with different JDKs, locales, core counts and class archives. */
+@Tag("process")
+class LauncherTest {
+    private static final Path SCRIPTS = Shell.SCRIPTS;
+    private static final Path LIB =
+            Path.of("..", "cli", "target", "flotilla", "lib").toAbsolutePath().normalize();
+
+    @TempDir
+    Path folder;
+
+    @Test
+    void missingJdkIsReportedWithThePackageToInstall() throws Exception {
+        Path machine = machineWith("java", "mvn");
+
+        Shell.Run run = Shell.run(Map.of("PATH", machine.toString()), ". " + SCRIPTS + "/lib.sh; ensure_tools");
+
+        assertThat(run.code()).as(run.output()).isNotZero();
+        assertThat(run.output()).contains("please install: default-jdk-headless");
+    }
+
+    @Test
+    void javaHomeWithoutACompilerIsReported() throws Exception {
+        Path machine = machineWith("java", "mvn");
+
+        Shell.Run run = Shell.run(
+                Map.of(
+                        "PATH",
+                        machine.toString(),
+                        "JAVA_HOME",
+                        folder.resolve("jre").toString()),
+                ". " + SCRIPTS + "/lib.sh; ensure_tools");
+
+        assertThat(run.code()).as(run.output()).isNotZero();
+        assertThat(run.output()).contains("JAVA_HOME=" + folder.resolve("jre"), "needs a JDK");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"LC_ALL=C", "LC_ALL= LANG=C.UTF-8 LC_TIME=xx_XX.UTF-8"})
+    void nonAsciiPathsWorkWithoutAUtf8Locale(String locale) throws Exception {
+        Files.writeString(folder.resolve("node"), """
+                process.roles=broker
+                node.id=1
+                cluster.id=test
+                controller.quorum.bootstrap.servers=127.0.0.1:9093
+                log.dirs=/数据
+                """);
+
+        Shell.Run run = Shell.run(
+                Map.of(),
+                "cd " + folder + "; name=$'gr\\303\\274n'; mv node $name; env " + locale + " " + SCRIPTS
+                        + "/flotilla config check $name");
+
+        assertThat(run).isEqualTo(new Shell.Run(0, "grün is valid: node 1 of cluster test\n"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "GBK"})
+    void scriptsReadServerPropertiesAsTheServerDoes(Charset charset) throws Exception {
+        String text = """
+                listeners = CLIENT://a:1,\\
+                    INTERNAL://a:2\s
+                # 上海 \\
+                controller.quorum.bootstrap.servers: a\\:2,a:12,b:2
+                """;
+        Path file = Files.createDirectory(folder.resolve("node-1")).resolve("server.properties");
+        Files.writeString(file, (charset.name().equals("GBK") ? "" : "\uFEFF") + text.replace("\n", "\r\n"), charset);
+
+        Shell.Run run = Shell.run(
+                Map.of("FLOTILLA_CLUSTER", folder.toString()),
+                ". " + SCRIPTS + "/lib.sh; cluster_endpoints; node_property 1 controller.quorum.bootstrap.servers;"
+                        + " node_http 1");
+
+        assertThat(run).isEqualTo(new Shell.Run(0, "a:1\na:2,a:12,b:2\na:4"));
+    }
+
+    @Test
+    void jdkOnThePathIsAccepted() throws Exception {
+        Path machine = machineWith("java", "javac", "mvn");
+
+        Shell.Run run = Shell.run(
+                Map.of("PATH", machine.toString()), ". " + SCRIPTS + "/lib.sh; ensure_tools; echo $JAVA_HOME");
+
+        assertThat(run.code()).as(run.output()).isZero();
+        assertThat(run.output()).contains(folder.resolve("jre").toString());
+    }
+
+    @Test
+    void quickstartFindsADefaultTextFile() throws Exception {
+        Shell.Run run = Shell.run(
+                Map.of(),
+                "set -euo pipefail; FLOTILLA_ROOT=" + folder
+                        + "; eval \"$(sed -n '/^find_text()/,/^}/p; /^largest()/p' " + SCRIPTS
+                        + "/quickstart.sh)\"; text=$(find_text); wc -l <\"$text\"");
+
+        assertThat(run.code()).as(run.output()).isZero();
+        assertThat(Integer.parseInt(run.output().strip())).isBetween(1, 1_000_000);
+    }
+
+    /** A truncated class archive would crash the JVM. */
+    @Test
+    void truncatedClassArchiveIsIgnored() throws Exception {
+        Path lib = Files.createSymbolicLink(folder.resolve("lib"), LIB);
+        Path whole = LIB.resolveSibling("classes.jsa");
+        assertThat(whole)
+                .as("the build's archive; package without -DskipClassArchive")
+                .exists();
+        try (InputStream bytes = Files.newInputStream(whole)) {
+            Files.write(folder.resolve("classes.jsa"), bytes.readNBytes(1_000_000));
+        }
+        Files.copy(LIB.resolveSibling("classes.jsa.size"), folder.resolve("classes.jsa.size"));
+
+        Shell.Run run = Shell.run(Map.of("FLOTILLA_LIB", lib.toString()), SCRIPTS + "/flotilla --version");
+
+        assertThat(run.code()).as(run.output()).isZero();
+        assertThat(run.output().trim()).matches("flotilla [0-9.]+");
+    }
+
+    @Test
+    void invalidClassArchiveIsIgnoredSilently() throws Exception {
+        Path lib = Files.createSymbolicLink(folder.resolve("lib"), LIB);
+        Path archive = Files.write(folder.resolve("classes.jsa"), new byte[1_000]);
+        Files.writeString(folder.resolve("classes.jsa.size"), Files.size(archive) + "\n");
+
+        Shell.Run run = Shell.run(Map.of("FLOTILLA_LIB", lib.toString()), SCRIPTS + "/flotilla --version");
+
+        assertThat(run.code()).as(run.output()).isZero();
+        assertThat(run.output().trim()).matches("flotilla [0-9.]+");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 2, '', true", "3, 6, '', false", "1, 1, '', false", "3, 2, -XX:TieredStopAtLevel=4, false"})
+    void aLocalClusterOnFewCoresReportsThatItDisablesC2(int nodes, int cores, String options, boolean disabled)
+            throws Exception {
+        Shell.Run run = Shell.run(
+                Map.of("FLOTILLA_OPTS", options),
+                "nproc() { echo %d; }; export -f nproc; %s/start-cluster.sh --dry-run --nodes %d --dir %s"
+                        .formatted(cores, SCRIPTS, nodes, folder));
+
+        assertThat(run.code()).as(run.output()).isZero();
+        assertThat(run.output().contains("disabling the C2 compiler"))
+                .as(run.output())
+                .isEqualTo(disabled);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"server, 4", "producer-perf-test, 4", "consumer-perf-test, 4", "topics, 1"})
+    void serversAndPerfTestsRunWithC2(String command, int level) throws Exception {
+        Path properties = Files.writeString(folder.resolve("server.properties"), """
+                listeners=CLIENT://127.0.0.1:1,INTERNAL://127.0.0.1:2
+                controller.quorum.bootstrap.servers=127.0.0.1:2,127.0.0.1:12,127.0.0.1:22
+                """);
+
+        Shell.Run run = Shell.run(
+                Map.of("FLOTILLA_OPTS", "-XX:+PrintFlagsFinal -version"),
+                "nproc() { echo 2; }; export -f nproc; " + SCRIPTS + "/flotilla " + command + " " + properties);
+
+        assertThat(run.output()).containsPattern("TieredStopAtLevel += " + level);
+    }
+
+    @Test
+    void startClusterVerifiesAFirstWriteAndDeletesItsTopic() throws Exception {
+        Map<String, String> where =
+                Map.of("FLOTILLA_CLUSTER", folder.resolve("cluster").toString());
+        int port = FreePorts.take(3).get(0);
+        try {
+            Shell.Run start =
+                    Shell.run(where, SCRIPTS + "/start-cluster.sh --nodes 1 --timeout 120 --base-port " + port);
+
+            assertThat(start.code()).as(start.output()).isZero();
+            assertThat(start.output())
+                    .containsPattern("1 of 1 nodes are serving after [0-9.]+ s")
+                    .containsPattern("first write acknowledged after [0-9.]+ s \\(acks=all, replicas: 1\\)");
+            assertThat(Shell.run(where, SCRIPTS + "/flotilla topics --list --bootstrap-server 127.0.0.1:" + port)
+                            .output())
+                    .doesNotContain("first-write");
+            assertThat(start.output()).contains("curl http://127.0.0.1:" + (port + 3) + "/v1/topics/");
+
+            // An existing cluster without the HTTP API stays without it.
+            Path properties = folder.resolve("cluster/node-1/server.properties");
+            assertThat(properties).content().contains("http.api.enable=true");
+            Files.writeString(properties, Files.readString(properties).replace("http.api.enable=true", ""));
+
+            Shell.run(where, SCRIPTS + "/stop-cluster.sh");
+            Shell.Run again = Shell.run(where, SCRIPTS + "/start-cluster.sh --timeout 120");
+            assertThat(again.code()).as(again.output()).isZero();
+            assertThat(again.output()).contains("nodes are serving after").doesNotContain("first write", "curl");
+            assertThat(properties).content().doesNotContain("http.api");
+        } finally {
+            Shell.run(where, SCRIPTS + "/stop-cluster.sh --kill");
+        }
+    }
+
+    /**
+     * Returns a directory to use as the PATH: the system tools that the scripts need, and these commands of a fake Java
+     * 17.
+     */
+    private Path machineWith(String... commands) throws IOException {
+        Path bin = Files.createDirectories(folder.resolve("bin"));
+        for (String tool : List.of("bash", "basename", "cat", "dirname", "head", "id", "readlink", "sed")) {
+            executable(bin.resolve(tool), "exec " + Shell.tool(tool) + " \"$@\"");
+        }
+        Path home = Files.createDirectories(folder.resolve("jre").resolve("bin"));
+        Files.writeString(home.resolveSibling("release"), "JAVA_VERSION=\"17.0.1\"\n");
+        for (String command : commands) {
+            Path file = executable(home.resolve(command), "echo 'openjdk version \"17.0.1\"' >&2");
+            Files.createSymbolicLink(bin.resolve(command), file);
+        }
+        return bin;
+    }
+
+    private static Path executable(Path file, String command) throws IOException {
+        Files.writeString(file, "#!/bin/sh\n" + command + "\n");
+        assertThat(file.toFile().setExecutable(true)).isTrue();
+        return file;
+    }
+}
