@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the import and purity rules on the main classes of all modules. */
 class ArchitectureTest {
-    private static final JavaClasses CLASSES = House.mainClasses();
+    private static final JavaClasses CLASSES = Reactor.mainClasses();
 
     /** The packages of ARCHITECTURE.md. A rule about an empty package would pass vacuously. */
     private static final List<String> EXPECTED = List.of(
@@ -62,19 +62,19 @@ class ArchitectureTest {
 
     @Test
     void everyPackageWithSourcesIsScanned() {
-        assertThat(House.packagesOf(CLASSES))
+        assertThat(Reactor.packagesOf(CLASSES))
                 .contains("io.flotilla.proto.v1", "io.flotilla.proto.internal.v1")
-                .containsAll(House.sourcePackages());
+                .containsAll(Reactor.sourcePackages());
     }
 
     @Test
     void everyExpectedPackageHasClasses() {
-        assertThat(House.packagesOf(CLASSES)).containsAll(EXPECTED);
+        assertThat(Reactor.packagesOf(CLASSES)).containsAll(EXPECTED);
     }
 
     @Test
     void everyModuleHasAnArtifactToScan() {
-        assertThat(House.modules())
+        assertThat(Reactor.modules())
                 .extracting(Path::getFileName)
                 .extracting(Path::toString)
                 .contains(
@@ -112,7 +112,7 @@ class ArchitectureTest {
 
     @Test
     void modulesDependOnlyOnLowerLayers() {
-        ImportRules.MODULES_POINT_DOWN.check(CLASSES);
+        ImportRules.MODULE_LAYERS.check(CLASSES);
     }
 
     @Test
@@ -157,22 +157,22 @@ class ArchitectureTest {
 
     @Test
     void onlyCommandsPrintToStdout() {
-        ImportRules.CONSOLE_FOR_THE_COMMAND.check(CLASSES);
+        ImportRules.STDOUT_ONLY_IN_COMMANDS.check(CLASSES);
     }
 
     @Test
     void pureCodeUsesOnlyAllowedTypes() {
-        PurityRules.PURE_VOCABULARY.check(CLASSES);
+        PurityRules.ONLY_ALLOWED_TYPES.check(CLASSES);
     }
 
     @Test
     void pureCodeHasNoSynchronizedMethods() {
-        PurityRules.NO_LOCKED_METHODS.check(CLASSES);
+        PurityRules.NO_SYNCHRONIZED_METHODS.check(CLASSES);
     }
 
     @Test
     void pureCodeUsesNoUnseededRandomness() {
-        PurityRules.NO_CHANCE.check(CLASSES);
+        PurityRules.NO_UNSEEDED_RANDOMNESS.check(CLASSES);
     }
 
     @Test

@@ -46,7 +46,7 @@ final class ImportRules {
                     "io.flotilla.sim..")
             .because("the layer rule covers only these roots");
 
-    static final ArchRule MODULES_POINT_DOWN = layeredArchitecture()
+    static final ArchRule MODULE_LAYERS = layeredArchitecture()
             .consideringOnlyDependenciesInLayers()
             .withOptionalLayers(true)
             .layer("proto")
@@ -122,7 +122,7 @@ final class ImportRules {
     static final ArchRule GRPC_AT_THE_EDGE = noClasses()
             .that(describe(
                     "are not stubs, rpc packages, model.wire, Grpc* adapters, server or *Wiring",
-                    type -> !facesTheWire(type)))
+                    type -> !mayUseGrpc(type)))
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io.grpc..", "io.netty..")
@@ -184,7 +184,7 @@ final class ImportRules {
             .resideInAnyPackage("io.flotilla.proto..", "com.google.protobuf..")
             .because("state and logs must not depend on the schema; io.flotilla.model.wire translates");
 
-    static final ArchRule CONSOLE_FOR_THE_COMMAND = noClasses()
+    static final ArchRule STDOUT_ONLY_IN_COMMANDS = noClasses()
             .that()
             .resideOutsideOfPackages(
                     "io.flotilla.cli..", "io.flotilla.sim.cli..", "io.flotilla.chaos..", "io.flotilla.bench..")
@@ -202,29 +202,29 @@ final class ImportRules {
                 && names.contains(access.getTarget().getName());
     }
 
-    private static boolean facesTheWire(JavaClass type) {
-        String home = type.getPackageName();
+    private static boolean mayUseGrpc(JavaClass type) {
+        String packageName = type.getPackageName();
         boolean adapterPackage = Stream.of(
                         "io.flotilla.chaos.workload",
                         "io.flotilla.broker.peer",
                         "io.flotilla.broker.fetcher",
                         "io.flotilla.broker.registration",
                         "io.flotilla.broker.metadata")
-                .anyMatch(root -> isUnder(root, home));
-        return home.startsWith("io.flotilla.proto.")
-                || (home + ".").contains(".rpc.")
-                || isUnder("io.flotilla.broker.network", home)
-                || isUnder("io.flotilla.model.wire", home)
+                .anyMatch(root -> isUnder(root, packageName));
+        return packageName.startsWith("io.flotilla.proto.")
+                || (packageName + ".").contains(".rpc.")
+                || isUnder("io.flotilla.broker.network", packageName)
+                || isUnder("io.flotilla.model.wire", packageName)
                 || (adapterPackage && outermostName(type).startsWith("Grpc"))
-                || isUnder("io.flotilla.server", home)
+                || isUnder("io.flotilla.server", packageName)
                 || isWiring(type);
     }
 
     private static boolean touchesFiles(JavaClass type) {
-        String home = type.getPackageName();
-        return home.startsWith("java.nio.file")
-                || home.startsWith("java.nio.channels")
-                || (home.equals("java.io") && FILE_CLASSES.contains(type.getSimpleName()));
+        String packageName = type.getPackageName();
+        return packageName.startsWith("java.nio.file")
+                || packageName.startsWith("java.nio.channels")
+                || (packageName.equals("java.io") && FILE_CLASSES.contains(type.getSimpleName()));
     }
 
     private static boolean isProcess(JavaClass type) {

@@ -60,12 +60,12 @@ final class PurityRules {
 
     private PurityRules() {}
 
-    static final ArchRule PURE_VOCABULARY = classes()
+    static final ArchRule ONLY_ALLOWED_TYPES = classes()
             .that(describe("are pure", PurityRules::isPure))
-            .should(speakOnlyThePureVocabulary())
+            .should(useOnlyAllowedTypes())
             .because("threads, locks, futures, logging, sockets and files belong outside decision code");
 
-    static final ArchRule NO_LOCKED_METHODS = noClasses()
+    static final ArchRule NO_SYNCHRONIZED_METHODS = noClasses()
             .that(describe("are pure", PurityRules::isPure))
             .should(new ArchCondition<>("have synchronized methods") {
                 @Override
@@ -78,10 +78,10 @@ final class PurityRules {
             })
             .because("a decision runs on one thread");
 
-    static final ArchRule NO_CHANCE = noClasses()
+    static final ArchRule NO_UNSEEDED_RANDOMNESS = noClasses()
             .that(describe("are pure", PurityRules::isPure))
             .should()
-            .accessTargetWhere(described("use unseeded randomness", PurityRules::drawsChance))
+            .accessTargetWhere(described("use unseeded randomness", PurityRules::isUnseededRandom))
             .because("ids and seeds are part of the command, so that every node decides the same");
 
     static final ArchRule NO_HASH_ORDER = noClasses()
@@ -98,76 +98,76 @@ final class PurityRules {
         return isPure(type.getPackageName());
     }
 
-    private static ArchCondition<JavaClass> speakOnlyThePureVocabulary() {
+    private static ArchCondition<JavaClass> useOnlyAllowedTypes() {
         return new ArchCondition<>("depend only on java.base values, the model, and their allowed libraries") {
             @Override
             public void check(JavaClass type, ConditionEvents events) {
                 type.getDirectDependenciesFromSelf().stream()
-                        .filter(dependency -> !maySpeak(type, dependency.getTargetClass()))
+                        .filter(dependency -> !mayUse(type, dependency.getTargetClass()))
                         .forEach(dependency ->
                                 events.add(SimpleConditionEvent.violated(dependency, dependency.getDescription())));
             }
         };
     }
 
-    private static boolean maySpeak(JavaClass speaker, JavaClass word) {
-        JavaClass type = word.getBaseComponentType();
-        String home = type.getPackageName();
+    private static boolean mayUse(JavaClass origin, JavaClass target) {
+        JavaClass type = target.getBaseComponentType();
+        String packageName = type.getPackageName();
         return type.isPrimitive()
-                || home.equals(speaker.getPackageName())
-                || (JAVA_BASE.contains(home) && !SHARED_STATE.contains(type.getName()))
+                || packageName.equals(origin.getPackageName())
+                || (JAVA_BASE.contains(packageName) && !SHARED_STATE.contains(type.getName()))
                 || type.getName().equals("java.util.concurrent.TimeUnit")
-                || LIBRARIES.stream().anyMatch(home.concat(".")::startsWith)
-                || isPure(home)
-                || mayPersist(speaker.getPackageName(), home)
-                || mayFaceTheWire(speaker.getPackageName(), type)
-                || mayCompress(speaker.getPackageName(), home)
-                || mayHash(speaker.getPackageName(), type)
-                || mayMatch(speaker.getPackageName(), home);
+                || LIBRARIES.stream().anyMatch(packageName.concat(".")::startsWith)
+                || isPure(packageName)
+                || mayPersist(origin.getPackageName(), packageName)
+                || mayUseGrpc(origin.getPackageName(), type)
+                || mayCompress(origin.getPackageName(), packageName)
+                || mayHash(origin.getPackageName(), type)
+                || mayMatch(origin.getPackageName(), packageName);
     }
 
     /** Controller commands, groups and the wire mapping produce generated protobuf records. */
-    private static boolean mayPersist(String speaker, String word) {
+    private static boolean mayPersist(String origin, String target) {
         return Stream.of("io.flotilla.quorum.command", "io.flotilla.broker.group", "io.flotilla.model.wire")
-                        .anyMatch(root -> isUnder(root, speaker))
-                && (word.startsWith("io.flotilla.proto.") || word.startsWith("com.google.protobuf"));
+                        .anyMatch(root -> isUnder(root, origin))
+                && (target.startsWith("io.flotilla.proto.") || target.startsWith("com.google.protobuf"));
     }
 
     /**
      * model.wire maps errors to gRPC statuses, recognizes refused connections, and splices messages through a
      * thread-local buffer.
      */
-    private static boolean mayFaceTheWire(String speaker, JavaClass word) {
-        String home = word.getPackageName();
-        return isUnder("io.flotilla.model.wire", speaker)
-                && (home.startsWith("io.grpc")
-                        || home.startsWith("com.google.rpc")
-                        || word.getName().equals("java.net.ConnectException")
-                        || word.getName().equals("java.lang.ThreadLocal"));
+    private static boolean mayUseGrpc(String origin, JavaClass target) {
+        String packageName = target.getPackageName();
+        return isUnder("io.flotilla.model.wire", origin)
+                && (packageName.startsWith("io.grpc")
+                        || packageName.startsWith("com.google.rpc")
+                        || target.getName().equals("java.net.ConnectException")
+                        || target.getName().equals("java.lang.ThreadLocal"));
     }
 
     /** Compression codecs are deterministic functions of their input. */
-    private static boolean mayCompress(String speaker, String word) {
-        return isUnder("io.flotilla.model.record", speaker)
-                && (word.startsWith("com.github.luben.zstd")
-                        || word.startsWith("net.jpountz")
-                        || word.startsWith("org.xerial.snappy"));
+    private static boolean mayCompress(String origin, String target) {
+        return isUnder("io.flotilla.model.record", origin)
+                && (target.startsWith("com.github.luben.zstd")
+                        || target.startsWith("net.jpountz")
+                        || target.startsWith("org.xerial.snappy"));
     }
 
     /** Digests, MACs and PBKDF2 are deterministic. Generating keys or salts is not. */
-    private static boolean mayHash(String speaker, JavaClass word) {
-        return isUnder("io.flotilla.model.security", speaker)
-                && word.getName()
+    private static boolean mayHash(String origin, JavaClass target) {
+        return isUnder("io.flotilla.model.security", origin)
+                && target.getName()
                         .matches("java\\.security\\.(MessageDigest|GeneralSecurityException)"
                                 + "|javax\\.crypto\\.(Mac|SecretKey|SecretKeyFactory|spec\\.\\w+KeySpec)");
     }
 
     /** Subscription patterns are matched with RE2, which is deterministic. */
-    private static boolean mayMatch(String speaker, String word) {
-        return isUnder("io.flotilla.broker.group", speaker) && word.startsWith("com.google.re2j");
+    private static boolean mayMatch(String origin, String target) {
+        return isUnder("io.flotilla.broker.group", origin) && target.startsWith("com.google.re2j");
     }
 
-    private static boolean drawsChance(JavaAccess<?> access) {
+    private static boolean isUnseededRandom(JavaAccess<?> access) {
         String target = access.getTarget().getFullName();
         return isMember(access, "java.lang.Math", Set.of("random"))
                 || isMember(access, "java.util.UUID", Set.of("randomUUID"))

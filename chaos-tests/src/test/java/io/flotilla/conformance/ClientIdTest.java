@@ -1,14 +1,15 @@
 package io.flotilla.conformance;
 
-import io.flotilla.system.support.KafkaFixture;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.Consumer;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.NewTopic;
 import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.Subscribe;
+import io.flotilla.system.support.KafkaFixture;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;

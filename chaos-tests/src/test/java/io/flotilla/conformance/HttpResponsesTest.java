@@ -1,9 +1,10 @@
 package io.flotilla.conformance;
 
-import io.flotilla.system.support.KafkaFixture;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.NewTopic;
+import io.flotilla.system.support.KafkaFixture;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.Socket;

@@ -1,11 +1,12 @@
 package io.flotilla.conformance;
 
-import io.flotilla.system.support.KafkaFixture;
-import io.flotilla.system.support.KafkaSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.AclFilter;
+import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.testkit.internal.Await;
 import java.util.List;
 import java.util.Map;

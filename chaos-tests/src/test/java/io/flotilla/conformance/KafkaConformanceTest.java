@@ -1,7 +1,8 @@
 package io.flotilla.conformance;
 
-import io.flotilla.system.support.KafkaFixture;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.system.support.KafkaFixture;
 import io.flotilla.testkit.internal.ClusterLayout;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,11 @@
 package io.flotilla.conformance;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.NewTopic;
 import io.flotilla.system.support.KafkaFixture;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.flotilla.client.NewTopic;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

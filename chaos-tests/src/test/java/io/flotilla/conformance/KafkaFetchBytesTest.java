@@ -1,14 +1,15 @@
 package io.flotilla.conformance;
 
-import io.flotilla.system.support.KafkaFixture;
-import io.flotilla.system.support.KafkaRequests;
-import io.flotilla.system.support.KafkaSocket;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.common.collect.Lists;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.KafkaRequests;
+import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.testkit.internal.Await;
 import java.io.File;
 import java.io.IOException;

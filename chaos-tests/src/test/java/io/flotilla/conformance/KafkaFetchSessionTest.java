@@ -1,14 +1,15 @@
 package io.flotilla.conformance;
 
-import io.flotilla.system.support.KafkaFixture;
 import static io.flotilla.conformance.KafkaScript.TIMEOUT;
 import static io.flotilla.conformance.SessionClient.IDS_VERSION;
 import static io.flotilla.conformance.SessionClient.NAMES_VERSION;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.flotilla.system.support.KafkaFixture;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import java.io.IOException;

@@ -1,11 +1,12 @@
 package io.flotilla.conformance;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.NewTopic;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.system.support.KafkaFixture;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.flotilla.client.NewTopic;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import java.io.IOException;

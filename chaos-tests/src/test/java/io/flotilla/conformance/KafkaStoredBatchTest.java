@@ -1,9 +1,7 @@
 package io.flotilla.conformance;
 
-import io.flotilla.system.support.KafkaFixture;
-import io.flotilla.system.support.KafkaRequests;
-import io.flotilla.system.support.KafkaSocket;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.common.collect.Lists;
 import com.google.common.collect.MoreCollectors;
 import com.google.protobuf.ByteString;
@@ -20,6 +18,9 @@ import io.flotilla.proto.v1.LogServiceGrpc;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.RecordBatches;
+import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.KafkaRequests;
+import io.flotilla.system.support.KafkaSocket;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;

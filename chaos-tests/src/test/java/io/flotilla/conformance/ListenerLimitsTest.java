@@ -1,9 +1,10 @@
 package io.flotilla.conformance;
 
-import io.flotilla.system.support.KafkaFixture;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.Empty;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.system.support.KafkaFixture;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.CallOptions;
 import io.grpc.ConnectivityState;

@@ -1,8 +1,8 @@
 package io.flotilla.conformance;
 
+import com.google.common.util.concurrent.Futures;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
-import com.google.common.util.concurrent.Futures;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;

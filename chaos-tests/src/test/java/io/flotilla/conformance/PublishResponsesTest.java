@@ -1,7 +1,7 @@
 package io.flotilla.conformance;
 
-import io.flotilla.system.support.KafkaFixture;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.client.NewTopic;
@@ -11,6 +11,7 @@ import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.flotilla.system.support.KafkaFixture;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import io.grpc.ManagedChannel;

@@ -93,7 +93,7 @@ public final class BatchFuzz {
         for (BatchView batch : BatchRegion.of(ByteBuffer.wrap(input))) {
             try {
                 readAll(batch);
-            } catch (CorruptBatchException typed) {
+            } catch (CorruptBatchException expected) {
                 // Expected: the header check does not cover the payload.
             }
         }

@@ -14,25 +14,25 @@ class FuzzTargetsTest {
 
     @Test
     void batchDecodersSurviveMutations() {
-        hold(BatchFuzz::fuzzerTestOneInput, BatchFuzz.seeds());
+        fuzz(BatchFuzz::fuzzerTestOneInput, BatchFuzz.seeds());
     }
 
     @Test
     void kafkaBatchDecodersSurviveMutations() {
-        hold(KafkaFuzz::fuzzerTestOneInput, KafkaFuzz.seeds());
+        fuzz(KafkaFuzz::fuzzerTestOneInput, KafkaFuzz.seeds());
     }
 
     @Test
     void logRecoverySurvivesMutations() {
-        hold(LogFuzz::fuzzerTestOneInput, LogFuzz.seeds());
+        fuzz(LogFuzz::fuzzerTestOneInput, LogFuzz.seeds());
     }
 
     @Test
     void controllerSurvivesMutatedCommandsAndSnapshots() {
-        hold(MetadataFuzz::fuzzerTestOneInput, MetadataFuzz.seeds());
+        fuzz(MetadataFuzz::fuzzerTestOneInput, MetadataFuzz.seeds());
     }
 
-    private static void hold(Consumer<byte[]> target, List<byte[]> seeds) {
+    private static void fuzz(Consumer<byte[]> target, List<byte[]> seeds) {
         seeds.forEach(seed -> run(target, seed));
         Mutation mutation = new Mutation(SEED, seeds);
         for (int input = 0; input < INPUTS; input++) {

@@ -39,8 +39,8 @@ public final class LogFuzz {
     private static final DirectorySettings SETTINGS = new DirectorySettings(
             "cluster", 1, new DirectoryId(new UUID(7, 7)), new LogConfig(2_000, 200, new ProducerLimits(5, 0)));
     private static final int CRC_BYTES = Integer.BYTES;
-    private static final SimulatedDisk SOUND = sound();
-    private static final List<String> FILES = files(SOUND, "");
+    private static final SimulatedDisk VALID = validDirectory();
+    private static final List<String> FILES = files(VALID, "");
 
     private LogFuzz() {}
 
@@ -51,15 +51,15 @@ public final class LogFuzz {
         }
         String file = FILES.get(Math.floorMod(input[0], FILES.size()));
         byte[] content = Arrays.copyOfRange(input, 2, input.length);
-        if (input[1] != 0 && content.length >= CRC_BYTES && isCompanion(file)) {
+        if (input[1] != 0 && content.length >= CRC_BYTES && isIndexFile(file)) {
             ByteBuffer bytes = ByteBuffer.wrap(content);
             bytes.putInt(0, Crc32c.of(bytes, CRC_BYTES, content.length));
         }
-        SimulatedDisk disk = SOUND.copy();
+        SimulatedDisk disk = VALID.copy();
         disk.delete(file);
-        try (var spoiled = disk.create(file)) {
-            spoiled.append(ByteBuffer.wrap(content));
-            spoiled.sync();
+        try (var corrupt = disk.create(file)) {
+            corrupt.append(ByteBuffer.wrap(content));
+            corrupt.sync();
         }
         dump(disk, file);
         String first = open(disk);
@@ -71,14 +71,14 @@ public final class LogFuzz {
     }
 
     /** Index files and other derived files, whose content must not change the log. */
-    private static boolean isCompanion(String file) {
+    private static boolean isIndexFile(String file) {
         return file.contains("/") && !file.endsWith(".log");
     }
 
     private static void dump(SimulatedDisk disk, String file) {
         try {
             new LogDump(disk, true, entry -> {}).dump(file);
-        } catch (InvalidLogDirectoryException | IllegalArgumentException typed) {
+        } catch (InvalidLogDirectoryException | IllegalArgumentException expected) {
             // Expected for a corrupt file, or one that has no dump format.
         }
         if (file.contains("/")) {
@@ -91,7 +91,7 @@ public final class LogFuzz {
         LogDirectory directory;
         try {
             directory = LogDirectory.open(disk, SETTINGS, Runnable::run, failure -> {});
-        } catch (InvalidLogDirectoryException | DiskException typed) {
+        } catch (InvalidLogDirectoryException | DiskException expected) {
             return "a rejected directory";
         }
         if (!directory.logs().contains(PARTITION) || directory.lost().contains(PARTITION)) {
@@ -100,7 +100,7 @@ public final class LogFuzz {
         PartitionLog log = directory.openLog(PARTITION);
         try {
             readAll(log);
-        } catch (CorruptLogException typed) {
+        } catch (CorruptLogException expected) {
             // Startup skips indexed ranges, so a read can be the first to find the corruption.
         }
         return "a log from " + log.logStart() + " to " + log.logEnd() + ", damage " + (log.corruption() != null);
@@ -120,16 +120,16 @@ public final class LogFuzz {
     }
 
     /** A valid directory with a log of several segments and their index files. */
-    private static SimulatedDisk sound() {
+    private static SimulatedDisk validDirectory() {
         SimulatedDisk disk = new SimulatedDisk("/data");
         LogDirectory directory = LogDirectory.open(disk, SETTINGS, Runnable::run, failure -> {});
         directory.create(Map.of(PARTITION, "orders"));
         PartitionLog log = directory.openLog(PARTITION);
         for (int batch = 0; batch < 60; batch++) {
             log.appendAsLeader(entry(batch), batch / 20, 10);
-            FlushTask ticket = log.beginSync();
-            ticket.run();
-            log.completeSync(ticket);
+            FlushTask flush = log.beginSync();
+            flush.run();
+            log.completeSync(flush);
         }
         directory.checkpoint();
         disk.kill();
@@ -171,7 +171,7 @@ public final class LogFuzz {
     static List<byte[]> seeds() {
         List<byte[]> seeds = new ArrayList<>();
         for (int file = 0; file < FILES.size(); file++) {
-            byte[] content = SOUND.contentOf(FILES.get(file));
+            byte[] content = VALID.contentOf(FILES.get(file));
             for (byte repaired = 0; repaired < 2; repaired++) {
                 byte[] seed = new byte[content.length + 2];
                 seed[0] = (byte) file;

@@ -39,7 +39,7 @@ public final class MetadataFuzz {
     private static final byte SNAPSHOT = 1;
     private static final UUID INCARNATION = new UUID(1, 1);
     private static final List<byte[]> COMMANDS = commands();
-    private static final byte[] SNAPSHOT_BYTES = captured(afterAll());
+    private static final byte[] SNAPSHOT_BYTES = captured(clusterState());
 
     private MetadataFuzz() {}
 
@@ -52,17 +52,17 @@ public final class MetadataFuzz {
         System.arraycopy(input, 1, content, 0, content.length);
         ControllerState state;
         if (input[0] == COMMAND) {
-            state = afterAll();
+            state = clusterState();
             check(state.apply(content, TERM, COMMANDS.size() + 1).get());
         } else {
-            state = new ControllerState(new Deaf());
+            state = new ControllerState(new NoopListener());
             try {
                 state.load(new ByteArrayInputStream(content));
-            } catch (IOException typed) {
+            } catch (IOException expected) {
                 return;
             }
         }
-        ControllerState again = new ControllerState(new Deaf());
+        ControllerState again = new ControllerState(new NoopListener());
         try {
             again.load(new ByteArrayInputStream(captured(state)));
         } catch (IOException e) {
@@ -81,8 +81,8 @@ public final class MetadataFuzz {
         }
     }
 
-    private static ControllerState afterAll() {
-        ControllerState state = new ControllerState(new Deaf());
+    private static ControllerState clusterState() {
+        ControllerState state = new ControllerState(new NoopListener());
         for (int index = 0; index < COMMANDS.size(); index++) {
             state.apply(COMMANDS.get(index), TERM, index + 1);
         }
@@ -99,7 +99,7 @@ public final class MetadataFuzz {
         return out.toByteArray();
     }
 
-    private record Deaf() implements DeltaListener {
+    private record NoopListener() implements DeltaListener {
         @Override
         public void applied(AppliedDelta applied) {}
 

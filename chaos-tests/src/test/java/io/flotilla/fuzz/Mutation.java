@@ -6,7 +6,7 @@ import java.util.Random;
 
 /** Mutates inputs with bit flips, truncation, splicing and boundary values. Deterministic for a seed. */
 final class Mutation {
-    private static final byte[] TELLING = {0, 1, -1, 127, -128, 10, 0x20};
+    private static final byte[] BOUNDARY_VALUES = {0, 1, -1, 127, -128, 10, 0x20};
 
     private final Random random;
     private final List<byte[]> seeds;
@@ -36,7 +36,7 @@ final class Mutation {
         int at = random.nextInt(bytes.length);
         switch (random.nextInt(7)) {
             case 0 -> bytes[at] ^= (byte) (1 << random.nextInt(8));
-            case 1 -> bytes[at] = TELLING[random.nextInt(TELLING.length)];
+            case 1 -> bytes[at] = BOUNDARY_VALUES[random.nextInt(BOUNDARY_VALUES.length)];
             case 2 -> {
                 return Arrays.copyOf(bytes, at);
             }

@@ -29,8 +29,8 @@ final class Carrier {
     private static final int REPLICAS_MAX = 3;
     private static final double KILL_AT_SHARE = 0.4;
     private static final Duration POLL = Duration.ofMillis(500);
-    private static final int SILENT_POLLS_MAX = 60;
-    private static final long SETTLE_NANOS_MAX = 30_000_000_000L;
+    private static final int EMPTY_POLLS_MAX = 60;
+    private static final long FAILOVER_NANOS_MAX = 30_000_000_000L;
 
     private final Clock clock = new SystemClock();
     private final String bootstrapServer;
@@ -64,8 +64,8 @@ final class Carrier {
             Kill kill = producer == ProducerClient.KAFKA ? sendWithKafka(before) : sendWithFlotilla(before);
             ReadBack readBack = readBack();
             ReadBack kafkaReadBack = new ReadBack(text.count());
-            KafkaTopicClient.readAll(bootstrapServer, topic, kafkaReadBack::take);
-            Roles after = settled(admin, before);
+            KafkaTopicClient.readAll(bootstrapServer, topic, kafkaReadBack::accept);
+            Roles after = awaitFailover(admin, before);
             return new CarryReport(
                     topic,
                     text,
@@ -187,12 +187,12 @@ final class Carrier {
             consumer.assign(List.of(partition));
             consumer.seekToBeginning(List.of(partition));
             long end = consumer.endOffsets(List.of(partition)).getOrDefault(partition, 0L);
-            int silentPolls = 0;
-            for (long position = 0; position < end && silentPolls < SILENT_POLLS_MAX; ) {
+            int emptyPolls = 0;
+            for (long position = 0; position < end && emptyPolls < EMPTY_POLLS_MAX; ) {
                 List<ConsumerRecord> records = consumer.poll(POLL);
-                silentPolls = records.isEmpty() ? silentPolls + 1 : 0;
+                emptyPolls = records.isEmpty() ? emptyPolls + 1 : 0;
                 for (ConsumerRecord record : records) {
-                    readBack.take(record.value() == null ? new byte[0] : record.value());
+                    readBack.accept(record.value() == null ? new byte[0] : record.value());
                     position = record.offset() + 1;
                 }
             }
@@ -201,17 +201,17 @@ final class Carrier {
     }
 
     /** Waits until the epochs show the failover, or until the timeout, and returns the roles at that time. */
-    private Roles settled(Admin admin, Roles before) throws InterruptedException {
+    private Roles awaitFailover(Admin admin, Roles before) throws InterruptedException {
         long beganNanos = clock.nanos();
         Roles now = roles(admin);
-        while (!risen(before, now) && clock.nanos() - beganNanos < SETTLE_NANOS_MAX) {
+        while (!hasFailedOver(before, now) && clock.nanos() - beganNanos < FAILOVER_NANOS_MAX) {
             Thread.sleep(POLL.toMillis());
             now = roles(admin);
         }
         return now;
     }
 
-    private boolean risen(Roles before, Roles now) {
+    private boolean hasFailedOver(Roles before, Roles now) {
         return (!target.leadsPartition()
                         || now.partition().leaderEpoch() > before.partition().leaderEpoch())
                 && (!target.isController() || now.controllerEpoch() > before.controllerEpoch());

@@ -19,7 +19,7 @@ final class ReadBack {
     }
 
     /** Accepts the next record. The records of a key must arrive in offset order. */
-    void take(byte[] value) {
+    void accept(byte[] value) {
         NumberedLine line;
         try {
             line = NumberedLine.ofValue(value);

@@ -1,7 +1,7 @@
 package io.flotilla.chaos.checker;
 
 import io.flotilla.chaos.history.Mop;
-import io.flotilla.chaos.history.Mop.Fate;
+import io.flotilla.chaos.history.Mop.SendOutcome;
 import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
@@ -52,26 +52,26 @@ public final class Availability {
     private final Map<Lane, Op> lastProgress = new HashMap<>();
     private final List<FaultWindow> faults;
 
-    Availability(Facts facts) {
-        faults = FaultWindow.of(facts.ops());
-        Set<Workload> declared = facts.workloads();
+    Availability(IndexedHistory history) {
+        faults = FaultWindow.of(history.ops());
+        Set<Workload> declared = history.workloads();
         Map<Workload, List<Op>> byWorkload = new EnumMap<>(Workload.class);
-        for (Op op : facts.ops()) {
-            (declared.isEmpty() ? impliedWorkload(op) : facts.workload(op))
+        for (Op op : history.ops()) {
+            (declared.isEmpty() ? impliedWorkload(op) : history.workload(op))
                     .filter(Workload::isContinuous)
                     .ifPresent(workload -> byWorkload
                             .computeIfAbsent(workload, none -> new ArrayList<>())
                             .add(op));
         }
         byWorkload.forEach((workload, ops) -> {
-            Op historyEnd = facts.ops().get(facts.ops().size() - 1);
-            Op loadEnd = facts.finalReading()
-                    .flatMap(reading -> facts.ops().stream()
-                            .filter(op -> op.idx() == reading.beganAt())
+            Op historyEnd = history.ops().get(history.ops().size() - 1);
+            Op loadEnd = history.finalRead()
+                    .flatMap(finalRead -> history.ops().stream()
+                            .filter(op -> op.idx() == finalRead.beganAt())
                             .findFirst())
                     .orElse(historyEnd);
             List<String> keys =
-                    facts.partitions().stream().map(PartitionFacts::key).toList();
+                    history.partitions().stream().map(PartitionHistory::key).toList();
             track(workload, keys, ops, loadEnd).forEach((key, op) -> lastProgress.put(new Lane(workload, key), op));
             if (!declared.isEmpty() && !workload.isGroup()) {
                 ops.stream()
@@ -122,7 +122,7 @@ public final class Availability {
 
     private static boolean isProgress(Workload workload, Op op, Mop mop) {
         return mop instanceof Mop.Send send
-                ? send.fate() == Fate.ACKED
+                ? send.outcome() == SendOutcome.ACKED
                 : op.type() == OpType.OK && op.f() == (workload.isGroup() ? Act.COMMIT : Act.POLL);
     }
 
@@ -171,7 +171,7 @@ public final class Availability {
                 .max(Comparator.comparingLong(Stall::nanos));
     }
 
-    void check(Facts facts, Findings findings) {
+    void check(IndexedHistory history, Findings findings) {
         for (FaultWindow window : faults) {
             for (Lane lane : lanes()) {
                 neverResumed(window, lane)
@@ -193,7 +193,7 @@ public final class Availability {
             }
         }
         // Only a driver that declares its workloads waits for their progress before the final read.
-        if (facts.finalReading().isPresent() && !facts.workloads().isEmpty()) {
+        if (history.finalRead().isPresent() && !history.workloads().isEmpty()) {
             long healed = faults.stream()
                     .mapToLong(window -> window.end().idx())
                     .max()

@@ -22,46 +22,46 @@ final class Expectations {
     private Expectations() {}
 
     /** Call after {@link Losses}. */
-    static void check(Facts facts, Statistics statistics, Findings findings) {
-        facts.expectation().ifPresent(expected -> {
+    static void check(IndexedHistory history, Statistics statistics, Findings findings) {
+        history.expectation().ifPresent(expected -> {
             checkChanges(
                     "a partition's leader",
                     statistics.partitionLeaderChanges(),
                     expected.maxPartitionLeaderChanges(),
-                    facts,
+                    history,
                     findings);
             checkChanges(
                     "the active controller",
                     statistics.controllerChanges(),
                     expected.maxControllerChanges(),
-                    facts,
+                    history,
                     findings);
         });
-        if (facts.has(Mop.Rule.NO_CLIENT_ERRORS)) {
-            for (Op op : facts.clientErrors()) {
+        if (history.has(Mop.Rule.NO_CLIENT_ERRORS)) {
+            for (Op op : history.clientErrors()) {
                 findings.add(
                         AnomalyKind.CLIENT_ERROR,
                         "process " + op.process()
-                                + facts.workload(op)
+                                + history.workload(op)
                                         .map(workload -> " (" + workload + ")")
                                         .orElse("") + " in op " + op.idx() + ": "
                                 + ((Mop.Failure) op.mops().get(0)).message(),
                         List.of(op.idx()));
             }
         }
-        if (facts.has(Mop.Rule.LOSS_EXPECTED)
+        if (history.has(Mop.Rule.LOSS_EXPECTED)
                 && Collections.disjoint(
                         findings.counts().keySet(), Set.of(AnomalyKind.LOST_WRITE, AnomalyKind.UNSEEN))) {
             findings.add(AnomalyKind.VACUOUS, "the scenario expects a loss, but no record was lost");
         }
     }
 
-    private static void checkChanges(String role, int changes, int max, Facts facts, Findings findings) {
+    private static void checkChanges(String role, int changes, int max, IndexedHistory history, Findings findings) {
         if (changes > max) {
             findings.add(
                     AnomalyKind.FLAPPING,
                     "changes of " + role + ": " + changes + "; at most " + max + " allowed",
-                    facts.ops(Act.LEADER).stream().map(Op::idx).toList());
+                    history.ops(Act.LEADER).stream().map(Op::idx).toList());
         }
     }
 }

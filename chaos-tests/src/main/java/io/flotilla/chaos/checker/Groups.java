@@ -40,10 +40,10 @@ final class Groups {
 
     private Groups() {}
 
-    static void check(Facts facts, Findings findings) {
+    static void check(IndexedHistory history, Findings findings) {
         Map<String, List<Event>> partitions = new TreeMap<>();
-        for (Op op : facts.ops()) {
-            facts.workload(op).filter(Workload::isGroup).ifPresent(group -> {
+        for (Op op : history.ops()) {
+            history.workload(op).filter(Workload::isGroup).ifPresent(group -> {
                 for (Mop mop : op.mops()) {
                     if (mop instanceof Mop.AtOffset at) {
                         partitions

@@ -18,31 +18,31 @@ public final class HistoryChecker {
      * @throws IllegalArgumentException if the history is malformed
      */
     public static Verdict check(List<Op> ops, Collection<AnomalyKind> legal) {
-        Facts facts = new Facts(ops);
+        IndexedHistory history = new IndexedHistory(ops);
         Statistics statistics = new Statistics(ops);
         Findings findings = new Findings();
-        LogContents.check(facts, findings);
-        Losses.check(facts, findings);
-        PollOrder.check(facts, findings);
-        SendOrder.check(facts, findings);
-        PartitionEnds.check(facts, findings);
-        ReplicaContents.check(facts, findings);
-        Groups.check(facts, findings);
-        Availability availability = new Availability(facts);
-        availability.check(facts, findings);
-        Expectations.check(facts, statistics, findings);
-        Vacuity.check(facts, statistics, findings);
+        LogContents.check(history, findings);
+        Losses.check(history, findings);
+        PollOrder.check(history, findings);
+        SendOrder.check(history, findings);
+        PartitionEnds.check(history, findings);
+        ReplicaContents.check(history, findings);
+        Groups.check(history, findings);
+        Availability availability = new Availability(history);
+        availability.check(history, findings);
+        Expectations.check(history, statistics, findings);
+        Vacuity.check(history, statistics, findings);
         Map<AnomalyKind, Integer> counts = new EnumMap<>(AnomalyKind.class);
         Map<AnomalyKind, Integer> expected = new EnumMap<>(AnomalyKind.class);
         findings.counts().forEach((kind, count) -> {
             if (!legal.contains(kind)) {
-                (facts.has(Mop.Rule.LOSS_EXPECTED) && Expectations.LOSS.contains(kind) ? expected : counts)
+                (history.has(Mop.Rule.LOSS_EXPECTED) && Expectations.LOSS.contains(kind) ? expected : counts)
                         .put(kind, count);
             }
         });
         List<Anomaly> examples = findings.examples().stream()
                 .filter(anomaly -> !legal.contains(anomaly.kind()))
                 .toList();
-        return new Verdict(counts, expected, examples, statistics, availability, facts.clientErrors());
+        return new Verdict(counts, expected, examples, statistics, availability, history.clientErrors());
     }
 }

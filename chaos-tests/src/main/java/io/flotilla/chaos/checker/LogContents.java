@@ -1,21 +1,21 @@
 package io.flotilla.chaos.checker;
 
 import io.flotilla.chaos.history.Mop;
-import io.flotilla.chaos.history.Mop.Fate;
+import io.flotilla.chaos.history.Mop.SendOutcome;
 import java.util.List;
 
 /** Checks that offsets and values map one to one, and that every value read was sent and not rejected. */
 final class LogContents {
     private LogContents() {}
 
-    static void check(Facts facts, Findings findings) {
-        facts.partitions().forEach(partition -> {
-            checkOffsets(partition, facts.has(Mop.Rule.LOSS_EXPECTED), findings);
+    static void check(IndexedHistory history, Findings findings) {
+        history.partitions().forEach(partition -> {
+            checkOffsets(partition, history.has(Mop.Rule.LOSS_EXPECTED), findings);
             checkValues(partition, findings);
         });
     }
 
-    private static void checkOffsets(PartitionFacts partition, boolean lossExpected, Findings findings) {
+    private static void checkOffsets(PartitionHistory partition, boolean lossExpected, Findings findings) {
         partition.log().forEach((offset, values) -> {
             if (values.size() > 1) {
                 findings.add(
@@ -35,7 +35,7 @@ final class LogContents {
         });
     }
 
-    private static void checkValues(PartitionFacts partition, Findings findings) {
+    private static void checkValues(PartitionHistory partition, Findings findings) {
         partition.firstReadAt().forEach((value, idx) -> {
             SentValue sent = partition.sent(value);
             if (sent == null) {
@@ -44,7 +44,7 @@ final class LogContents {
                         partition.key() + " value " + value + " at "
                                 + partition.offsets().get(value) + ", read by op " + idx + ", was never sent there",
                         partition.opsOf(List.of(value)));
-            } else if (sent.fate() == Fate.NOT_APPLIED) {
+            } else if (sent.outcome() == SendOutcome.NOT_APPLIED) {
                 findings.add(
                         AnomalyKind.ABORTED_READ,
                         partition.key() + " " + sent + " was read by op " + idx,

@@ -9,9 +9,9 @@ import java.util.List;
 final class Losses {
     private Losses() {}
 
-    static void check(Facts facts, Findings findings) {
-        boolean finished = facts.finalReading().isPresent();
-        facts.partitions().forEach(partition -> {
+    static void check(IndexedHistory history, Findings findings) {
+        boolean finished = history.finalRead().isPresent();
+        history.partitions().forEach(partition -> {
             if (finished) {
                 checkFinal(partition, findings);
             } else {
@@ -20,7 +20,7 @@ final class Losses {
         });
     }
 
-    private static void checkFinal(PartitionFacts partition, Findings findings) {
+    private static void checkFinal(PartitionHistory partition, Findings findings) {
         for (SentValue sent : partition.sent()) {
             boolean known = sent.isAcked() || partition.wasRead(sent.value());
             if (known && !partition.wasFinallyRead(sent.value())) {
@@ -35,12 +35,12 @@ final class Losses {
         }
     }
 
-    private static String readBy(PartitionFacts partition, SentValue sent) {
+    private static String readBy(PartitionHistory partition, SentValue sent) {
         Long idx = partition.firstReadAt().get(sent.value());
         return idx == null ? "" : " and read by op " + idx;
     }
 
-    private static void checkSoFar(PartitionFacts partition, Findings findings) {
+    private static void checkSoFar(PartitionHistory partition, Findings findings) {
         for (SentValue sent : partition.sent()) {
             if (sent.isAcked() && !partition.wasRead(sent.value()) && sent.offset() < partition.highestRead()) {
                 findings.add(

@@ -6,13 +6,16 @@ import java.util.List;
 final class PartitionEnds {
     private PartitionEnds() {}
 
-    static void check(Facts facts, Findings findings) {
-        facts.toldEnds().stream().filter(told -> told.end() < told.leastEnd()).forEach(told -> {
-            findings.add(
-                    AnomalyKind.END_OFFSET,
-                    told.key() + " ends at " + told.end() + " according to op " + told.idx() + ", though offset "
-                            + (told.leastEnd() - 1) + " had been acknowledged or read before the request",
-                    facts.of(told.key()).opsAt(told.leastEnd() - 1, List.of(told.idx())));
-        });
+    static void check(IndexedHistory history, Findings findings) {
+        history.reportedEnds().stream()
+                .filter(reported -> reported.end() < reported.minEnd())
+                .forEach(reported -> {
+                    findings.add(
+                            AnomalyKind.END_OFFSET,
+                            reported.key() + " ends at " + reported.end() + " according to op " + reported.idx()
+                                    + ", though offset " + (reported.minEnd() - 1)
+                                    + " had been acknowledged or read before the request",
+                            history.of(reported.key()).opsAt(reported.minEnd() - 1, List.of(reported.idx())));
+                });
     }
 }

@@ -10,23 +10,23 @@ import java.util.TreeMap;
 
 /** Checks that a consumer with assigned partitions receives each record once and in order from its start offset. */
 final class PollOrder {
-    private final Facts facts;
+    private final IndexedHistory history;
     private final Findings findings;
     /** By process and partition, the index among known records of the one that must come next. */
-    private final Map<Integer, Map<String, Integer>> nexts = new TreeMap<>();
+    private final Map<Integer, Map<String, Integer>> nextIndexes = new TreeMap<>();
 
     private final Map<Integer, Map<String, Long>> lastPolls = new TreeMap<>();
 
-    private PollOrder(Facts facts, Findings findings) {
-        this.facts = facts;
+    private PollOrder(IndexedHistory history, Findings findings) {
+        this.history = history;
         this.findings = findings;
     }
 
-    static void check(Facts facts, Findings findings) {
-        PollOrder order = new PollOrder(facts, findings);
-        for (Op op : facts.ops()) {
+    static void check(IndexedHistory history, Findings findings) {
+        PollOrder order = new PollOrder(history, findings);
+        for (Op op : history.ops()) {
             if (op.type() != OpType.OK
-                    || facts.workload(op).filter(Workload::isGroup).isPresent()) {
+                    || history.workload(op).filter(Workload::isGroup).isPresent()) {
                 continue;
             }
             switch (op.f()) {
@@ -43,26 +43,26 @@ final class PollOrder {
         Map<String, Integer> next = new TreeMap<>();
         op.mops().forEach(mop -> {
             Mop.Position start = (Mop.Position) mop;
-            next.put(start.key(), facts.of(start.key()).place(start.offset()));
+            next.put(start.key(), history.of(start.key()).indexOf(start.offset()));
         });
-        nexts.put(op.process(), next);
+        nextIndexes.put(op.process(), next);
     }
 
     private void poll(Op op) {
-        Map<String, Integer> next = nexts.computeIfAbsent(op.process(), none -> new TreeMap<>());
+        Map<String, Integer> next = nextIndexes.computeIfAbsent(op.process(), none -> new TreeMap<>());
         for (Mop mop : op.mops()) {
             Mop.Read read = (Mop.Read) mop;
-            int place = facts.of(read.key()).place(read.offset());
+            int index = history.of(read.key()).indexOf(read.offset());
             Long previous = lastPolls
                     .computeIfAbsent(op.process(), none -> new TreeMap<>())
                     .put(read.key(), op.idx());
-            Integer expected = next.put(read.key(), place + 1);
-            if (expected != null && place != expected) {
+            Integer expected = next.put(read.key(), index + 1);
+            if (expected != null && index != expected) {
                 findings.add(
-                        place > expected ? AnomalyKind.POLL_SKIP : AnomalyKind.NONMONOTONIC_POLL,
+                        index > expected ? AnomalyKind.POLL_SKIP : AnomalyKind.NONMONOTONIC_POLL,
                         read.key() + " process " + op.process() + " in op " + op.idx() + " read value " + read.value()
-                                + " at " + read.offset() + ", " + Math.abs(place - expected) + " known records "
-                                + (place > expected ? "too far" : "back"),
+                                + " at " + read.offset() + ", " + Math.abs(index - expected) + " known records "
+                                + (index > expected ? "too far" : "back"),
                         List.of(previous == null ? -1 : previous, op.idx()));
             }
         }

@@ -19,11 +19,11 @@ final class ReplicaContents {
     private ReplicaContents() {}
 
     /** Reports nothing if the history has no digests, which {@link Vacuity} rejects. */
-    static void check(Facts facts, Findings findings) {
+    static void check(IndexedHistory history, Findings findings) {
         Map<String, List<Mop.Digest>> digests = new TreeMap<>();
-        facts.partitions().forEach(partition -> digests.put(partition.key(), new ArrayList<>()));
+        history.partitions().forEach(partition -> digests.put(partition.key(), new ArrayList<>()));
         boolean taken = false;
-        for (Op op : facts.ops(Act.DIGEST)) {
+        for (Op op : history.ops(Act.DIGEST)) {
             if (op.type() == OpType.OK) {
                 taken = true;
                 op.mops().forEach(mop -> {
@@ -34,40 +34,40 @@ final class ReplicaContents {
             }
         }
         if (taken) {
-            digests.forEach((key, found) -> check(facts, key, found, findings));
+            digests.forEach((key, found) -> check(history, key, found, findings));
         }
     }
 
-    private static void check(Facts facts, String key, List<Mop.Digest> digests, Findings findings) {
-        List<Long> ops = facts.ops(Act.DIGEST).stream()
+    private static void check(IndexedHistory history, String key, List<Mop.Digest> digests, Findings findings) {
+        List<Long> ops = history.ops(Act.DIGEST).stream()
                 .filter(op -> !Collections.disjoint(op.mops(), digests))
                 .map(Op::idx)
                 .toList();
         long nodes = digests.stream().map(Mop.Digest::node).distinct().count();
-        facts.expectation()
-                .filter(least -> least.replicas() != nodes)
-                .ifPresent(least -> findings.add(
+        history.expectation()
+                .filter(required -> required.replicas() != nodes)
+                .ifPresent(required -> findings.add(
                         AnomalyKind.REPLICA_DIGEST,
-                        key + " has " + least.replicas() + " replicas, but digests of " + nodes + ": " + digests,
+                        key + " has " + required.replicas() + " replicas, but digests of " + nodes + ": " + digests,
                         ops));
-        PartitionFacts partition = facts.of(key);
-        long leastEnd = facts.has(Mop.Rule.LOSS_EXPECTED) ? partition.highestFinallyRead() + 1 : partition.leastEnd();
+        PartitionHistory partition = history.of(key);
+        long minEnd = history.has(Mop.Rule.LOSS_EXPECTED) ? partition.highestFinallyRead() + 1 : partition.minEnd();
         for (Mop.Digest digest : digests) {
             Mop.Digest first = digests.get(0);
             if (!digest.isRead()) {
                 findings.add(AnomalyKind.REPLICA_DIGEST, "cannot be read: " + digest, ops);
             } else if (first.isRead() && !agree(digest, first)) {
                 findings.add(AnomalyKind.REPLICA_DIGEST, "differ: " + first + " and " + digest, ops);
-            } else if (digest.end() < leastEnd) {
+            } else if (digest.end() < minEnd) {
                 findings.add(
                         AnomalyKind.REPLICA_DIGEST,
-                        "ends below " + leastEnd + ", though the record before that was acknowledged or" + " read: "
+                        "ends below " + minEnd + ", though the record before that was acknowledged or" + " read: "
                                 + digest,
                         ops);
-            } else if (digest.start() > partition.mostStart()) {
+            } else if (digest.start() > partition.maxStart()) {
                 findings.add(
                         AnomalyKind.REPLICA_DIGEST,
-                        "begins above the record at " + partition.mostStart() + ", which was never deleted: " + digest,
+                        "begins above the record at " + partition.maxStart() + ", which was never deleted: " + digest,
                         ops);
             }
         }

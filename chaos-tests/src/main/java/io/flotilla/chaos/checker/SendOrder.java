@@ -11,11 +11,11 @@ import java.util.TreeMap;
 final class SendOrder {
     private SendOrder() {}
 
-    static void check(Facts facts, Findings findings) {
-        facts.partitions().forEach(partition -> check(partition, findings));
+    static void check(IndexedHistory history, Findings findings) {
+        history.partitions().forEach(partition -> check(partition, findings));
     }
 
-    private static void check(PartitionFacts partition, Findings findings) {
+    private static void check(PartitionHistory partition, Findings findings) {
         Map<Integer, SentValue> highest = new TreeMap<>();
         for (SentValue sent : partition.sent()) {
             long offset = partition.knownOffset(sent);

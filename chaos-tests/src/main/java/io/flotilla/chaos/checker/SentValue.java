@@ -1,9 +1,9 @@
 package io.flotilla.chaos.checker;
 
-import io.flotilla.chaos.history.Mop.Fate;
+import io.flotilla.chaos.history.Mop.SendOutcome;
 import java.util.List;
 
-/** A value that a process sent to one partition, and its outcome. Owned by {@link PartitionFacts}. */
+/** A value that a process sent to one partition, and its outcome. Owned by {@link PartitionHistory}. */
 final class SentValue {
     private final int process;
     private final long value;
@@ -11,7 +11,7 @@ final class SentValue {
     /** The partition's highest acknowledged offset when this send began; -1 if there was none. */
     private final long ackedBefore;
 
-    private Fate fate = Fate.UNKNOWN;
+    private SendOutcome outcome = SendOutcome.UNKNOWN;
     /** The acknowledged offset; -1 without an acknowledgement. */
     private long offset = -1;
 
@@ -24,8 +24,8 @@ final class SentValue {
         this.ackedBefore = ackedBefore;
     }
 
-    void end(Fate fate, long offset, long endedAt) {
-        this.fate = fate;
+    void end(SendOutcome outcome, long offset, long endedAt) {
+        this.outcome = outcome;
         this.offset = offset;
         this.endedAt = endedAt;
     }
@@ -46,12 +46,12 @@ final class SentValue {
         return ackedBefore;
     }
 
-    Fate fate() {
-        return fate;
+    SendOutcome outcome() {
+        return outcome;
     }
 
     boolean isAcked() {
-        return fate == Fate.ACKED;
+        return outcome == SendOutcome.ACKED;
     }
 
     long offset() {
@@ -62,6 +62,6 @@ final class SentValue {
     public String toString() {
         return "value " + value + " (process " + process + ", op " + invokedAt
                 + (endedAt < 0 ? ", never completed" : ", completed by op " + endedAt)
-                + (isAcked() ? ", acknowledged at " + offset : ", " + fate) + ")";
+                + (isAcked() ? ", acknowledged at " + offset : ", " + outcome) + ")";
     }
 }

@@ -26,7 +26,7 @@ public final class Statistics {
     private int kills;
     private int partitionLeaderChanges;
     private int controllerChanges;
-    private boolean broken;
+    private boolean inFault;
     private long startedNanos = -1;
     private long longestRecoveryNanos;
     private Gap longestGap = new Gap("", 0, 0);
@@ -34,45 +34,45 @@ public final class Statistics {
     private final Map<String, Integer> leaders = new TreeMap<>();
 
     Statistics(List<Op> ops) {
-        ops.forEach(this::take);
+        ops.forEach(this::count);
     }
 
-    private void take(Op op) {
+    private void count(Op op) {
         switch (op.f()) {
-            case SEND -> takeSend(op);
+            case SEND -> countSend(op);
             case POLL -> reads += op.mops().size();
-            case KILL -> takeKill(op);
-            case FAULT -> broken = op.type() != OpType.FAIL;
+            case KILL -> countKill(op);
+            case FAULT -> inFault = op.type() != OpType.FAIL;
             case START -> startedNanos = op.tNanos();
-            case HEAL -> takeHeal(op);
-            case LEADER -> op.mops().forEach(mop -> takeLeader((Mop.Leader) mop));
+            case HEAL -> countHeal(op);
+            case LEADER -> op.mops().forEach(mop -> countLeader((Mop.Leader) mop));
             default -> {
                 // Not counted.
             }
         }
     }
 
-    private void takeSend(Op op) {
+    private void countSend(Op op) {
         if (op.type() == OpType.INVOKE) {
             return;
         }
-        if (op.type() == OpType.OK && broken) {
+        if (op.type() == OpType.OK && inFault) {
             okSendsDuringFaults++;
         }
         for (Mop mop : op.mops()) {
             Mop.Send send = (Mop.Send) mop;
-            switch (send.fate()) {
-                case ACKED -> takeAck(send.key(), op.tNanos());
+            switch (send.outcome()) {
+                case ACKED -> countAck(send.key(), op.tNanos());
                 case NOT_APPLIED -> notApplied++;
                 case UNKNOWN -> {
                     unknown++;
-                    unknownDuringFaults += broken ? 1 : 0;
+                    unknownDuringFaults += inFault ? 1 : 0;
                 }
             }
         }
     }
 
-    private void takeAck(String key, long nowNanos) {
+    private void countAck(String key, long nowNanos) {
         acked++;
         Long last = lastAckNanos.put(key, nowNanos);
         if (last != null && nowNanos - last > longestGap.nanos()) {
@@ -80,30 +80,30 @@ public final class Statistics {
         }
     }
 
-    private void takeKill(Op op) {
+    private void countKill(Op op) {
         if (op.type() == OpType.INVOKE) {
-            broken = true;
+            inFault = true;
         } else if (op.type() == OpType.OK) {
             kills++;
         }
     }
 
-    private void takeHeal(Op op) {
+    private void countHeal(Op op) {
         if (op.type() == OpType.OK) {
-            broken = false;
+            inFault = false;
             if (startedNanos >= 0) {
                 longestRecoveryNanos = Math.max(longestRecoveryNanos, op.tNanos() - startedNanos);
             }
         }
     }
 
-    private void takeLeader(Mop.Leader sighting) {
-        if (sighting.node() < 0) {
+    private void countLeader(Mop.Leader observed) {
+        if (observed.node() < 0) {
             return;
         }
-        @Nullable Integer before = leaders.put(sighting.key(), sighting.node());
-        if (before != null && before != sighting.node()) {
-            if (sighting.key().equals(Mop.Leader.CONTROLLER)) {
+        @Nullable Integer before = leaders.put(observed.key(), observed.node());
+        if (before != null && before != observed.node()) {
+            if (observed.key().equals(Mop.Leader.CONTROLLER)) {
                 controllerChanges++;
             } else {
                 partitionLeaderChanges++;

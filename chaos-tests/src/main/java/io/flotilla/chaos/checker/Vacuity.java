@@ -10,24 +10,23 @@ import java.util.List;
 final class Vacuity {
     private static final int OK_SENDS_MIN = 100;
 
-    private final Facts facts;
+    private final IndexedHistory history;
     private final Statistics statistics;
     private final Findings findings;
 
-    private Vacuity(Facts facts, Statistics statistics, Findings findings) {
-        this.facts = facts;
+    private Vacuity(IndexedHistory history, Statistics statistics, Findings findings) {
+        this.history = history;
         this.statistics = statistics;
         this.findings = findings;
     }
 
-    static void check(Facts facts, Statistics statistics, Findings findings) {
-        Vacuity vacuity = new Vacuity(facts, statistics, findings);
+    static void check(IndexedHistory history, Statistics statistics, Findings findings) {
+        Vacuity vacuity = new Vacuity(history, statistics, findings);
         vacuity.checkLoad();
-        facts.expectation()
+        history.expectation()
                 .ifPresentOrElse(vacuity::checkFaults, () -> vacuity.add("the history declares no expectations"));
-        facts.finalReading()
-                .ifPresentOrElse(vacuity::checkFinalReading, () -> vacuity.add("no final read after healing"));
-        if (facts.ops(Act.DIGEST).stream().noneMatch(op -> op.type() == OpType.OK)) {
+        history.finalRead().ifPresentOrElse(vacuity::checkFinalRead, () -> vacuity.add("no final read after healing"));
+        if (history.ops(Act.DIGEST).stream().noneMatch(op -> op.type() == OpType.OK)) {
             vacuity.add("no replica comparison after healing");
         }
     }
@@ -37,36 +36,38 @@ final class Vacuity {
             add(statistics.okSendsDuringFaults() + " sends succeeded during faults; at least " + OK_SENDS_MIN
                     + " required");
         }
-        if (statistics.unknownDuringFaults() == 0 && !facts.has(Mop.Rule.UNKNOWN_OUTCOMES_OPTIONAL)) {
+        if (statistics.unknownDuringFaults() == 0 && !history.has(Mop.Rule.UNKNOWN_OUTCOMES_OPTIONAL)) {
             add("no record had an unknown outcome during a fault: the faults hit no in-flight request");
         }
     }
 
-    private void checkFaults(Mop.Expectation least) {
-        checkCount("faults were injected", FaultWindow.of(facts.ops()).size(), least.faults());
-        checkCount("nodes were killed", statistics.kills(), least.kills());
+    private void checkFaults(Mop.Expectation required) {
+        checkCount("faults were injected", FaultWindow.of(history.ops()).size(), required.faults());
+        checkCount("nodes were killed", statistics.kills(), required.kills());
         checkCount(
-                "changes of a partition's leader", statistics.partitionLeaderChanges(), least.partitionLeaderChanges());
-        checkCount("changes of the active controller", statistics.controllerChanges(), least.controllerChanges());
+                "changes of a partition's leader",
+                statistics.partitionLeaderChanges(),
+                required.partitionLeaderChanges());
+        checkCount("changes of the active controller", statistics.controllerChanges(), required.controllerChanges());
     }
 
-    private void checkCount(String what, int count, int least) {
-        if (count < least) {
-            add(what + ": " + count + "; at least " + least + " required");
+    private void checkCount(String what, int count, int required) {
+        if (count < required) {
+            add(what + ": " + count + "; at least " + required + " required");
         }
     }
 
-    private void checkFinalReading(FinalReading reading) {
+    private void checkFinalRead(FinalRead finalRead) {
         List<Act> faults = List.of(Act.FAULT, Act.FAULT_END, Act.KILL, Act.START, Act.HEAL);
-        facts.ops().stream()
-                .filter(op -> faults.contains(op.f()) && op.idx() > reading.beganAt())
+        history.ops().stream()
+                .filter(op -> faults.contains(op.f()) && op.idx() > finalRead.beganAt())
                 .map(Op::idx)
                 .findFirst()
-                .ifPresent(idx -> add("the final reader (process " + reading.process() + ") began in op "
-                        + reading.beganAt() + ", before the fault of op " + idx));
-        facts.partitions().stream()
-                .map(PartitionFacts::key)
-                .filter(key -> !reading.ends().containsKey(key))
+                .ifPresent(idx -> add("the final reader (process " + finalRead.process() + ") began in op "
+                        + finalRead.beganAt() + ", before the fault of op " + idx));
+        history.partitions().stream()
+                .map(PartitionHistory::key)
+                .filter(key -> !finalRead.ends().containsKey(key))
                 .forEach(key -> add("the final reader did not report reading " + key));
     }
 

@@ -25,8 +25,8 @@ public final class ContainerNode {
 
     private static final int EXIT_CODE_OF_SIGKILL = 137;
     private static final int EXIT_CODE_OF_SIGTERM = 143;
-    private static final int WATCH_MS = 20;
-    private static final int WATCHES_MAX = 3_000;
+    private static final int POLL_INTERVAL_MS = 20;
+    private static final int POLLS_MAX = 3_000;
 
     private final int id;
     private final int size;
@@ -64,7 +64,7 @@ public final class ContainerNode {
                 .withLabel(LABEL, "node")
                 .withCreateContainerCmdModifier(
                         command -> command.withHostName(name(id)).withIpv4Address(address()));
-        knowNames(container, size, network);
+        addHostNames(container, size, network);
         if (fakeTime) {
             FakeTime.install(container);
         }
@@ -81,7 +81,7 @@ public final class ContainerNode {
      * Puts the node names in the hosts file. The engine's DNS server drops a dead node and then queries upstream
      * servers, which an internal network cannot reach, so a lookup would take 20 s.
      */
-    static void knowNames(GenericContainer<?> container, int size, PrivateNetwork network) {
+    static void addHostNames(GenericContainer<?> container, int size, PrivateNetwork network) {
         for (int id = 1; id <= size; id++) {
             container.withExtraHost(name(id), address(id, network));
         }
@@ -163,11 +163,11 @@ public final class ContainerNode {
         docker().killContainerCmd(container().getContainerId())
                 .withSignal(signal)
                 .exec();
-        for (int watch = 0; isRunning(); watch++) {
-            if (watch == WATCHES_MAX) {
+        for (int poll = 0; isRunning(); poll++) {
+            if (poll == POLLS_MAX) {
                 throw new IllegalStateException("node " + id + " is still running after SIG" + signal);
             }
-            TimeUnit.MILLISECONDS.sleep(WATCH_MS);
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
         }
         return Objects.requireNonNull(state().getExitCodeLong());
     }

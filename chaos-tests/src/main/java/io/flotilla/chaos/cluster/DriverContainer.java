@@ -21,7 +21,7 @@ import org.testcontainers.utility.MountableFile;
 /** The container that runs the workloads. Closed by its cluster. */
 public final class DriverContainer implements AutoCloseable {
     private static final String HISTORY = "/var/lib/flotilla/history.jsonl";
-    private static final String END = "/var/lib/flotilla/end";
+    private static final String STOP_FILE = "/var/lib/flotilla/end";
     private static final String JAR = "/opt/flotilla/workload.jar";
 
     /** Bypasses the chaos command, whose other subcommands do not link against a released image's jars. */
@@ -36,7 +36,7 @@ public final class DriverContainer implements AutoCloseable {
             "/opt/flotilla/lib/*:" + JAR,
             WorkloadCommand.class.getName());
 
-    private static final Duration UNDER_WAY = Duration.ofMinutes(3);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
     private static final int END_SECONDS_MAX = 300;
     private static final int THREAD_DUMP_SECONDS_MAX = 10;
     private static final String END_OF_THREAD_DUMP = "JNI global refs";
@@ -47,7 +47,7 @@ public final class DriverContainer implements AutoCloseable {
     DriverContainer(String image, PrivateNetwork network, String endpoints, Path history, List<String> arguments) {
         this.history = history.toAbsolutePath();
         List<String> command = new ArrayList<>(List.of("--bootstrap-server", endpoints));
-        command.addAll(List.of("--history", HISTORY, "--until", END));
+        command.addAll(List.of("--history", HISTORY, "--until", STOP_FILE));
         command.addAll(arguments);
         this.container = new GenericContainer<>(DockerImageName.parse(image))
                 .withImagePullPolicy(Engine.NEVER_PULL)
@@ -58,7 +58,7 @@ public final class DriverContainer implements AutoCloseable {
                 .withFileSystemBind(this.history.toString(), HISTORY, BindMode.READ_WRITE)
                 .withCommand(command.toArray(String[]::new))
                 .waitingFor(Wait.forLogMessage(".*" + WorkloadCommand.UNDER_WAY + ".*\\n", 1)
-                        .withStartupTimeout(UNDER_WAY));
+                        .withStartupTimeout(START_TIMEOUT));
     }
 
     /** The jar of this module, which the image does not hold. */
@@ -98,7 +98,7 @@ public final class DriverContainer implements AutoCloseable {
 
     /** Stops the load and waits for its final read. */
     public void end() throws IOException, InterruptedException {
-        ExecResult touched = container.execInContainer("touch", END);
+        ExecResult touched = container.execInContainer("touch", STOP_FILE);
         if (touched.getExitCode() != 0) {
             throw new IOException("cannot signal the driver to stop: " + touched.getStderr());
         }

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 /** Waits until every broker serves, there is a controller, and every replica is in sync. Thread-safe. */
 public final class Health {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
-    private static final int WATCH_MS = 250;
+    private static final int POLL_INTERVAL_MS = 250;
 
     private final List<ContainerNode> nodes;
     private final Clock clock;
@@ -41,15 +41,15 @@ public final class Health {
         for (ContainerNode node : nodes) {
             try (Admin admin =
                     new Admin(Map.of("bootstrap.servers", node.endpoint(), "default.api.timeout.ms", "3000"))) {
-                for (String lacking = lacking(admin, epochsBefore);
-                        !lacking.isEmpty();
-                        lacking = lacking(admin, epochsBefore)) {
+                for (String problem = problem(admin, epochsBefore);
+                        !problem.isEmpty();
+                        problem = problem(admin, epochsBefore)) {
                     requireRunning();
                     if (clock.nanos() - beganNanos > TIMEOUT.toNanos()) {
                         throw new IllegalStateException(
-                                "the cluster is not healthy after " + TIMEOUT.toSeconds() + " s: " + lacking);
+                                "the cluster is not healthy after " + TIMEOUT.toSeconds() + " s: " + problem);
                     }
-                    TimeUnit.MILLISECONDS.sleep(WATCH_MS);
+                    TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
                 }
             }
         }
@@ -68,7 +68,7 @@ public final class Health {
     }
 
     /** Describes the first failed health condition; empty if the cluster is healthy. */
-    private String lacking(Admin admin, Map<Integer, Long> epochsBefore) {
+    private String problem(Admin admin, Map<Integer, Long> epochsBefore) {
         try {
             ClusterDescription cluster = admin.describeCluster();
             for (Map.Entry<Integer, Long> before : epochsBefore.entrySet()) {

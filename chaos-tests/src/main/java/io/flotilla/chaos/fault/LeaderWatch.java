@@ -17,7 +17,7 @@ public final class LeaderWatch implements AutoCloseable {
     /** The process number of its operations in the history. */
     public static final int WATCHER = -2;
 
-    private static final int WATCH_MS = 100;
+    private static final int POLL_INTERVAL_MS = 100;
 
     private final Admin admin;
     private final String topic;
@@ -40,7 +40,7 @@ public final class LeaderWatch implements AutoCloseable {
         try {
             while (!ending) {
                 List<Mop.Leader> changed = new ArrayList<>();
-                for (Mop.Leader now : look()) {
+                for (Mop.Leader now : currentLeaders()) {
                     Mop.Leader before = last.get(now.key());
                     // A node that is cut off reports the leaders of earlier epochs.
                     if (before == null || (now.epoch() >= before.epoch() && !now.equals(before))) {
@@ -51,14 +51,14 @@ public final class LeaderWatch implements AutoCloseable {
                 if (!changed.isEmpty()) {
                     history.write(WATCHER, OpType.INFO, Act.LEADER, changed);
                 }
-                TimeUnit.MILLISECONDS.sleep(WATCH_MS);
+                TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private List<Mop.Leader> look() {
+    private List<Mop.Leader> currentLeaders() {
         List<Mop.Leader> seen = new ArrayList<>();
         try {
             var quorum = admin.describeQuorum();

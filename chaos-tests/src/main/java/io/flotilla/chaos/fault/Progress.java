@@ -86,8 +86,8 @@ final class Progress {
             } else if (mop instanceof Mop.Position commit && op.f() == Act.COMMIT && op.type() == OpType.OK) {
                 lastConsumed.merge(new Flow(client.workload, commit.key()), commit.offset() - 1, Math::max);
             } else if (mop instanceof Mop.Send send) {
-                unknownOutcome |= send.fate() == Mop.Fate.UNKNOWN && op.tNanos() > resetNanos;
-                if (send.fate() == Mop.Fate.ACKED && client.invokedNanos > markNanos) {
+                unknownOutcome |= send.outcome() == Mop.SendOutcome.UNKNOWN && op.tNanos() > resetNanos;
+                if (send.outcome() == Mop.SendOutcome.ACKED && client.invokedNanos > markNanos) {
                     firstWritten.putIfAbsent(new Flow(client.workload, send.key()), send.offset());
                 }
             }

@@ -14,25 +14,25 @@ import java.util.stream.IntStream;
  * hold, so one empty replica makes them all equal; they must therefore reach the leader's end offset.
  *
  * @param digests one per replica
- * @param lacking describes the first mismatch; empty if the replicas agree
+ * @param mismatch describes the first mismatch; empty if the replicas agree
  */
-public record ReplicaAgreement(List<ReplicaDigest> digests, String lacking) {
+public record ReplicaAgreement(List<ReplicaDigest> digests, String mismatch) {
     /**
      * Compares the replicas once.
      *
      * @throws io.flotilla.model.error.FlotillaException if a request fails
      */
-    public static ReplicaAgreement look(Admin admin, String topic, int partitions) {
+    public static ReplicaAgreement compare(Admin admin, String topic, int partitions) {
         Map<TopicPartition, OffsetSpec> latest = new TreeMap<>();
         IntStream.range(0, partitions)
                 .forEach(number -> latest.put(new TopicPartition(topic, number), OffsetSpec.latest()));
         Map<TopicPartition, Long> ends = admin.listOffsets(latest);
         List<ReplicaDigest> digests = admin.verifyReplicas(topic, List.of());
-        return new ReplicaAgreement(digests, lacking(ends, digests));
+        return new ReplicaAgreement(digests, mismatch(ends, digests));
     }
 
     /** @param ends the leaders' end offsets, fetched before the digests */
-    static String lacking(Map<TopicPartition, Long> ends, List<ReplicaDigest> digests) {
+    static String mismatch(Map<TopicPartition, Long> ends, List<ReplicaDigest> digests) {
         for (Map.Entry<TopicPartition, Long> end : ends.entrySet()) {
             List<ReplicaDigest> replicas = digests.stream()
                     .filter(digest -> digest.partition() == end.getKey().partition())

@@ -13,7 +13,7 @@ public sealed interface Mop {
     }
 
     /** The outcome of a send, as the client sees it. */
-    enum Fate {
+    enum SendOutcome {
         ACKED,
         NOT_APPLIED,
         UNKNOWN
@@ -24,18 +24,18 @@ public sealed interface Mop {
      *
      * @param offset the acknowledged offset, or -1
      */
-    record Send(String key, long value, Fate fate, long offset) implements AtOffset {
+    record Send(String key, long value, SendOutcome outcome, long offset) implements AtOffset {
         /** A send that was just invoked, or whose outcome is unknown. */
         public static Send unknown(String key, long value) {
-            return new Send(key, value, Fate.UNKNOWN, -1);
+            return new Send(key, value, SendOutcome.UNKNOWN, -1);
         }
 
         public static Send acked(String key, long value, long offset) {
-            return new Send(key, value, Fate.ACKED, offset);
+            return new Send(key, value, SendOutcome.ACKED, offset);
         }
 
         public static Send notApplied(String key, long value) {
-            return new Send(key, value, Fate.NOT_APPLIED, -1);
+            return new Send(key, value, SendOutcome.NOT_APPLIED, -1);
         }
     }
 

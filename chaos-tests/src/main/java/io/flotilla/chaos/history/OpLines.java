@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.flotilla.chaos.history.Mop.Fate;
+import io.flotilla.chaos.history.Mop.SendOutcome;
 import io.flotilla.chaos.history.Op.Act;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -19,15 +19,15 @@ import java.util.Set;
  * Encodes an operation as a line of JSON. Micro-operations are arrays: {@code ["send",key,value]} with an unknown
  * outcome, {@code ["send",key,value,offset]} acknowledged, {@code ["send",key,value,"not_applied"]},
  * {@code ["read",key,offset,value]}, {@code ["position",key,offset]}, {@code ["leader",key,node,epoch]},
- * {@code ["node",n]}, {@code ["digest",key,node,start,end,sha256]}, optionally followed by an error, {@code
- * ["expectation",replicas,kills,partitionLeaderChanges,controllerChanges]}, optionally followed by {@code
- * faults,maxPartitionLeaderChanges,maxControllerChanges,[rules]}, {@code ["fault",name,[nodes],detail,survivable]},
- * {@code ["client",workload]}, {@code ["failure",message]}.
+ * {@code ["node",n]}, {@code ["digest",key,node,start,end,sha256]}, optionally followed by an error,
+ * {@code ["expectation",replicas,kills,partitionLeaderChanges,controllerChanges]}, optionally followed by
+ * {@code faults,maxPartitionLeaderChanges,maxControllerChanges,[rules]},
+ * {@code ["fault",name,[nodes],detail,survivable]}, {@code ["client",workload]}, {@code ["failure",message]}.
  */
 final class OpLines {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final JsonFactory FACTORY = JSON.getFactory();
-    private static final String NOT_APPLIED = lower(Fate.NOT_APPLIED);
+    private static final String NOT_APPLIED = lower(SendOutcome.NOT_APPLIED);
 
     private OpLines() {}
 
@@ -52,7 +52,7 @@ final class OpLines {
 
     private static void write(JsonGenerator json, Mop mop) throws IOException {
         if (mop instanceof Mop.Send send) {
-            switch (send.fate()) {
+            switch (send.outcome()) {
                 case ACKED -> array(json, "send", send.key(), send.value(), send.offset());
                 case NOT_APPLIED -> array(json, "send", send.key(), send.value(), NOT_APPLIED);
                 case UNKNOWN -> array(json, "send", send.key(), send.value());
@@ -67,18 +67,18 @@ final class OpLines {
             array(json, "node", node.node());
         } else if (mop instanceof Mop.Digest digest) {
             write(json, digest);
-        } else if (mop instanceof Mop.Expectation least) {
+        } else if (mop instanceof Mop.Expectation required) {
             array(
                     json,
                     "expectation",
-                    least.replicas(),
-                    least.kills(),
-                    least.partitionLeaderChanges(),
-                    least.controllerChanges(),
-                    least.faults(),
-                    least.maxPartitionLeaderChanges(),
-                    least.maxControllerChanges(),
-                    least.rules().stream().sorted().map(OpLines::lower).toList());
+                    required.replicas(),
+                    required.kills(),
+                    required.partitionLeaderChanges(),
+                    required.controllerChanges(),
+                    required.faults(),
+                    required.maxPartitionLeaderChanges(),
+                    required.maxControllerChanges(),
+                    required.rules().stream().sorted().map(OpLines::lower).toList());
         } else if (mop instanceof Mop.Fault fault) {
             array(json, "fault", fault.name(), fault.nodes(), fault.detail(), fault.survivable());
         } else if (mop instanceof Mop.Client client) {
@@ -195,7 +195,7 @@ final class OpLines {
         }
         return mop.get(3).isNumber()
                 ? Mop.Send.acked(key(mop), value, number(mop, 3))
-                : new Mop.Send(key(mop), value, Fate.valueOf(upper(mop.get(3))), -1);
+                : new Mop.Send(key(mop), value, SendOutcome.valueOf(upper(mop.get(3))), -1);
     }
 
     private static String key(JsonNode mop) {

@@ -36,7 +36,7 @@ final class OpText {
     private static String describe(Mop mop) {
         if (mop instanceof Mop.Send send) {
             return send.key() + " value " + send.value()
-                    + switch (send.fate()) {
+                    + switch (send.outcome()) {
                         case ACKED -> " at " + send.offset();
                         case NOT_APPLIED -> " rejected";
                         case UNKNOWN -> "";

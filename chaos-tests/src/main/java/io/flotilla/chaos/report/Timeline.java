@@ -4,7 +4,7 @@ import io.flotilla.chaos.checker.Availability;
 import io.flotilla.chaos.checker.Availability.Lane;
 import io.flotilla.chaos.checker.FaultWindow;
 import io.flotilla.chaos.history.Mop;
-import io.flotilla.chaos.history.Mop.Fate;
+import io.flotilla.chaos.history.Mop.SendOutcome;
 import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
@@ -115,7 +115,7 @@ final class Timeline {
             } else if (op.f() == Act.SEND && op.tNanos() >= startNanos) {
                 int bucket = Math.min(buckets - 1, (int) ((op.tNanos() - startNanos) / bucketNanos));
                 for (Mop mop : op.mops()) {
-                    double[] rates = ((Mop.Send) mop).fate() == Fate.ACKED ? acked : failed;
+                    double[] rates = ((Mop.Send) mop).outcome() == SendOutcome.ACKED ? acked : failed;
                     rates[bucket] += SECOND / bucketNanos;
                 }
                 if (op.type() == OpType.OK) {

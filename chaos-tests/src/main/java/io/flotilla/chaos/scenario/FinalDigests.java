@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /** Records the replicas' digests at the end of a run, whether or not they agree. Not thread-safe. */
 final class FinalDigests {
     /** A high watermark reaches followers a little later than the leader. */
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private static final int WATCH_MS = 250;
+    private static final int POLL_INTERVAL_MS = 250;
 
     private final Admin admin;
     private final String topic;
@@ -51,20 +51,20 @@ final class FinalDigests {
     private @Nullable ReplicaAgreement await(PrintWriter out) throws InterruptedException {
         long beganNanos = clock.nanos();
         ReplicaAgreement last = null;
-        String lacking;
+        String mismatch;
         do {
             try {
-                last = ReplicaAgreement.look(admin, topic, partitions);
-                lacking = last.lacking();
+                last = ReplicaAgreement.compare(admin, topic, partitions);
+                mismatch = last.mismatch();
             } catch (FlotillaException e) {
-                lacking = e.error().toString();
+                mismatch = e.error().toString();
             }
-            if (lacking.isEmpty()) {
+            if (mismatch.isEmpty()) {
                 return last;
             }
-            TimeUnit.MILLISECONDS.sleep(WATCH_MS);
-        } while (clock.nanos() - beganNanos < PATIENCE.toNanos());
-        out.printf("replicas    do not agree within %d s: %s%n", PATIENCE.toSeconds(), lacking);
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
+        } while (clock.nanos() - beganNanos < TIMEOUT.toNanos());
+        out.printf("replicas    do not agree within %d s: %s%n", TIMEOUT.toSeconds(), mismatch);
         return last;
     }
 

@@ -6,6 +6,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
+/** Prints the name and description of each scenario. */
 @Command(name = "list", description = "List the scenarios.", mixinStandardHelpOptions = true)
 public final class ListCommand implements Callable<Integer> {
     @Spec

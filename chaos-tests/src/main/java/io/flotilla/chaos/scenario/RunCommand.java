@@ -15,6 +15,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
+/** Runs scenarios one by one, and exits with 1 if any of them fails. */
 @Command(
         name = "run",
         description = "Run scenarios one by one in containers of the image, and check their histories.",

@@ -26,8 +26,8 @@ final class RunFolder {
     }
 
     /** Writes one file. */
-    interface Keeping {
-        void to(Path file) throws IOException;
+    interface FileAction {
+        void write(Path file) throws IOException;
     }
 
     /** The history that the driver container writes. */
@@ -41,9 +41,9 @@ final class RunFolder {
     }
 
     /** Prints a failure instead of throwing it, so that it hides neither the other files nor the run's own failure. */
-    void keep(Path file, Keeping keeping) {
+    void keep(Path file, FileAction action) {
         try {
-            keeping.to(file);
+            action.write(file);
         } catch (IOException | RuntimeException e) {
             out.printf("lost        %s: %s%n", file.getFileName(), e);
         }

@@ -38,7 +38,7 @@ public final class ScenarioRun {
     private static final int MAX_EXTRA_FAULTS = 5;
     private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(1);
-    private static final Duration DIGESTS = Duration.ofMinutes(5);
+    private static final Duration DIGEST_TIMEOUT = Duration.ofMinutes(5);
 
     private final Scenario scenario;
     private final RunSettings settings;
@@ -67,11 +67,11 @@ public final class ScenarioRun {
                 "scenario    %s: %s; seed %d, %.1f minutes, acks=%s%n",
                 scenario, scenario.description(), settings.seed(), settings.minutes(), settings.acks());
         out.flush();
-        boolean judged = false;
+        boolean checked = false;
         boolean holds = false;
         try {
             Optional<String> outage = inContainers(folder);
-            judged = true;
+            checked = true;
             List<Op> ops = folder.merge();
             Verdict verdict = HistoryChecker.check(ops, EnumSet.noneOf(AnomalyKind.class));
             String title = scenario + ", seed " + settings.seed()
@@ -85,7 +85,7 @@ public final class ScenarioRun {
             holds = verdict.holds();
             return verdict;
         } finally {
-            if (!judged) {
+            if (!checked) {
                 folder.keep(folder.report(), file -> reportAborted(file, folder.merge()));
             }
             if (holds && !settings.keep()) {
@@ -199,8 +199,8 @@ public final class ScenarioRun {
     }
 
     private void compareReplicas(ContainerCluster cluster, HistoryWriter faults) throws InterruptedException {
-        try (Admin patient = cluster.newAdmin(DIGESTS)) {
-            new FinalDigests(patient, TOPIC, Scenario.PARTITIONS, clock).write(faults, out);
+        try (Admin admin = cluster.newAdmin(DIGEST_TIMEOUT)) {
+            new FinalDigests(admin, TOPIC, Scenario.PARTITIONS, clock).write(faults, out);
         }
     }
 }

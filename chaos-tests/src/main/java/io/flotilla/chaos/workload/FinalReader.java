@@ -12,7 +12,7 @@ import java.util.TreeMap;
 
 /** Reads every partition from its beginning to its end, with a new consumer, after healing. Owned by one thread. */
 final class FinalReader {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private final Load load;
     private final Clock clock;
@@ -28,12 +28,12 @@ final class FinalReader {
         long beganNanos = clock.nanos();
         try (Consumer consumer =
                 new Consumer(load.config(Map.of("auto.offset.reset", "none", "max.poll.records", "2000")))) {
-            Map<TopicPartition, Long> ends = EndAsker.ask(load, process, consumer);
+            Map<TopicPartition, Long> ends = EndOffsetPoller.fetchEndOffsets(load, process, consumer);
             Map<TopicPartition, Long> starts = new TreeMap<>();
             load.partitions().forEach(partition -> starts.put(partition, 0L));
             Reader.assign(load, process, consumer, starts);
             while (!reached(consumer, ends)) {
-                if (clock.nanos() - beganNanos > PATIENCE.toNanos()
+                if (clock.nanos() - beganNanos > TIMEOUT.toNanos()
                         || Reader.poll(load, process, consumer).isEmpty()) {
                     return false;
                 }

@@ -2,7 +2,7 @@ package io.flotilla.chaos.workload;
 
 import io.flotilla.chaos.history.HistoryWriter;
 import io.flotilla.chaos.history.Mop;
-import io.flotilla.chaos.history.Mop.Fate;
+import io.flotilla.chaos.history.Mop.SendOutcome;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
 import io.flotilla.chaos.history.Workload;
@@ -31,7 +31,7 @@ final class Load {
     private final Map<TopicPartition, AtomicLong> values = new TreeMap<>();
     private final Map<TopicPartition, Long> readUpTo = new ConcurrentSkipListMap<>();
     private final AtomicLong acked = new AtomicLong();
-    private final AtomicLong inDoubt = new AtomicLong();
+    private final AtomicLong unknownOutcomes = new AtomicLong();
     private final Set<String> awaited = new ConcurrentSkipListSet<>();
     private volatile boolean ending;
 
@@ -103,15 +103,16 @@ final class Load {
 
     /** Records the results of a send. The process must retire if this returns INFO. */
     OpType endSend(int process, Workload workload, List<Mop.Send> results) {
-        List<Mop.Send> stored =
-                results.stream().filter(send -> send.fate() == Fate.ACKED).toList();
+        List<Mop.Send> stored = results.stream()
+                .filter(send -> send.outcome() == SendOutcome.ACKED)
+                .toList();
         OpType type = OpType.INFO;
         if (stored.size() == results.size()) {
             type = OpType.OK;
-        } else if (results.stream().allMatch(send -> send.fate() == Fate.NOT_APPLIED)) {
+        } else if (results.stream().allMatch(send -> send.outcome() == SendOutcome.NOT_APPLIED)) {
             type = OpType.FAIL;
         } else {
-            inDoubt.incrementAndGet();
+            unknownOutcomes.incrementAndGet();
         }
         history.write(process, type, Act.SEND, results);
         acked.addAndGet(stored.size());
@@ -176,8 +177,8 @@ final class Load {
         return acked.get();
     }
 
-    long inDoubt() {
-        return inDoubt.get();
+    long unknownOutcomes() {
+        return unknownOutcomes.get();
     }
 
     /** Asks all clients to finish their operation and stop. */

@@ -38,7 +38,7 @@ public final class WorkloadCommand implements Callable<Integer> {
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final int GROUP_MEMBERS = 3;
-    private static final int WATCH_MS = 100;
+    private static final int POLL_INTERVAL_MS = 100;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -173,7 +173,7 @@ public final class WorkloadCommand implements Callable<Integer> {
             case CONSUMER -> {
                 start(name, () -> new Reader(load, random).follow(index > 0));
                 if (index == 0) {
-                    start("end-offsets", new EndAsker(load));
+                    start("end-offsets", new EndOffsetPoller(load));
                 }
             }
             case REREAD -> start(name, new Reader(load, random)::reread);
@@ -199,7 +199,7 @@ public final class WorkloadCommand implements Callable<Integer> {
                 out().println("no progress: " + load.awaited());
                 return;
             }
-            load.pause(WATCH_MS);
+            load.pause(POLL_INTERVAL_MS);
         }
     }
 
@@ -219,7 +219,7 @@ public final class WorkloadCommand implements Callable<Integer> {
         boolean underWay = false;
         long reportedNanos = clock.nanos();
         while (!Files.exists(until) && !load.isEnding()) {
-            TimeUnit.MILLISECONDS.sleep(WATCH_MS);
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
             if (!underWay && load.acked() > 0) {
                 underWay = true;
                 out().println(UNDER_WAY);
@@ -228,7 +228,7 @@ public final class WorkloadCommand implements Callable<Integer> {
                 reportedNanos = clock.nanos();
                 out().printf(
                                 "%,d records acknowledged, %,d bursts with unknown outcome%n",
-                                load.acked(), load.inDoubt());
+                                load.acked(), load.unknownOutcomes());
             }
             out().flush();
             load.history().flush();

@@ -17,7 +17,8 @@ class ReadBackTest {
     void completeReadMatchesTheDigestOfTheText(@TempDir Path folder) throws IOException {
         TextLines text = text(folder);
         ReadBack readBack = new ReadBack(text.count());
-        IntStream.range(0, text.count()).forEach(n -> readBack.take(text.line(n).value()));
+        IntStream.range(0, text.count())
+                .forEach(n -> readBack.accept(text.line(n).value()));
 
         assertThat(readBack.lost()).isZero();
         assertThat(readBack.repeated()).isZero();
@@ -31,7 +32,7 @@ class ReadBackTest {
         ReadBack readBack = new ReadBack(text.count());
         IntStream.range(0, text.count())
                 .filter(n -> n != 77)
-                .forEach(n -> readBack.take(text.line(n).value()));
+                .forEach(n -> readBack.accept(text.line(n).value()));
 
         assertThat(readBack.lost()).isEqualTo(1);
         assertThat(readBack.sha256()).isNotEqualTo(text.sha256());
@@ -41,8 +42,8 @@ class ReadBackTest {
     void lineReadTwiceCountsAsRepeated(@TempDir Path folder) throws IOException {
         TextLines text = text(folder);
         ReadBack readBack = new ReadBack(text.count());
-        readBack.take(text.line(5).value());
-        readBack.take(text.line(5).value());
+        readBack.accept(text.line(5).value());
+        readBack.accept(text.line(5).value());
 
         assertThat(readBack.repeated()).isEqualTo(1);
     }
@@ -51,20 +52,20 @@ class ReadBackTest {
     void onlyTheOrderWithinAKeyCounts(@TempDir Path folder) throws IOException {
         TextLines text = text(folder);
         ReadBack readBack = new ReadBack(text.count());
-        readBack.take(text.line(1001).value());
-        readBack.take(text.line(2).value());
+        readBack.accept(text.line(1001).value());
+        readBack.accept(text.line(2).value());
         assertThat(readBack.reordered()).isZero();
 
-        readBack.take(text.line(1).value());
+        readBack.accept(text.line(1).value());
         assertThat(readBack.reordered()).isEqualTo(1);
     }
 
     @Test
     void recordThatWasNeverProducedCountsAsForeign() {
         ReadBack readBack = new ReadBack(3);
-        readBack.take("3\tbeyond the end".getBytes(StandardCharsets.UTF_8));
-        readBack.take("no number".getBytes(StandardCharsets.UTF_8));
-        readBack.take("99999999999\toverflow".getBytes(StandardCharsets.UTF_8));
+        readBack.accept("3\tbeyond the end".getBytes(StandardCharsets.UTF_8));
+        readBack.accept("no number".getBytes(StandardCharsets.UTF_8));
+        readBack.accept("99999999999\toverflow".getBytes(StandardCharsets.UTF_8));
 
         assertThat(readBack.foreign()).isEqualTo(3);
         assertThat(readBack.lost()).isEqualTo(3);

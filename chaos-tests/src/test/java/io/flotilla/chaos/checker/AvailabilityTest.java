@@ -1,6 +1,6 @@
 package io.flotilla.chaos.checker;
 
-import static io.flotilla.chaos.checker.Told.at;
+import static io.flotilla.chaos.checker.HistoryBuilder.at;
 import static io.flotilla.chaos.history.OpType.OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,20 +19,20 @@ class AvailabilityTest {
     private static final Mop.Fault PAUSE = new Mop.Fault("pause", List.of(1), "", true);
     private static final Mop.Fault POWER_LOSS = new Mop.Fault("power-loss", List.of(1, 2, 3), "", false);
 
-    private static Told producing() {
-        return new Told().runs(1, Workload.PRODUCER).sent(1, 0, 0);
+    private static HistoryBuilder producing() {
+        return new HistoryBuilder().runs(1, Workload.PRODUCER).sent(1, 0, 0);
     }
 
-    private static Told paused() {
+    private static HistoryBuilder paused() {
         return producing().injects(PAUSE);
     }
 
     /** Process 1 has a write acknowledged every 6 s. */
-    private static Told failedOver(Told run) {
+    private static HistoryBuilder failedOver(HistoryBuilder run) {
         return run.injects(PAUSE).waits(6).sent(1, 1, 1).waits(6).sent(1, 2, 2);
     }
 
-    private static String output(Told run) {
+    private static String output(HistoryBuilder run) {
         StringWriter text = new StringWriter();
         run.verdict().print(new PrintWriter(text));
         return text.toString();
@@ -71,7 +71,8 @@ class AvailabilityTest {
 
     @Test
     void aWorkingPartitionDoesNotHideAStalledOne() {
-        Told run = producing().runs(2, Workload.PRODUCER).tell(2, OpType.INVOKE, Act.SEND, Mop.Send.unknown("t-1", 0));
+        HistoryBuilder run =
+                producing().runs(2, Workload.PRODUCER).add(2, OpType.INVOKE, Act.SEND, Mop.Send.unknown("t-1", 0));
         assertThat(output(failedOver(run).removes(PAUSE)))
                 .contains("unavailable: t-1 (producer)")
                 .doesNotContain("unavailable: t-0");
@@ -79,7 +80,7 @@ class AvailabilityTest {
 
     @Test
     void aWorkingClientDoesNotHideAStuckOne() {
-        Supplier<Told> run =
+        Supplier<HistoryBuilder> run =
                 () -> failedOver(producing().runs(2, Workload.PRODUCER).sends(2, 9));
         assertThat(run.get().removes(PAUSE).acked(2, 9, 3).anomalies()).containsOnly(AnomalyKind.UNAVAILABLE);
         assertThat(run.get().acked(2, 9, 3).removes(PAUSE).anomalies()).isEmpty();
@@ -87,7 +88,7 @@ class AvailabilityTest {
 
     @Test
     void anEmptyPollIsNoProgress() {
-        Supplier<Told> run =
+        Supplier<HistoryBuilder> run =
                 () -> failedOver(producing().runs(2, Workload.CONSUMER).assigns(2, 0));
         assertThat(run.get().polls(2).removes(PAUSE).anomalies()).containsOnly(AnomalyKind.UNAVAILABLE);
         assertThat(run.get().polls(2, at(0, 0)).removes(PAUSE).anomalies()).isEmpty();
@@ -95,9 +96,9 @@ class AvailabilityTest {
 
     @Test
     void groupGetsAnExtraSessionTimeoutToCommitANewOffset() {
-        Supplier<Told> run = () -> failedOver(producing()
+        Supplier<HistoryBuilder> run = () -> failedOver(producing()
                         .runs(2, Workload.GROUP)
-                        .gains(2)
+                        .isAssigned(2)
                         .polls(2, at(0, 0))
                         .commits(2, 1, OK))
                 .polls(2, at(1, 1));

@@ -1,6 +1,6 @@
 package io.flotilla.chaos.checker;
 
-import static io.flotilla.chaos.checker.Told.at;
+import static io.flotilla.chaos.checker.HistoryBuilder.at;
 import static io.flotilla.chaos.history.OpType.INFO;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,19 +12,19 @@ import org.junit.jupiter.api.Test;
 
 /** Each expectation of a scenario, met and missed. */
 class ExpectationsTest {
-    private static Told expecting(Mop.Rule... rules) {
-        return new Told().tell(-1, INFO, Act.EXPECT, new Mop.Expectation(3, 0, 0, 0, 1, 1, 0, Set.of(rules)));
+    private static HistoryBuilder expecting(Mop.Rule... rules) {
+        return new HistoryBuilder().add(-1, INFO, Act.EXPECT, new Mop.Expectation(3, 0, 0, 0, 1, 1, 0, Set.of(rules)));
     }
 
-    private static Told fails(Told run, Workload workload) {
-        return run.runs(1, workload).tell(1, INFO, Act.ERROR, new Mop.Failure("timed out"));
+    private static HistoryBuilder fails(HistoryBuilder run, Workload workload) {
+        return run.runs(1, workload).add(1, INFO, Act.ERROR, new Mop.Failure("timed out"));
     }
 
-    private static Told losesValue0(Told run) {
-        return run.sent(1, 0, 0).sent(1, 1, 0).polls(2, at(0, 1)).finishes(2, 1).hold(0, 1);
+    private static HistoryBuilder losesValue0(HistoryBuilder run) {
+        return run.sent(1, 0, 0).sent(1, 1, 0).polls(2, at(0, 1)).finishes(2, 1).equalDigests(0, 1);
     }
 
-    private static String findings(Told run) {
+    private static String findings(HistoryBuilder run) {
         return run.verdict().examples().toString();
     }
 
@@ -61,7 +61,7 @@ class ExpectationsTest {
     @Test
     void anExpectedLossIsReportedAndRequired() {
         assertThat(losesValue0(expecting()).anomalies()).contains(AnomalyKind.UNSEEN);
-        Told lossy = losesValue0(expecting(Mop.Rule.LOSS_EXPECTED));
+        HistoryBuilder lossy = losesValue0(expecting(Mop.Rule.LOSS_EXPECTED));
         assertThat(HistoryChecker.check(lossy.ops(), Set.of(AnomalyKind.VACUOUS))
                         .summary())
                 .isEqualTo("HOLDS: 1 records lost, as the scenario expects");

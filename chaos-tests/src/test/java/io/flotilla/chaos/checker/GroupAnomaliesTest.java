@@ -1,6 +1,6 @@
 package io.flotilla.chaos.checker;
 
-import static io.flotilla.chaos.checker.Told.at;
+import static io.flotilla.chaos.checker.HistoryBuilder.at;
 import static io.flotilla.chaos.history.OpType.INFO;
 import static io.flotilla.chaos.history.OpType.OK;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 /** Each group anomaly, and a similar history that passes. */
 class GroupAnomaliesTest {
     /** Of four records, member 1 has read two and committed one. */
-    private static Told group() {
-        return new Told()
+    private static HistoryBuilder group() {
+        return new HistoryBuilder()
                 .sent(0, 0, 0)
                 .sent(0, 1, 1)
                 .sent(0, 2, 2)
@@ -23,13 +23,13 @@ class GroupAnomaliesTest {
                 .polls(9, at(0, 0), at(1, 1), at(2, 2), at(3, 3))
                 .runs(1, Workload.GROUP)
                 .runs(2, Workload.GROUP)
-                .gains(1)
+                .isAssigned(1)
                 .polls(1, at(0, 0), at(1, 1))
                 .commits(1, 1, OK);
     }
 
-    private static Told takeOver(Told run, long offset) {
-        return run.gains(2).polls(2, at(offset, offset)).commits(2, offset + 1, OK);
+    private static HistoryBuilder takeOver(HistoryBuilder run, long offset) {
+        return run.isAssigned(2).polls(2, at(offset, offset)).commits(2, offset + 1, OK);
     }
 
     @Test
@@ -58,7 +58,7 @@ class GroupAnomaliesTest {
         assertThat(group().polls(1, at(3, 3)).anomalies()).containsOnly(AnomalyKind.GROUP_SKIP);
         assertThat(group().polls(1, at(1, 1)).anomalies()).containsOnly(AnomalyKind.GROUP_REWIND);
         assertThat(group().polls(1, at(2, 2)).anomalies()).isEmpty();
-        assertThat(group().revokes(1, INFO).gains(1).polls(1, at(1, 1)).anomalies())
+        assertThat(group().revokes(1, INFO).isAssigned(1).polls(1, at(1, 1)).anomalies())
                 .isEmpty();
     }
 
@@ -85,9 +85,9 @@ class GroupAnomaliesTest {
 
     @Test
     void aCommitMayBeConfirmedAfterTheNextAssignment() {
-        Mop offset = new Mop.Position(Told.KEY, 2);
-        assertThat(takeOver(group().tell(1, OpType.INVOKE, Act.COMMIT, offset), 2)
-                        .tell(1, OK, Act.COMMIT, offset)
+        Mop offset = new Mop.Position(HistoryBuilder.KEY, 2);
+        assertThat(takeOver(group().add(1, OpType.INVOKE, Act.COMMIT, offset), 2)
+                        .add(1, OK, Act.COMMIT, offset)
                         .anomalies())
                 .isEmpty();
     }
@@ -95,7 +95,7 @@ class GroupAnomaliesTest {
     @Test
     void groupsAreIndependent() {
         assertThat(group().runs(3, Workload.CONSUME)
-                        .gains(3)
+                        .isAssigned(3)
                         .polls(3, at(0, 0))
                         .commits(3, 1, OK)
                         .revokes(1, OK)

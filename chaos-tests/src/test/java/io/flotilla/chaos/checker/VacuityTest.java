@@ -1,6 +1,6 @@
 package io.flotilla.chaos.checker;
 
-import static io.flotilla.chaos.checker.Told.at;
+import static io.flotilla.chaos.checker.HistoryBuilder.at;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.chaos.history.Mop;
@@ -13,27 +13,30 @@ class VacuityTest {
     private static final int ENOUGH = 100;
 
     /** A run up to healing that meets all requirements, except possibly the number of sends during its fault. */
-    private static Told run(int sendsDuringFault) {
-        Told run = killsLeader(new Told().expects(1, 1, 0));
-        return sends(run, sendsDuringFault).sends(2, 1_000).inDoubt(2, 1_000).heals(1);
+    private static HistoryBuilder run(int sendsDuringFault) {
+        HistoryBuilder run = killsLeader(new HistoryBuilder().expects(1, 1, 0));
+        return sends(run, sendsDuringFault)
+                .sends(2, 1_000)
+                .unknownOutcome(2, 1_000)
+                .heals(1);
     }
 
-    private static Told killsLeader(Told run) {
-        return run.leads(Told.KEY, 1).kills(1).leads(Told.KEY, 2);
+    private static HistoryBuilder killsLeader(HistoryBuilder run) {
+        return run.leads(HistoryBuilder.KEY, 1).kills(1).leads(HistoryBuilder.KEY, 2);
     }
 
-    private static Told sends(Told run, int records) {
+    private static HistoryBuilder sends(HistoryBuilder run, int records) {
         for (int i = 0; i < records; i++) {
             run.sent(1, i, i);
         }
         return run;
     }
 
-    private static Told readAll(Told run, int records) {
+    private static HistoryBuilder readAll(HistoryBuilder run, int records) {
         return polls(run, 3, records).finishes(3, records);
     }
 
-    private static Told polls(Told run, int process, int records) {
+    private static HistoryBuilder polls(HistoryBuilder run, int process, int records) {
         long[][] all = new long[records][];
         for (int i = 0; i < records; i++) {
             all[i] = at(i, i);
@@ -43,7 +46,7 @@ class VacuityTest {
 
     @Test
     void runThatMeetsAllRequirementsPasses() {
-        Verdict verdict = readAll(run(ENOUGH), ENOUGH).hold(0, ENOUGH).verdict();
+        Verdict verdict = readAll(run(ENOUGH), ENOUGH).equalDigests(0, ENOUGH).verdict();
         assertThat(verdict.examples()).isEmpty();
         assertThat(verdict.holds()).isTrue();
         assertThat(verdict.statistics().kills()).isEqualTo(1);
@@ -52,33 +55,33 @@ class VacuityTest {
 
     @Test
     void tooFewSendsDuringFaultsAreVacuous() {
-        assertVacuous(readAll(run(ENOUGH - 1), ENOUGH - 1).hold(0, ENOUGH), "99 sends succeeded");
+        assertVacuous(readAll(run(ENOUGH - 1), ENOUGH - 1).equalDigests(0, ENOUGH), "99 sends succeeded");
     }
 
     @Test
     void sendsAfterHealingDoNotCount() {
-        Told run = run(ENOUGH - 1).sent(1, ENOUGH - 1, ENOUGH - 1);
-        assertVacuous(readAll(run, ENOUGH).hold(0, ENOUGH), "99 sends succeeded");
+        HistoryBuilder run = run(ENOUGH - 1).sent(1, ENOUGH - 1, ENOUGH - 1);
+        assertVacuous(readAll(run, ENOUGH).equalDigests(0, ENOUGH), "99 sends succeeded");
     }
 
     @Test
     void runWithoutAFinalReadIsVacuous() {
-        assertVacuous(polls(run(ENOUGH), 3, ENOUGH).hold(0, ENOUGH), "no final read");
+        assertVacuous(polls(run(ENOUGH), 3, ENOUGH).equalDigests(0, ENOUGH), "no final read");
     }
 
     @Test
     void finalReadThatBeganBeforeHealingIsVacuous() {
-        Told run = sends(killsLeader(new Told().expects(1, 1, 0)), ENOUGH)
+        HistoryBuilder run = sends(killsLeader(new HistoryBuilder().expects(1, 1, 0)), ENOUGH)
                 .sends(2, 1_000)
-                .inDoubt(2, 1_000);
-        polls(run, 3, ENOUGH).heals(1).finishes(3, ENOUGH).hold(0, ENOUGH);
+                .unknownOutcome(2, 1_000);
+        polls(run, 3, ENOUGH).heals(1).finishes(3, ENOUGH).equalDigests(0, ENOUGH);
         assertVacuous(run, "the final reader (process 3) began in op");
     }
 
     @Test
     void finalReadThatOmitsAPartitionIsVacuous() {
-        Told run = polls(run(ENOUGH), 3, ENOUGH);
-        run.tell(3, OpType.OK, Act.FINAL, new Mop.Position("t-1", 0)).hold(0, ENOUGH);
+        HistoryBuilder run = polls(run(ENOUGH), 3, ENOUGH);
+        run.add(3, OpType.OK, Act.FINAL, new Mop.Position("t-1", 0)).equalDigests(0, ENOUGH);
         assertVacuous(run, "the final reader did not report reading t-0");
     }
 
@@ -89,67 +92,79 @@ class VacuityTest {
 
     @Test
     void runWithoutExpectationsIsVacuous() {
-        Told run = sends(killsLeader(new Told()), ENOUGH).sends(2, 1_000).inDoubt(2, 1_000);
-        assertVacuous(readAll(run.heals(1), ENOUGH).hold(0, ENOUGH), "the history declares no expectations");
+        HistoryBuilder run =
+                sends(killsLeader(new HistoryBuilder()), ENOUGH).sends(2, 1_000).unknownOutcome(2, 1_000);
+        assertVacuous(readAll(run.heals(1), ENOUGH).equalDigests(0, ENOUGH), "the history declares no expectations");
     }
 
     @Test
     void controllerChangeDoesNotCountAsAPartitionLeaderChange() {
-        Told run = new Told()
+        HistoryBuilder run = new HistoryBuilder()
                 .expects(1, 1, 0)
-                .leads(Told.KEY, 1)
+                .leads(HistoryBuilder.KEY, 1)
                 .leads("controller", 1)
                 .kills(1);
-        sends(run, ENOUGH).sends(2, 1_000).inDoubt(2, 1_000);
-        run.leads(Told.KEY, 1).leads("controller", 2).heals(1);
-        assertVacuous(readAll(run, ENOUGH).hold(0, ENOUGH), "changes of a partition's leader: 0; at least 1 required");
+        sends(run, ENOUGH).sends(2, 1_000).unknownOutcome(2, 1_000);
+        run.leads(HistoryBuilder.KEY, 1).leads("controller", 2).heals(1);
+        assertVacuous(
+                readAll(run, ENOUGH).equalDigests(0, ENOUGH),
+                "changes of a partition's leader: 0; at least 1 required");
     }
 
     @Test
     void partitionLeaderChangeDoesNotCountAsAControllerChange() {
-        Told run = new Told().expects(1, 0, 1).leads("controller", 3);
-        sends(killsLeader(run), ENOUGH).sends(2, 1_000).inDoubt(2, 1_000).heals(1);
-        assertVacuous(readAll(run, ENOUGH).hold(0, ENOUGH), "changes of the active controller: 0; at least 1 required");
+        HistoryBuilder run = new HistoryBuilder().expects(1, 0, 1).leads("controller", 3);
+        sends(killsLeader(run), ENOUGH).sends(2, 1_000).unknownOutcome(2, 1_000).heals(1);
+        assertVacuous(
+                readAll(run, ENOUGH).equalDigests(0, ENOUGH),
+                "changes of the active controller: 0; at least 1 required");
     }
 
     @Test
     void tooFewKillsAreVacuous() {
-        Told run = sends(killsLeader(new Told().expects(2, 1, 0)), ENOUGH)
+        HistoryBuilder run = sends(killsLeader(new HistoryBuilder().expects(2, 1, 0)), ENOUGH)
                 .sends(2, 1_000)
-                .inDoubt(2, 1_000)
+                .unknownOutcome(2, 1_000)
                 .heals(1);
-        assertVacuous(readAll(run, ENOUGH).hold(0, ENOUGH), "nodes were killed: 1; at least 2 required");
+        assertVacuous(readAll(run, ENOUGH).equalDigests(0, ENOUGH), "nodes were killed: 1; at least 2 required");
     }
 
     @Test
     void runWithoutUnknownOutcomesIsVacuous() {
-        Told run = sends(killsLeader(new Told().expects(1, 1, 0)), ENOUGH).heals(1);
-        assertVacuous(readAll(run, ENOUGH).hold(0, ENOUGH), "no record had an unknown outcome during a fault");
+        HistoryBuilder run = sends(killsLeader(new HistoryBuilder().expects(1, 1, 0)), ENOUGH)
+                .heals(1);
+        assertVacuous(readAll(run, ENOUGH).equalDigests(0, ENOUGH), "no record had an unknown outcome during a fault");
     }
 
     @Test
     void unknownOutcomesOutsideFaultsDoNotCount() {
-        Told run = new Told().expects(1, 1, 0).sends(2, 1_000).inDoubt(2, 1_000);
-        sends(killsLeader(run), ENOUGH).heals(1).sends(4, 1_001).inDoubt(4, 1_001);
-        assertVacuous(readAll(run, ENOUGH).hold(0, ENOUGH), "no record had an unknown outcome during a fault");
+        HistoryBuilder run =
+                new HistoryBuilder().expects(1, 1, 0).sends(2, 1_000).unknownOutcome(2, 1_000);
+        sends(killsLeader(run), ENOUGH).heals(1).sends(4, 1_001).unknownOutcome(4, 1_001);
+        assertVacuous(readAll(run, ENOUGH).equalDigests(0, ENOUGH), "no record had an unknown outcome during a fault");
     }
 
     @Test
     void infoOperationWithoutAnUnknownRecordDoesNotCount() {
-        Told run = sends(killsLeader(new Told().expects(1, 1, 0)), ENOUGH).sends(2, 1_000);
-        run.tell(2, OpType.INFO, Act.SEND, Mop.Send.notApplied(Told.KEY, 1_000)).heals(1);
-        assertVacuous(readAll(run, ENOUGH).hold(0, ENOUGH), "no record had an unknown outcome during a fault");
+        HistoryBuilder run = sends(killsLeader(new HistoryBuilder().expects(1, 1, 0)), ENOUGH)
+                .sends(2, 1_000);
+        run.add(2, OpType.INFO, Act.SEND, Mop.Send.notApplied(HistoryBuilder.KEY, 1_000))
+                .heals(1);
+        assertVacuous(readAll(run, ENOUGH).equalDigests(0, ENOUGH), "no record had an unknown outcome during a fault");
     }
 
     @Test
     void longestGapIsMeasuredBetweenAcknowledgementsOfOnePartition() {
-        Told run =
-                new Told().sent(1, 0, 0).leads(Told.KEY, 1).leads(Told.KEY, 2).sent(1, 1, 1);
+        HistoryBuilder run = new HistoryBuilder()
+                .sent(1, 0, 0)
+                .leads(HistoryBuilder.KEY, 1)
+                .leads(HistoryBuilder.KEY, 2)
+                .sent(1, 1, 1);
         assertThat(run.verdict().statistics().longestGap())
-                .isEqualTo(new Statistics.Gap(Told.KEY, 4_000_000, 1_000_000));
+                .isEqualTo(new Statistics.Gap(HistoryBuilder.KEY, 4_000_000, 1_000_000));
     }
 
-    private static void assertVacuous(Told run, String why) {
+    private static void assertVacuous(HistoryBuilder run, String why) {
         Verdict verdict = run.verdict();
         assertThat(verdict.counts()).containsOnlyKeys(AnomalyKind.VACUOUS);
         assertThat(verdict.examples())

@@ -33,30 +33,30 @@ class ReplicaAgreementTest {
 
     @Test
     void equalDigestsUpToTheLeadersEndAgree() {
-        assertThat(ReplicaAgreement.lacking(ENDS_AT_5, List.of(digest(1, 5, "a"), digest(2, 5, "a"))))
+        assertThat(ReplicaAgreement.mismatch(ENDS_AT_5, List.of(digest(1, 5, "a"), digest(2, 5, "a"))))
                 .isEmpty();
     }
 
     @Test
     void equalDigestsOfEmptyReplicasDoNotAgree() {
-        assertThat(ReplicaAgreement.lacking(ENDS_AT_5, List.of(digest(1, 0, "a"), digest(2, 0, "a"))))
+        assertThat(ReplicaAgreement.mismatch(ENDS_AT_5, List.of(digest(1, 0, "a"), digest(2, 0, "a"))))
                 .isEqualTo("a replica of t-0 ends at 0, below its leader's end 5");
     }
 
     @Test
     void differentDigestsAreReported() {
-        assertThat(ReplicaAgreement.lacking(ENDS_AT_5, List.of(digest(1, 5, "a"), digest(2, 5, "b"))))
+        assertThat(ReplicaAgreement.mismatch(ENDS_AT_5, List.of(digest(1, 5, "a"), digest(2, 5, "b"))))
                 .startsWith("replicas of t-0 differ");
     }
 
     @Test
     void unreadableReplicasAreReported() {
-        assertThat(ReplicaAgreement.lacking(ENDS_AT_5, List.of(unreadable(1), unreadable(2))))
+        assertThat(ReplicaAgreement.mismatch(ENDS_AT_5, List.of(unreadable(1), unreadable(2))))
                 .contains("cannot be read", "the disk is gone");
     }
 
     @Test
     void missingDigestsAreReported() {
-        assertThat(ReplicaAgreement.lacking(ENDS_AT_5, List.of())).isEqualTo("no replica responded for t-0");
+        assertThat(ReplicaAgreement.mismatch(ENDS_AT_5, List.of())).isEqualTo("no replica responded for t-0");
     }
 }

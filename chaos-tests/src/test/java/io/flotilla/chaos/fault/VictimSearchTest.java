@@ -14,27 +14,27 @@ import org.junit.jupiter.api.Test;
 
 /** The search for a fault's target gives up after a bounded number of attempts. */
 class VictimSearchTest {
-    private final AtomicInteger asked = new AtomicInteger();
+    private final AtomicInteger attempts = new AtomicInteger();
 
     @Test
     void searchFailsIfNoNodeEverHasTheRole() {
         VictimSearch search = new VictimSearch(
                 () -> {
-                    asked.incrementAndGet();
+                    attempts.incrementAndGet();
                     return new Victim(-1, "leader of t-0");
                 },
                 () -> {});
         assertThatThrownBy(search::find)
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessage("found no node to kill after 10 attempts; last result: node -1, leader of t-0");
-        assertThat(asked).hasValue(10);
+        assertThat(attempts).hasValue(10);
     }
 
     @Test
     void searchFailsIfEveryRequestFails() {
         VictimSearch search = new VictimSearch(
                 () -> {
-                    asked.incrementAndGet();
+                    attempts.incrementAndGet();
                     throw FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "wait")
                             .exception();
                 },
@@ -42,12 +42,12 @@ class VictimSearchTest {
         assertThatThrownBy(search::find)
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("wait");
-        assertThat(asked).hasValue(10);
+        assertThat(attempts).hasValue(10);
     }
 
     @Test
     void searchFindsALeaderElectedBetweenAttempts() throws InterruptedException {
-        Queue<Victim> answers = new ArrayDeque<>(List.of(new Victim(-1, "none yet"), new Victim(2, "leader")));
-        assertThat(new VictimSearch(answers::remove, () -> {}).find().node()).isEqualTo(2);
+        Queue<Victim> results = new ArrayDeque<>(List.of(new Victim(-1, "none yet"), new Victim(2, "leader")));
+        assertThat(new VictimSearch(results::remove, () -> {}).find().node()).isEqualTo(2);
     }
 }

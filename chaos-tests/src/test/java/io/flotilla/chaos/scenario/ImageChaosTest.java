@@ -46,14 +46,14 @@ class ImageChaosTest {
 
     @Test
     void mistypedVariableStopsTheNodeWithASuggestion() throws IOException, InterruptedException {
-        String said = ImageUnderTest.run(
+        String output = ImageUnderTest.run(
                 Map.of(),
                 "",
                 List.of(
                         "bash",
                         "-c",
                         "! docker run --rm --network none --env FLOTILLA_NUM_PARTITION=3 " + ImageUnderTest.NAME));
-        assertThat(said).contains("num.partition:").contains("did you mean num.partitions?");
+        assertThat(output).contains("num.partition:").contains("did you mean num.partitions?");
     }
 
     @Test

@@ -23,10 +23,10 @@ class RunFolderTest {
     @TempDir
     private Path disk;
 
-    private final StringWriter told = new StringWriter();
+    private final StringWriter output = new StringWriter();
 
     private RunFolder folder() throws IOException {
-        return RunFolder.create(disk.resolve("run"), new PrintWriter(told, true));
+        return RunFolder.create(disk.resolve("run"), new PrintWriter(output, true));
     }
 
     private static void write(Path file, Act act) throws IOException {
@@ -60,7 +60,7 @@ class RunFolderTest {
             throw new IllegalStateException("the engine is gone");
         });
         folder.keepLog("node-1", "started");
-        assertThat(told.toString()).contains("load.jsonl", "the engine is gone");
+        assertThat(output.toString()).contains("load.jsonl", "the engine is gone");
         assertThat(disk.resolve("run/node-1.log")).hasContent("started");
     }
 }

@@ -1,15 +1,12 @@
 package io.flotilla.system.compatibility;
 
-import io.flotilla.system.support.Release;
-import io.flotilla.system.support.Scrape;
-import io.flotilla.system.support.StubClient;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.client.OffsetAndMetadata;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.Codec;
-import io.flotilla.system.compatibility.MixedWriter.Written;
 import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.FetchRequest;
@@ -24,6 +21,10 @@ import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.Subscribe;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.system.compatibility.MixedWriter.Written;
+import io.flotilla.system.support.Release;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.LocalCluster;
 import java.io.IOException;
@@ -227,7 +228,7 @@ final class EveryReader implements AutoCloseable {
         String path = "/v1/topics/" + topic + "/records?encoding=base64&max_records=1000&";
         List<String> records = new ArrayList<>();
         for (String start = "timestamp_ms=" + fromMs; !RecordText.reaches(records, lastOffset); ) {
-            Scrape.Answer response = Scrape.get(cluster.layout().http(nonLeader(topic)), path + start);
+            Scrape.Response response = Scrape.get(cluster.layout().http(nonLeader(topic)), path + start);
             assertThat(response.status()).as(response.body()).isEqualTo(200);
             JsonNode page = JSON.readTree(response.body());
             for (JsonNode record : page.path("records")) {

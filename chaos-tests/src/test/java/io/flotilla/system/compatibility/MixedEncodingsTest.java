@@ -7,8 +7,8 @@ import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OperationResult;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.system.support.KafkaFixture;
 import io.flotilla.system.compatibility.MixedWriter.Written;
+import io.flotilla.system.support.KafkaFixture;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,7 +38,7 @@ class MixedEncodingsTest {
                     "offsets.topic.replication.factor",
                     "1"));
 
-    private static final Duration WITHIN = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static EveryReader readers;
 
@@ -71,7 +71,7 @@ class MixedEncodingsTest {
                     .alterConfigs(Map.of(ConfigResource.topic("compacted"), compact))
                     .forEach(OperationResult::orThrow);
             String servers = CLUSTER.layout().bootstrapServers();
-            Await.until("the log is compacted", WITHIN, () -> {
+            Await.until("the log is compacted", TIMEOUT, () -> {
                 writer.writeUniqueKeys(); // only an append rolls the segment
                 return JavaClientReader.read(servers, "compacted", 0, log.size() - 1).stream()
                                 .filter(record -> RecordText.offset(record) < log.size())
@@ -106,7 +106,7 @@ class MixedEncodingsTest {
                 .forEach(OperationResult::orThrow);
         Await.until(
                 "only broker 2 has the partition",
-                WITHIN,
+                TIMEOUT,
                 () -> CLUSTER.led("moved", 0).replicas().equals(List.of(2)));
         readers.awaitLeader("moved");
 

@@ -1,10 +1,11 @@
 package io.flotilla.system.compatibility;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Release;
 import io.flotilla.system.support.TestCluster;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.flotilla.model.image.FeatureRange;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.Map;
@@ -24,7 +25,7 @@ class MixedEncodingsUpgradeTest {
     static final TestCluster CLUSTER = releasedCluster();
 
     private static final String TOPIC = "mixed";
-    private static final Duration WITHIN = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** More than two rounds of edge cases, so that one began after the wait did. */
     private static final int TWO_ROUNDS_RECORDS = 141;
@@ -67,7 +68,7 @@ class MixedEncodingsUpgradeTest {
                     .isEqualTo(FeatureRange.KAFKA_BATCHES);
             Await.until(
                     "the log holds both encodings with every codec",
-                    WITHIN,
+                    TIMEOUT,
                     () -> readers.storedFormats(TOPIC).equals(EveryReader.formats("kafka", "protobuf")));
             awaitMoreRecords(writer, load);
             readers.assertAllRead(TOPIC, writer.written());
@@ -109,7 +110,7 @@ class MixedEncodingsUpgradeTest {
         int wanted = writer.written().size() + TWO_ROUNDS_RECORDS;
         Await.until(
                 "every producer has written",
-                WITHIN,
+                TIMEOUT,
                 () -> load.isDone() || writer.written().size() >= wanted);
         if (load.isDone()) {
             load.get(); // throws the producer's failure

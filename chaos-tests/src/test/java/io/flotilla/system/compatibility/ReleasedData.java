@@ -1,10 +1,8 @@
 package io.flotilla.system.compatibility;
 
-import io.flotilla.system.support.Command;
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.StubClient;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
@@ -12,6 +10,9 @@ import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.proto.v1.ProduceResponse;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.FreePorts;
 import java.io.IOException;

@@ -22,7 +22,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A Consume call on a generated stub that keeps its responses. Closing it cancels the call. */
 final class ConsumeStream implements StreamObserver<ConsumeResponse>, AutoCloseable {
-    private static final Duration WITHIN = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final List<ConsumeResponse> responses = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Optional<FlotillaError>> end = new CompletableFuture<>();
@@ -53,7 +53,7 @@ final class ConsumeStream implements StreamObserver<ConsumeResponse>, AutoClosea
     }
 
     List<ConsumedRecord> awaitRecords(int count) {
-        Await.until(count + " records", WITHIN, () -> records().size() >= count || end.isDone());
+        Await.until(count + " records", TIMEOUT, () -> records().size() >= count || end.isDone());
         assertThat(records())
                 .as("records before %s", end.getNow(Optional.empty()))
                 .hasSize(count);
@@ -72,12 +72,12 @@ final class ConsumeStream implements StreamObserver<ConsumeResponse>, AutoClosea
 
     void leave() {
         requests.onCompleted();
-        Await.until("the stream ends", WITHIN, end::isDone);
+        Await.until("the stream ends", TIMEOUT, end::isDone);
         assertThat(end.join()).isEmpty();
     }
 
     FlotillaError awaitError() {
-        Await.until("the stream fails", WITHIN, end::isDone);
+        Await.until("the stream fails", TIMEOUT, end::isDone);
         return end.join().orElseThrow();
     }
 

@@ -1,16 +1,17 @@
 package io.flotilla.system.gateway;
 
-import io.flotilla.system.support.Http2Clients;
-import io.flotilla.system.support.Scrape;
-import io.flotilla.system.support.StubClient;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
-import io.flotilla.system.support.Http2Clients.Reading;
+
 import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.Subscribe;
+import io.flotilla.system.support.Http2Clients;
+import io.flotilla.system.support.Http2Clients.Reading;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.StubClient;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
@@ -38,7 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("process")
 class GatewayConsumeLoadTest {
-    private static final Duration WITHIN = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final int STREAMS = Integer.getInteger("flotilla.gateway.streams", 600);
 
     @RegisterExtension
@@ -53,7 +54,7 @@ class GatewayConsumeLoadTest {
     void allMemoryIsReturned() {
         channels.forEach(ManagedChannel::shutdownNow);
         assertThat(CLUSTER.node(1).output()).doesNotContain("OutOf", "Exception");
-        Await.until("memory is released", WITHIN, () -> metric("network_memory_bytes") < 20_000);
+        Await.until("memory is released", TIMEOUT, () -> metric("network_memory_bytes") < 20_000);
     }
 
     @Test
@@ -101,7 +102,7 @@ class GatewayConsumeLoadTest {
                     STREAMS,
                     1,
                     Reading.WINDOW_STALLED);
-            Await.until("memory is short", WITHIN, () -> metric("network_memory_bytes") > 48 << 20);
+            Await.until("memory is short", TIMEOUT, () -> metric("network_memory_bytes") > 48 << 20);
             consume(topic);
             produce(topic, 15, records, valueBytes);
             awaitReceived(20L * records);
@@ -119,7 +120,7 @@ class GatewayConsumeLoadTest {
                 received.addAndGet(response.getRecordsCount());
             }));
         }
-        Await.until("all streams wait", WITHIN, () -> responses.get() + failures.size() >= STREAMS);
+        Await.until("all streams wait", TIMEOUT, () -> responses.get() + failures.size() >= STREAMS);
         produce("idle", 1, 1, 1_000_000);
         awaitReceived(STREAMS);
     }
@@ -143,7 +144,7 @@ class GatewayConsumeLoadTest {
     }
 
     private void awaitReceived(long records) {
-        Await.until(records + " records", WITHIN, () -> received.get() == records || !failures.isEmpty());
+        Await.until(records + " records", TIMEOUT, () -> received.get() == records || !failures.isEmpty());
         if (!failures.isEmpty()) {
             throw new AssertionError(
                     failures.size() + " streams failed. Node log:\n"

@@ -1,8 +1,8 @@
 package io.flotilla.system.gateway;
 
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.GroupMemberDescription;
@@ -21,6 +21,7 @@ import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.RecordAck;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.Subscribe;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
@@ -44,7 +45,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Read and Consume through a generated stub, with leaders and coordinators on other brokers. */
 @Tag("process")
 class GatewayConsumeTest {
-    private static final Duration WITHIN = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final long BASE_TIMESTAMP_MS = System.currentTimeMillis();
 
     @RegisterExtension
@@ -177,7 +178,7 @@ class GatewayConsumeTest {
         produce("latest", 1, 3);
         Subscribe.Builder latest = subscribe("latest", "latest").setPosition(Position.POSITION_LATEST);
         try (ConsumeStream first = new ConsumeStream(channel(2), latest)) {
-            Await.until("the assignment", WITHIN, () -> first.assigned() == 1);
+            Await.until("the assignment", TIMEOUT, () -> first.assigned() == 1);
             produce("latest", 1, 1);
             first.awaitRecords(1);
         }
@@ -195,12 +196,12 @@ class GatewayConsumeTest {
                         new Consumer(CLUSTER.config(Map.of("group.id", "shared", "auto.offset.reset", "earliest")))) {
             stub.awaitRecords(10);
             java.subscribe(List.of("shared"));
-            Await.until("both are members", WITHIN, () -> members("shared").size() == 2);
+            Await.until("both are members", TIMEOUT, () -> members("shared").size() == 2);
             stub.ackAll();
-            Await.until("a partition is released", WITHIN, () -> stub.assigned() == 1);
+            Await.until("a partition is released", TIMEOUT, () -> stub.assigned() == 1);
             produce("shared", 2, 1);
             List<ConsumerRecord> polled = new ArrayList<>();
-            Await.until("a record", WITHIN, () -> polled.addAll(java.poll(Duration.ofMillis(100))));
+            Await.until("a record", TIMEOUT, () -> polled.addAll(java.poll(Duration.ofMillis(100))));
             assertThat(polled).extracting(ConsumerRecord::offset).containsExactly(5L);
             assertThat(stub.awaitRecords(11).get(10).getOffset()).isEqualTo(5);
         }
@@ -210,7 +211,7 @@ class GatewayConsumeTest {
     void aRegexMemberFollowsCreatedAndDeletedTopics() {
         try (ConsumeStream stub = new ConsumeStream(
                 channel(1), Subscribe.newBuilder().setGroup("regex").setRegex("logs-.*"))) {
-            Await.until("an empty assignment", WITHIN, () -> stub.assigned() == 0);
+            Await.until("an empty assignment", TIMEOUT, () -> stub.assigned() == 0);
             CLUSTER.createTopic("logs-a", 1, 3);
             produce("logs-a", 1, 2);
             stub.awaitRecords(2);
@@ -278,7 +279,7 @@ class GatewayConsumeTest {
 
     private Iterator<ReadResponse> open(int broker, ReadRequest.Builder request) {
         return StreamServiceGrpc.newBlockingStub(channel(broker))
-                .withDeadlineAfter(WITHIN)
+                .withDeadlineAfter(TIMEOUT)
                 .read(request.build());
     }
 

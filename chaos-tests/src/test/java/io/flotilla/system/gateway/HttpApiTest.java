@@ -1,17 +1,18 @@
 package io.flotilla.system.gateway;
 
-import io.flotilla.system.support.Scrape;
-import io.flotilla.system.support.StubMember;
-import io.flotilla.system.support.TestCluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.HttpApiConfig;
 import io.flotilla.server.http.api.HttpApi;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.StubMember;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -53,7 +54,7 @@ class HttpApiTest {
             .with(Map.of(
                     "http.api.enable", "true", "http.api.max.connections", "12", "http.api.allowed.hosts", "Proxy"));
 
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
     private static final String ONE_RECORD = "{'records':[{'value':'v'}]}";
@@ -144,7 +145,7 @@ class HttpApiTest {
         var reset = to(2, "/v1/groups/reset/offsets").POST(BodyPublishers.ofString(latest.toString()));
         Await.until(
                 "the coordinator has loaded",
-                SOON,
+                TIMEOUT,
                 () -> CLIENT.sendAsync(reset.build(), BodyHandlers.discarding())
                                 .join()
                                 .statusCode()
@@ -239,7 +240,7 @@ class HttpApiTest {
             assertThat(values(get(2, path)).size()).isBetween(1, 50);
             assertThat(tail.read(400)).isEqualTo(sent);
         }
-        Await.until("memory is released", SOON, () -> usedMemory() < 100_000);
+        Await.until("memory is released", TIMEOUT, () -> usedMemory() < 100_000);
     }
 
     @Test
@@ -299,7 +300,7 @@ class HttpApiTest {
 
         String name = "a/b c+%?#é\"\n";
         try (StubMember member = new StubMember(List.of(CLUSTER.client(2)), name, "m", "described")) {
-            Await.until("an assignment", SOON, () -> member.partitions().contains(0));
+            Await.until("an assignment", TIMEOUT, () -> member.partitions().contains(0));
             member.commit(0, 4);
             JsonNode group = get(2, "/v1/groups/a%2Fb%20c+%25%3F%23%C3%A9%22%0A");
             assertThat(group.at("/members/0/assigned/0/topic").asText()).isEqualTo("described");

@@ -1,9 +1,8 @@
 package io.flotilla.system.gateway;
 
-import io.flotilla.system.support.StubClient;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+
 import com.google.protobuf.ByteString;
 import io.flotilla.client.NewPartitions;
 import io.flotilla.client.NewTopic;
@@ -29,6 +28,8 @@ import io.flotilla.proto.v1.RecordSet;
 import io.flotilla.proto.v1.SparseSequences;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.system.support.StubClient;
+import io.flotilla.system.support.TestCluster;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.stub.BlockingClientCall;

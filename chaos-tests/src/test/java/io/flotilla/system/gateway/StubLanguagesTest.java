@@ -1,16 +1,17 @@
 package io.flotilla.system.gateway;
 
-import io.flotilla.system.support.ClientProcess;
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.TcpProxy;
-import io.flotilla.system.support.TestCluster;
 import static io.flotilla.system.support.ClientProcess.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.flotilla.system.support.ClientProcess;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.TcpProxy;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.FreePorts;
 import io.grpc.ManagedChannel;

@@ -1,9 +1,8 @@
 package io.flotilla.system.group;
 
-import io.flotilla.system.support.StubMember;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.flotilla.client.CommitFailedException;
 import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.Consumer;
@@ -22,6 +21,8 @@ import io.flotilla.proto.v1.GroupsServiceGrpc;
 import io.flotilla.proto.v1.GroupsServiceGrpc.GroupsServiceBlockingStub;
 import io.flotilla.proto.v1.OffsetToCommit;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.system.support.StubMember;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
@@ -47,7 +48,7 @@ class BadGroupInputTest {
     private static final int RECORDS = 10;
     private static final int METADATA_BYTES_MAX = 4_096;
     private static final TopicPartition PARTITION = new TopicPartition(TOPIC, 0);
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL = Duration.ofMillis(50);
 
     @RegisterExtension
@@ -76,14 +77,17 @@ class BadGroupInputTest {
     void commitWithUnknownMemberOrWrongEpochIsRejected() {
         String group = "strangers";
         try (StubMember member = new StubMember(List.of(CLUSTER.client(1)), group, "known", TOPIC)) {
-            Await.until("the member owns the partition", SOON, () -> member.partitions().contains(0));
+            Await.until(
+                    "the member owns the partition",
+                    TIMEOUT,
+                    () -> member.partitions().contains(0));
             member.commit(0, 4);
             int epoch = member.epoch();
-            assertThat(refusal(group, "unknown", epoch)).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
-            assertThat(refusal("nobody-is-here", "known", epoch)).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
-            assertThat(refusal(group, "known", epoch - 1)).isEqualTo(ErrorCode.STALE_MEMBER_EPOCH);
-            assertThat(refusal(group, "known", epoch + 1)).isEqualTo(ErrorCode.FENCED_MEMBER_EPOCH);
-            assertThat(refusal("", "known", epoch)).isEqualTo(ErrorCode.INVALID_GROUP_ID);
+            assertThat(commitError(group, "unknown", epoch)).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+            assertThat(commitError("nobody-is-here", "known", epoch)).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+            assertThat(commitError(group, "known", epoch - 1)).isEqualTo(ErrorCode.STALE_MEMBER_EPOCH);
+            assertThat(commitError(group, "known", epoch + 1)).isEqualTo(ErrorCode.FENCED_MEMBER_EPOCH);
+            assertThat(commitError("", "known", epoch)).isEqualTo(ErrorCode.INVALID_GROUP_ID);
             assertThat(member.partitions()).containsExactly(0);
             assertThat(member.errors()).isEmpty();
         }
@@ -95,7 +99,10 @@ class BadGroupInputTest {
         String group = "shared-out";
         try (PollingMember member = new PollingMember(config(group), TOPIC);
                 Consumer outside = new Consumer(config(group, "enable.auto.commit", "false"))) {
-            Await.until("the member owns the partition", SOON, () -> member.owned().contains(PARTITION));
+            Await.until(
+                    "the member owns the partition",
+                    TIMEOUT,
+                    () -> member.owned().contains(PARTITION));
             outside.assign(List.of(PARTITION));
             assertThatThrownBy(() -> outside.commitSync(Map.of(PARTITION, new OffsetAndMetadata(1))))
                     .isInstanceOfSatisfying(
@@ -108,18 +115,18 @@ class BadGroupInputTest {
 
     @Test
     void committedOffsetBeyondTheLogEndTriggersTheResetPolicy() {
-        for (long nowhere : new long[] {RECORDS + 1, Long.MAX_VALUE}) {
-            String group = "beyond-" + nowhere;
+        for (long beyondEnd : new long[] {RECORDS + 1, Long.MAX_VALUE}) {
+            String group = "beyond-" + beyondEnd;
             try (Consumer consumer = new Consumer(config(group, "auto.offset.reset", "none"))) {
                 consumer.assign(List.of(PARTITION));
-                consumer.commitSync(Map.of(PARTITION, new OffsetAndMetadata(nowhere)));
+                consumer.commitSync(Map.of(PARTITION, new OffsetAndMetadata(beyondEnd)));
             }
             try (Consumer none =
                     new Consumer(config(group, "auto.offset.reset", "none", "enable.auto.commit", "false"))) {
                 none.subscribe(List.of(TOPIC));
-                assertThat(codeOf(() -> none.poll(SOON))).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
+                assertThat(codeOf(() -> none.poll(TIMEOUT))).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
             }
-            assertThat(committed(group)).as("a failed poll commits nothing").isEqualTo(nowhere);
+            assertThat(committed(group)).as("a failed poll commits nothing").isEqualTo(beyondEnd);
             try (Consumer earliest = new Consumer(config(group))) {
                 earliest.subscribe(List.of(TOPIC));
                 assertThat(read(earliest).get(0).offset()).isZero();
@@ -142,7 +149,7 @@ class BadGroupInputTest {
                 new Consumer(config("late", "auto.offset.reset", "none", "enable.auto.commit", "false"))) {
             consumer.assign(List.of(shortened));
             consumer.commitSync(Map.of(shortened, new OffsetAndMetadata(2)));
-            assertThat(codeOf(() -> consumer.poll(SOON))).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
+            assertThat(codeOf(() -> consumer.poll(TIMEOUT))).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
             consumer.seekToBeginning(List.of(shortened));
             assertThat(read(consumer).get(0).offset()).isEqualTo(6);
         }
@@ -152,7 +159,7 @@ class BadGroupInputTest {
     void negativeOffsetIsRejected() {
         assertThatThrownBy(() -> new OffsetAndMetadata(-1)).isInstanceOf(IllegalArgumentException.class);
         CommitOffsetsRequest request = commit("negative", "", 0, -1);
-        assertThat(refusal(request)).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(commitError(request)).isEqualTo(ErrorCode.INVALID_REQUEST);
         assertThat(codeOf(() -> offsets("negative"))).isEqualTo(ErrorCode.GROUP_ID_NOT_FOUND);
     }
 
@@ -178,7 +185,7 @@ class BadGroupInputTest {
         try (Consumer consumer = new Consumer(config("patterns"))) {
             for (String invalid : List.of("inp(uts", "inp[", "(?=inputs)inputs", "x".repeat(8_193))) {
                 consumer.subscribe(new SubscriptionPattern(invalid));
-                assertThat(codeOf(() -> consumer.poll(SOON)))
+                assertThat(codeOf(() -> consumer.poll(TIMEOUT)))
                         .as(invalid)
                         .isEqualTo(ErrorCode.INVALID_REGULAR_EXPRESSION);
             }
@@ -196,11 +203,17 @@ class BadGroupInputTest {
             assertThat(read(stopped)).hasSize(RECORDS);
             stopped.commitSync(Map.of(PARTITION, new OffsetAndMetadata(6)));
             try (PollingMember other = new PollingMember(config(group), TOPIC)) {
-                Await.until("the other member owns the partition", SOON, () -> other.owned().contains(PARTITION));
+                Await.until(
+                        "the other member owns the partition",
+                        TIMEOUT,
+                        () -> other.owned().contains(PARTITION));
                 assertThatThrownBy(() -> stopped.commitSync(Map.of(PARTITION, new OffsetAndMetadata(2))))
                         .isInstanceOf(CommitFailedException.class);
-                Await.until("the remaining records", SOON, () -> other.read().containsKey(PARTITION));
-                Await.until("the remaining records", SOON, () -> other.read().get(PARTITION).size() == RECORDS - 6);
+                Await.until("the remaining records", TIMEOUT, () -> other.read().containsKey(PARTITION));
+                Await.until(
+                        "the remaining records",
+                        TIMEOUT,
+                        () -> other.read().get(PARTITION).size() == RECORDS - 6);
                 assertThat(other.read().get(PARTITION)).containsExactly(6L, 7L, 8L, 9L);
             }
         }
@@ -218,7 +231,7 @@ class BadGroupInputTest {
 
     private static List<ConsumerRecord> read(Consumer consumer) {
         List<ConsumerRecord> records = new ArrayList<>();
-        Await.until("the last record", SOON, () -> {
+        Await.until("the last record", TIMEOUT, () -> {
             records.addAll(consumer.poll(POLL));
             return !records.isEmpty() && records.get(records.size() - 1).offset() == RECORDS - 1;
         });
@@ -226,9 +239,9 @@ class BadGroupInputTest {
     }
 
     private static ErrorCode codeOf(ThrowingCallable call) {
-        FlotillaException[] refused = new FlotillaException[1];
-        assertThatThrownBy(call).isInstanceOfSatisfying(FlotillaException.class, thrown -> refused[0] = thrown);
-        return refused[0].error().code();
+        FlotillaException[] failure = new FlotillaException[1];
+        assertThatThrownBy(call).isInstanceOfSatisfying(FlotillaException.class, thrown -> failure[0] = thrown);
+        return failure[0].error().code();
     }
 
     private static Map<TopicPartition, CommittedOffset> offsets(String group) {
@@ -239,8 +252,8 @@ class BadGroupInputTest {
         return offsets(group).get(PARTITION).offset();
     }
 
-    private static ErrorCode refusal(String group, String member, int epoch) {
-        return refusal(commit(group, member, epoch, RECORDS));
+    private static ErrorCode commitError(String group, String member, int epoch) {
+        return commitError(commit(group, member, epoch, RECORDS));
     }
 
     private static CommitOffsetsRequest commit(String group, String member, int epoch, long offset) {
@@ -256,9 +269,9 @@ class BadGroupInputTest {
     }
 
     /** Returns the error of a rejected commit: the call's status, or the error of its only offset. */
-    private static ErrorCode refusal(CommitOffsetsRequest request) {
+    private static ErrorCode commitError(CommitOffsetsRequest request) {
         GroupsServiceBlockingStub stub =
-                GroupsServiceGrpc.newBlockingStub(channel).withDeadlineAfter(SOON.toSeconds(), TimeUnit.SECONDS);
+                GroupsServiceGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         try {
             CommitOffsetsResponse response = stub.commitOffsets(request);
             return ErrorCode.valueOf(response.getResults(0).getError().getReason());

@@ -1,9 +1,8 @@
 package io.flotilla.system.group;
 
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerGroupDescription;
 import io.flotilla.client.ConsumerRecord;
@@ -13,6 +12,8 @@ import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -35,9 +36,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class ConsumerGroupTest {
     private static final int PARTITIONS = 12;
-    private static final Duration SETTLED = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     /** Shorter than the session timeout. */
-    private static final Duration BRIEFLY = Duration.ofMillis(1_500);
+    private static final Duration SHORT_PAUSE = Duration.ofMillis(1_500);
 
     private static final Clock CLOCK = new SystemClock();
 
@@ -68,7 +69,7 @@ class ConsumerGroupTest {
 
     private static List<ConsumerRecord> read(Consumer consumer, int count) {
         List<ConsumerRecord> records = new ArrayList<>();
-        Await.until(count + " records", SETTLED, () -> {
+        Await.until(count + " records", TIMEOUT, () -> {
             records.addAll(consumer.poll(Duration.ofMillis(50)));
             return records.size() >= count;
         });
@@ -76,9 +77,9 @@ class ConsumerGroupTest {
     }
 
     /** Waits until every partition has exactly one owner and all members own equally many. */
-    private static void awaitShared(String what, PollingMember... members) {
+    private static void awaitBalanced(String what, PollingMember... members) {
         long beganNanos = CLOCK.nanos();
-        Await.nothingLacks(SETTLED, () -> {
+        Await.nothingLacks(TIMEOUT, () -> {
             List<TopicPartition> all = Stream.of(members)
                     .flatMap(member -> member.owned().stream())
                     .toList();
@@ -94,35 +95,35 @@ class ConsumerGroupTest {
     void rebalanceRevokesOnlyThePartitionsThatMove() {
         CLUSTER.createTopic("shared", PARTITIONS, 3);
         produce("shared", 120);
-        List<PollingMember> everybody = new ArrayList<>();
+        List<PollingMember> members = new ArrayList<>();
         try (PollingMember one = new PollingMember(member("moves"), "shared")) {
-            everybody.add(one);
-            awaitShared("one member", one);
+            members.add(one);
+            awaitBalanced("one member", one);
             try (PollingMember two = new PollingMember(member("moves"), "shared")) {
-                everybody.add(two);
-                awaitShared("a second member", one, two);
+                members.add(two);
+                awaitBalanced("a second member", one, two);
                 try (PollingMember three = new PollingMember(member("moves"), "shared")) {
-                    everybody.add(three);
-                    awaitShared("a third member", one, two, three);
+                    members.add(three);
+                    awaitBalanced("a third member", one, two, three);
                     assertThat(one.trace()).containsExactly("assigned 12", "revoked 6", "revoked 2");
                     assertThat(two.trace()).containsExactly("assigned 6", "revoked 2");
                     assertThat(three.trace()).allMatch(event -> event.startsWith("assigned"));
                 }
-                awaitShared("two members after the third left", one, two);
+                awaitBalanced("two members after the third left", one, two);
                 assertThat(one.trace()).hasSize(4).endsWith("assigned 2");
             }
-            awaitShared("one member after the second left", one);
+            awaitBalanced("one member after the second left", one);
             assertThat(one.trace()).noneMatch(event -> event.startsWith("lost"));
             Await.until(
                     "all records",
-                    SETTLED,
-                    () -> readBy(everybody).values().stream()
+                    TIMEOUT,
+                    () -> readBy(members).values().stream()
                                     .mapToInt(offsets -> new TreeSet<>(offsets).size())
                                     .sum()
                             == 120);
         }
         // Members commit before they revoke a partition or leave, so no record is delivered twice.
-        assertThat(readBy(everybody))
+        assertThat(readBy(members))
                 .hasSize(PARTITIONS)
                 .allSatisfy((partition, offsets) -> assertThat(offsets)
                         .containsExactlyInAnyOrderElementsOf(
@@ -144,17 +145,17 @@ class ConsumerGroupTest {
         Path journal = CLUSTER.folder().resolve("victim");
         try (PollingMember one = new PollingMember(member("deaths"), "deaths");
                 PollingMember two = new PollingMember(member("deaths"), "deaths")) {
-            awaitShared("two members", one, two);
+            awaitBalanced("two members", one, two);
             Process victim = GroupReader.start(bootstrap(), "deaths", "deaths", journal, false);
             try {
                 Await.until(
                         "a third member has joined",
-                        SETTLED,
+                        TIMEOUT,
                         () -> one.owned().size() == 4 && two.owned().size() == 4);
             } finally {
                 victim.destroyForcibly();
             }
-            awaitShared("two members after kill -9", one, two);
+            awaitBalanced("two members after kill -9", one, two);
             victim.waitFor();
         }
     }
@@ -166,16 +167,16 @@ class ConsumerGroupTest {
         Path journal = CLUSTER.folder().resolve("frozen");
         try (PollingMember one = new PollingMember(member("frosts"), "frosts");
                 PollingMember two = new PollingMember(member("frosts"), "frosts")) {
-            awaitShared("two members", one, two);
+            awaitBalanced("two members", one, two);
             Process victim = GroupReader.start(bootstrap(), "frosts", "frosts", journal, false);
             try {
                 Await.until(
                         "a third member has joined",
-                        SETTLED,
+                        TIMEOUT,
                         () -> one.owned().size() == 4 && two.owned().size() == 4);
                 Process kill = new ProcessBuilder("kill", "-STOP", Long.toString(victim.pid())).start();
                 assertThat(kill.waitFor()).isZero();
-                awaitShared("two members after SIGSTOP", one, two);
+                awaitBalanced("two members after SIGSTOP", one, two);
             } finally {
                 victim.destroyForcibly();
             }
@@ -189,20 +190,20 @@ class ConsumerGroupTest {
         CLUSTER.createTopic("pauses", PARTITIONS, 3);
         try (PollingMember one = new PollingMember(member("pauses"), "pauses");
                 PollingMember two = new PollingMember(member("pauses"), "pauses")) {
-            awaitShared("two members", one, two);
+            awaitBalanced("two members", one, two);
             ConsumerGroupDescription before = described("pauses");
             List<String> traceOfOne = one.trace();
             List<String> traceOfTwo = two.trace();
             NodeProcess coordinator = CLUSTER.node(before.coordinator().brokerId());
             coordinator.freeze();
             long frozenAtNanos = CLOCK.nanos();
-            Await.until("the pause is over", SETTLED, () -> CLOCK.nanos() - frozenAtNanos > BRIEFLY.toNanos());
+            Await.until("the pause is over", TIMEOUT, () -> CLOCK.nanos() - frozenAtNanos > SHORT_PAUSE.toNanos());
             coordinator.thaw();
 
             produce("pauses", 120);
             Await.until(
                     "all records",
-                    SETTLED,
+                    TIMEOUT,
                     () -> readBy(List.of(one, two)).values().stream()
                                     .mapToInt(List::size)
                                     .sum()
@@ -215,7 +216,7 @@ class ConsumerGroupTest {
 
     private static ConsumerGroupDescription described(String group) {
         List<ConsumerGroupDescription> found = new ArrayList<>();
-        Await.until(group + " is described", SETTLED, () -> {
+        Await.until(group + " is described", TIMEOUT, () -> {
             found.add(CLUSTER.admin()
                     .groups()
                     .describeConsumerGroups(List.of(group))
@@ -243,7 +244,7 @@ class ConsumerGroupTest {
         CLUSTER.node(1).kill();
         Await.until(
                 "node 1 is fenced",
-                SETTLED,
+                TIMEOUT,
                 () -> CLUSTER.admin().describeCluster().brokers().stream().anyMatch(broker -> broker.fenced()));
         CLUSTER.node(1).start();
         CLUSTER.awaitFullIsr();
@@ -262,13 +263,13 @@ class ConsumerGroupTest {
         try (Consumer latest = new Consumer(member("latest", "auto.offset.reset", "latest"));
                 Consumer none = new Consumer(member("none", "auto.offset.reset", "none"))) {
             latest.subscribe(List.of("resets"));
-            Await.until("an assignment", SETTLED, () -> {
+            Await.until("an assignment", TIMEOUT, () -> {
                 assertThat(latest.poll(Duration.ofMillis(50))).isEmpty();
                 return latest.assignment().size() == PARTITIONS;
             });
             assertThat(latest.position(first)).isEqualTo(2);
             none.subscribe(List.of("resets"));
-            assertThatThrownBy(() -> none.poll(SETTLED)).hasMessageContaining("auto.offset.reset is none");
+            assertThatThrownBy(() -> none.poll(TIMEOUT)).hasMessageContaining("auto.offset.reset is none");
         }
     }
 
@@ -276,10 +277,10 @@ class ConsumerGroupTest {
     void duplicateGroupInstanceIdIsRejected() {
         CLUSTER.createTopic("statics", PARTITIONS, 3);
         try (PollingMember one = new PollingMember(member("statics", "group.instance.id", "till-1"), "statics")) {
-            awaitShared("one static member", one);
+            awaitBalanced("one static member", one);
             try (Consumer second = new Consumer(member("statics", "group.instance.id", "till-1"))) {
                 second.subscribe(List.of("statics"));
-                assertThatThrownBy(() -> second.poll(SETTLED)).hasMessageContaining("UNRELEASED_INSTANCE_ID");
+                assertThatThrownBy(() -> second.poll(TIMEOUT)).hasMessageContaining("UNRELEASED_INSTANCE_ID");
             }
             assertThat(one.owned()).hasSize(PARTITIONS);
             assertThat(one.failure()).isNull();
@@ -297,7 +298,7 @@ class ConsumerGroupTest {
             consumer.subscribe(List.of("growing"));
             Await.until(
                     "an assignment",
-                    SETTLED,
+                    TIMEOUT,
                     () -> consumer.poll(Duration.ofMillis(50)).isEmpty()
                             && !consumer.assignment().isEmpty());
 
@@ -319,9 +320,9 @@ class ConsumerGroupTest {
     void memberWithoutPartitionsGetsOneEmptyAssignment() {
         CLUSTER.createTopic("narrow", 1, 3);
         try (PollingMember busy = new PollingMember(member("narrow"), "narrow")) {
-            Await.until("the first assignment", SETTLED, () -> !busy.trace().isEmpty());
+            Await.until("the first assignment", TIMEOUT, () -> !busy.trace().isEmpty());
             try (PollingMember idle = new PollingMember(member("narrow"), "narrow")) {
-                Await.until("the empty assignment", SETTLED, () -> !idle.trace().isEmpty());
+                Await.until("the empty assignment", TIMEOUT, () -> !idle.trace().isEmpty());
 
                 assertThat(idle.trace()).containsExactly("assigned 0");
                 assertThat(busy.trace()).containsExactly("assigned 1");

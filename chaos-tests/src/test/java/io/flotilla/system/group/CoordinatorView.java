@@ -1,12 +1,12 @@
 package io.flotilla.system.group;
 
-import io.flotilla.system.support.TestCluster;
 import io.flotilla.client.ConsumerGroupDescription;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.system.support.TestCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,7 +18,7 @@ import java.util.Map;
  * epoch decreases. Not thread-safe.
  */
 final class CoordinatorView {
-    private static final Duration BETWEEN = Duration.ofMillis(250);
+    private static final Duration INTERVAL = Duration.ofMillis(250);
     private static final Clock CLOCK = new SystemClock();
 
     private final TestCluster cluster;
@@ -26,8 +26,8 @@ final class CoordinatorView {
     private final Map<String, Integer> epochs = new HashMap<>();
     private final List<String> violations = new ArrayList<>();
     private int epoch;
-    private int answers;
-    private long lookedAtNanos;
+    private int samples;
+    private long sampledAtNanos;
 
     CoordinatorView(TestCluster cluster, String group) {
         this.cluster = cluster;
@@ -35,48 +35,49 @@ final class CoordinatorView {
     }
 
     /** Takes a sample, unless the last one is recent. */
-    void look() {
-        if (answers > 0 && CLOCK.nanos() - lookedAtNanos < BETWEEN.toNanos()) {
+    void sample() {
+        if (samples > 0 && CLOCK.nanos() - sampledAtNanos < INTERVAL.toNanos()) {
             return;
         }
-        lookedAtNanos = CLOCK.nanos();
+        sampledAtNanos = CLOCK.nanos();
         try {
-            ConsumerGroupDescription said = cluster.admin()
+            ConsumerGroupDescription description = cluster.admin()
                     .groups()
                     .describeConsumerGroups(List.of(group))
                     .get(0);
-            if (said.error().isEmpty()) {
-                answers++;
-                judge(said);
+            if (description.error().isEmpty()) {
+                samples++;
+                check(description);
             }
         } catch (FlotillaException unavailable) {
             // Coordinator failover; the next sample tries again.
         }
     }
 
-    private void judge(ConsumerGroupDescription said) {
-        if (said.epoch() < epoch) {
-            violations.add("the group's epoch went from " + epoch + " back to " + said.epoch());
+    private void check(ConsumerGroupDescription description) {
+        if (description.epoch() < epoch) {
+            violations.add("the group's epoch went from " + epoch + " back to " + description.epoch());
         }
-        epoch = Math.max(epoch, said.epoch());
-        Map<TopicPartition, String> holders = new HashMap<>();
-        for (GroupMemberDescription member : said.members()) {
+        epoch = Math.max(epoch, description.epoch());
+        Map<TopicPartition, String> owners = new HashMap<>();
+        for (GroupMemberDescription member : description.members()) {
             for (TopicPartition partition : member.assigned()) {
-                String other = holders.put(partition, member.memberId());
+                String other = owners.put(partition, member.memberId());
                 if (other != null) {
-                    violations.add(partition + " is assigned to " + other + " and " + member.memberId() + " in " + said);
+                    violations.add(partition + " is assigned to " + other + " and " + member.memberId() + " in "
+                            + description);
                 }
             }
             int before = epochs.getOrDefault(member.memberId(), 0);
-            if (member.epoch() < before || member.epoch() > said.epoch()) {
-                violations.add("a member's epoch was " + before + " before " + said);
+            if (member.epoch() < before || member.epoch() > description.epoch()) {
+                violations.add("a member's epoch was " + before + " before " + description);
             }
             epochs.put(member.memberId(), member.epoch());
         }
     }
 
-    int answers() {
-        return answers;
+    int samples() {
+        return samples;
     }
 
     List<String> violations() {

@@ -1,10 +1,11 @@
 package io.flotilla.system.group;
 
-import io.flotilla.system.support.Command;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.TestCluster;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -84,17 +85,17 @@ class ExternalOffsetsTest {
     /** @param writing whether to wait until the database file changes, so that the kill interrupts a transaction */
     private void killAfter(int transactions, boolean writing) throws IOException {
         Process copy = Command.startChaos(copy());
-        BufferedReader told = copy.inputReader(StandardCharsets.UTF_8);
+        BufferedReader output = copy.inputReader(StandardCharsets.UTF_8);
         List<String> lines = new ArrayList<>();
         for (int seen = 0; seen < transactions; ) {
-            String line = told.readLine();
+            String line = output.readLine();
             assertThat(line).as("the process exited early: " + lines).isNotNull();
             lines.add(line);
             seen += line.startsWith("entered ") ? 1 : 0;
         }
         assertThat(copy.isAlive()).isTrue();
-        List<Object> before = stamp();
-        while (writing && copy.isAlive() && stamp().equals(before)) {
+        List<Object> before = fileState();
+        while (writing && copy.isAlive() && fileState().equals(before)) {
             Thread.onSpinWait(); // a sleep would miss the write
         }
         copy.destroyForcibly();
@@ -113,7 +114,7 @@ class ExternalOffsetsTest {
         return command.toArray(String[]::new);
     }
 
-    private List<Object> stamp() throws IOException {
+    private List<Object> fileState() throws IOException {
         Path file = Path.of(database() + ".mv.db");
         return List.of(Files.size(file), Files.getLastModifiedTime(file));
     }

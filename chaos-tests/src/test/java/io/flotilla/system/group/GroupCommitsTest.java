@@ -1,13 +1,14 @@
 package io.flotilla.system.group;
 
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.OffsetAndMetadata;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,7 +42,7 @@ class GroupCommitsTest {
     /** Offsets per commit request. */
     private static final int PARTITIONS = Integer.getInteger("flotilla.process.groups.offsets", 12);
 
-    private static final Duration SERVED = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Clock CLOCK = new SystemClock();
 
     @RegisterExtension
@@ -65,7 +66,7 @@ class GroupCommitsTest {
         for (int group = 0; group < GROUPS; group++) {
             String name = name(group);
             List<CommittedOffset> found = new ArrayList<>();
-            Await.until("the offsets of " + name + " are fetched", SERVED, () -> {
+            Await.until("the offsets of " + name + " are fetched", TIMEOUT, () -> {
                 found.clear();
                 found.addAll(
                         CLUSTER.admin().groups().listConsumerGroupOffsets(name).values());

@@ -1,6 +1,5 @@
 package io.flotilla.system.group;
 
-import io.flotilla.system.support.NodeProcess;
 import io.flotilla.client.CommitFailedException;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRebalanceListener;
@@ -10,6 +9,7 @@ import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.system.support.NodeProcess;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

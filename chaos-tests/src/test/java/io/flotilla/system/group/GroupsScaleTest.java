@@ -1,12 +1,13 @@
 package io.flotilla.system.group;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.time.SystemClock;
 import io.flotilla.system.support.CrowdMember;
 import io.flotilla.system.support.MemberCrowd;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.TestCluster;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.flotilla.model.time.Clock;
-import io.flotilla.model.time.SystemClock;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ class GroupsScaleTest {
 
     private static final int NODES = 3;
     private static final double NANOS_PER_MS = 1e6;
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
     private static final Clock CLOCK = new SystemClock();
 
     @RegisterExtension
@@ -49,13 +50,13 @@ class GroupsScaleTest {
             for (int group = 0; group < GROUPS; group++) {
                 crowd.join("crowd-" + group, MEMBERS);
             }
-            Await.nothingLacks(PATIENCE, () -> unshared(crowd));
-            say("all groups are stable after %.0f ms", (CLOCK.nanos() - beganNanos) / NANOS_PER_MS);
+            Await.nothingLacks(TIMEOUT, () -> unstable(crowd));
+            print("all groups are stable after %.0f ms", (CLOCK.nanos() - beganNanos) / NANOS_PER_MS);
             commitAll(crowd, 1);
 
-            say("groups by broker: %s", crowd.groupsByBroker());
-            say("without groups: %s", before);
-            say("with groups:    %s", costs());
+            print("groups by broker: %s", crowd.groupsByBroker());
+            print("without groups: %s", before);
+            print("with groups:    %s", costs());
 
             int victim = crowd.groupsByBroker().entrySet().stream()
                     .max(Map.Entry.comparingByValue())
@@ -67,7 +68,7 @@ class GroupsScaleTest {
             CLUSTER.node(victim).kill();
             long killedAtNanos = CLOCK.nanos();
             commitAll(crowd, 2);
-            say(
+            print(
                     "broker %d was killed, the coordinator of %d members: they are back %s and commit again %s",
                     victim,
                     orphans.size(),
@@ -76,7 +77,7 @@ class GroupsScaleTest {
             assertThat(orphans)
                     .isNotEmpty()
                     .allSatisfy(member -> assertThat(member.joinedAtNanos()).isGreaterThan(killedAtNanos));
-            Await.nothingLacks(PATIENCE, () -> unshared(crowd));
+            Await.nothingLacks(TIMEOUT, () -> unstable(crowd));
             CLUSTER.node(victim).start();
             CLUSTER.awaitFullIsr();
         }
@@ -85,7 +86,7 @@ class GroupsScaleTest {
     /** Commits on every member and waits for all acknowledgements. */
     private static void commitAll(MemberCrowd crowd, long offset) {
         crowd.members().forEach(member -> member.commit(offset));
-        Await.nothingLacks(PATIENCE, () -> {
+        Await.nothingLacks(TIMEOUT, () -> {
             long waiting = crowd.members().stream()
                     .filter(member -> member.committedAtNanos() == 0)
                     .count();
@@ -94,10 +95,10 @@ class GroupsScaleTest {
     }
 
     /** Empty once every member has joined and is the only owner of exactly one partition. */
-    private static String unshared(MemberCrowd crowd) {
+    private static String unstable(MemberCrowd crowd) {
         Map<String, List<CrowdMember>> groups =
                 crowd.members().stream().collect(Collectors.groupingBy(CrowdMember::group));
-        long unshared = groups.values().stream()
+        long unstable = groups.values().stream()
                 .filter(members -> !members.stream()
                                 .allMatch(member ->
                                         member.isJoined() && member.partitions().size() == 1)
@@ -107,7 +108,7 @@ class GroupsScaleTest {
                                         .count()
                                 != MEMBERS)
                 .count();
-        return unshared == 0 ? "" : unshared + " of " + groups.size() + " groups are not stable";
+        return unstable == 0 ? "" : unstable + " of " + groups.size() + " groups are not stable";
     }
 
     private static String spread(List<Long> atNanos, long sinceNanos) {
@@ -138,7 +139,7 @@ class GroupsScaleTest {
         long beganNanos = CLOCK.nanos();
         Await.until(
                 "the measurement is over",
-                PATIENCE,
+                TIMEOUT,
                 () -> CLOCK.nanos() - beganNanos
                         >= Duration.ofSeconds(IDLE_SECONDS).toNanos());
         double ms = (CLOCK.nanos() - beganNanos) / NANOS_PER_MS;
@@ -153,7 +154,7 @@ class GroupsScaleTest {
         return process.info().totalCpuDuration().orElse(Duration.ZERO).toMillis();
     }
 
-    private static void say(String format, Object... values) {
+    private static void print(String format, Object... values) {
         System.out.printf("%d groups x %d members: ", GROUPS, MEMBERS);
         System.out.printf(format + "%n", values);
     }

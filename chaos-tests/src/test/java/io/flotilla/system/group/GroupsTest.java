@@ -1,10 +1,8 @@
 package io.flotilla.system.group;
 
-import io.flotilla.system.support.StubClient;
-import io.flotilla.system.support.StubMember;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.flotilla.client.NewPartitions;
 import io.flotilla.client.NewTopic;
 import io.flotilla.model.error.ErrorCode;
@@ -17,6 +15,9 @@ import io.flotilla.proto.v1.FindCoordinatorsRequest;
 import io.flotilla.proto.v1.GroupCoordinator;
 import io.flotilla.proto.v1.GroupsServiceGrpc;
 import io.flotilla.proto.v1.GroupsServiceGrpc.GroupsServiceBlockingStub;
+import io.flotilla.system.support.StubClient;
+import io.flotilla.system.support.StubMember;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class GroupsTest {
     private static final int PARTITIONS = 6;
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Clock CLOCK = new SystemClock();
 
     @RegisterExtension
@@ -56,7 +57,7 @@ class GroupsTest {
     void membersShareATopicAndADeadOneIsReplaced() {
         CLUSTER.createTopic("shared", PARTITIONS, 3);
         join("workers", "shared");
-        awaitShared(members);
+        awaitAssigned(members);
         members.forEach(member -> assertThat(member.partitions()).hasSize(2));
         members.forEach(member -> member.partitions().forEach(each -> member.commit(each, 100 + each)));
         assertThat(committed("workers"))
@@ -66,7 +67,7 @@ class GroupsTest {
         StubMember dead = members.get(2);
         long diedAtNanos = CLOCK.nanos();
         dead.dies();
-        awaitShared(members.subList(0, 2));
+        awaitAssigned(members.subList(0, 2));
         long tookMs = TimeUnit.NANOSECONDS.toMillis(CLOCK.nanos() - diedAtNanos);
         System.out.println("a member whose stream broke was replaced in " + tookMs + " ms");
         assertThat(committed("workers")).hasSize(PARTITIONS);
@@ -76,13 +77,13 @@ class GroupsTest {
     void membersKeepTheirEpochsAndPartitionsAcrossACoordinatorKill() {
         CLUSTER.createTopic("outlived", PARTITIONS, 3);
         join("outliving", "outlived");
-        awaitShared(members);
+        awaitAssigned(members);
         members.forEach(member -> member.partitions().forEach(each -> member.commit(each, 7)));
         Map<String, Integer> epochs = new TreeMap<>();
-        Map<String, Object> held = new TreeMap<>();
+        Map<String, Object> owned = new TreeMap<>();
         members.forEach(member -> {
             epochs.put(member.id(), member.epoch());
-            held.put(member.id(), member.partitions());
+            owned.put(member.id(), member.partitions());
         });
 
         int coordinator = coordinator("outliving").getBrokerId();
@@ -95,7 +96,7 @@ class GroupsTest {
                 + " ms after the coordinator was killed");
         Await.until(
                 "every member has seen the coordinator fail over: " + members,
-                SOON,
+                TIMEOUT,
                 () -> members.stream().allMatch(member -> !member.errors().isEmpty())
                         && coordinator("outliving").getBrokerId() != coordinator);
 
@@ -105,7 +106,7 @@ class GroupsTest {
                 .allSatisfy((partition, offset) -> assertThat(offset).isEqualTo(9L));
         for (StubMember member : members) {
             assertThat(member.epoch()).as(member.toString()).isEqualTo(epochs.get(member.id()));
-            assertThat(member.partitions()).as(member.toString()).isEqualTo(held.get(member.id()));
+            assertThat(member.partitions()).as(member.toString()).isEqualTo(owned.get(member.id()));
         }
         CLUSTER.node(coordinator).start();
         CLUSTER.awaitFullIsr();
@@ -117,7 +118,7 @@ class GroupsTest {
         coordinator("anybody");
         String topic = "__consumer_offsets";
         Await.until(
-                "the topic exists", SOON, () -> CLUSTER.admin().listTopics().contains(topic));
+                "the topic exists", TIMEOUT, () -> CLUSTER.admin().listTopics().contains(topic));
 
         try (StubClient client = new StubClient(CLUSTER.client(1))) {
             assertThat(client.produce(StubClient.request(topic, StubClient.batch(List.of("forged"))))
@@ -155,19 +156,19 @@ class GroupsTest {
     }
 
     /** Waits until every partition is owned by exactly one of these members. */
-    private static void awaitShared(List<StubMember> sharers) {
-        Await.until("all partitions are assigned among " + sharers, SOON, () -> {
-            List<Integer> held = sharers.stream()
+    private static void awaitAssigned(List<StubMember> group) {
+        Await.until("all partitions are assigned among " + group, TIMEOUT, () -> {
+            List<Integer> owned = group.stream()
                     .flatMap(member -> member.partitions().stream())
                     .sorted()
                     .toList();
-            return held.equals(IntStream.range(0, PARTITIONS).boxed().toList());
+            return owned.equals(IntStream.range(0, PARTITIONS).boxed().toList());
         });
     }
 
     private Map<Integer, Long> committed(String group) {
         Map<Integer, Long> offsets = new TreeMap<>();
-        Await.until("the offsets of " + group + " are fetched", SOON, () -> {
+        Await.until("the offsets of " + group + " are fetched", TIMEOUT, () -> {
             try {
                 int id = coordinator(group).getBrokerId();
                 offsets.clear();

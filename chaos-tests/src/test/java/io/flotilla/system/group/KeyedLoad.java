@@ -1,10 +1,10 @@
 package io.flotilla.system.group;
 
-import io.flotilla.system.support.TestCluster;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.RecordMetadata;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.system.support.TestCluster;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

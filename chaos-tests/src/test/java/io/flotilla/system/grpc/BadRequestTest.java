@@ -1,9 +1,8 @@
 package io.flotilla.system.grpc;
 
-import io.flotilla.system.support.StubClient;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
@@ -24,6 +23,8 @@ import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordSet;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.system.support.StubClient;
+import io.flotilla.system.support.TestCluster;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
@@ -56,7 +57,7 @@ class BadRequestTest {
     private static StubClient stub;
 
     @BeforeAll
-    static void makeTopic() {
+    static void createTopic() {
         CLUSTER.createTopic(TOPIC, 1, 1);
         CLUSTER.leader(TOPIC, 0);
         stub = new StubClient(CLUSTER.client(1));
@@ -140,19 +141,19 @@ class BadRequestTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("badBatches")
     void invalidBatchIsRejected(String what, RecordBatch.Builder batch, ErrorCode code, String message) {
-        assertRefused(stub.produce(StubClient.request(TOPIC, batch)), code, message);
+        assertRejected(stub.produce(StubClient.request(TOPIC, batch)), code, message);
     }
 
     @Test
     void produceWithoutBatchesIsRejected() {
         ProduceRequest.Builder request =
                 ProduceRequest.newBuilder().setTopic(TopicRef.newBuilder().setName(TOPIC));
-        assertRefused(stub.produce(request), ErrorCode.INVALID_RECORD, "no batch");
+        assertRejected(stub.produce(request), ErrorCode.INVALID_RECORD, "no batch");
     }
 
     @Test
     void unknownTopicIsRejected() {
-        assertRefused(
+        assertRejected(
                 stub.produce(StubClient.request("missing", StubClient.batch(List.of("a")))),
                 ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
                 "topic missing does not exist");
@@ -160,7 +161,7 @@ class BadRequestTest {
 
     @Test
     void unknownPartitionIsRejected() {
-        assertRefused(
+        assertRejected(
                 stub.produce(StubClient.request(TOPIC, StubClient.batch(List.of("a")))
                         .setPartition(7)),
                 ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
@@ -173,13 +174,13 @@ class BadRequestTest {
                 .setName(TOPIC)
                 .setId(ByteString.copyFrom(new byte[16]))
                 .build();
-        assertRefused(
+        assertRejected(
                 stub.produce(StubClient.request(TOPIC, StubClient.batch(List.of("a")))
                         .setTopic(wrong)),
                 ErrorCode.UNKNOWN_TOPIC_ID,
                 TOPIC);
-        FetchResponse answer = stub.fetch(FetchRequest.newBuilder().setTopic(wrong));
-        assertThat(answer.getError().getReason()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_ID.name());
+        FetchResponse response = stub.fetch(FetchRequest.newBuilder().setTopic(wrong));
+        assertThat(response.getError().getReason()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_ID.name());
     }
 
     /** One record exceeds the producer's max.request.size, the other only the topic's max.message.bytes. */
@@ -200,17 +201,17 @@ class BadRequestTest {
         return new ProducerRecord(topic, null, new byte[bytes]);
     }
 
-    private static void isTooLarge(FlotillaException refused) {
-        assertThat(refused.error().code()).isEqualTo(ErrorCode.MESSAGE_TOO_LARGE);
-        assertThat(refused.error().outcome()).isEqualTo(Outcome.NOT_APPLIED);
+    private static void isTooLarge(FlotillaException rejected) {
+        assertThat(rejected.error().code()).isEqualTo(ErrorCode.MESSAGE_TOO_LARGE);
+        assertThat(rejected.error().outcome()).isEqualTo(Outcome.NOT_APPLIED);
     }
 
     @Test
     void fetchOutOfRangeIsRejected() {
-        FetchResponse answer = stub.fetch(TOPIC, 1_000_000);
-        assertThat(answer.getError().getReason()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE.name());
-        assertThat(answer.getError().getMessage()).contains("offset 1000000");
-        assertThat(answer.getBatchesCount()).isZero();
+        FetchResponse response = stub.fetch(TOPIC, 1_000_000);
+        assertThat(response.getError().getReason()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE.name());
+        assertThat(response.getError().getMessage()).contains("offset 1000000");
+        assertThat(response.getBatchesCount()).isZero();
     }
 
     static Stream<Arguments> badTopics() {
@@ -267,26 +268,26 @@ class BadRequestTest {
         CLUSTER.createTopic("hasty", 1, 1);
         CLUSTER.leader("hasty", 0);
         int requests = 200;
-        List<ProduceResponse> answers = stub.produce(LongStream.range(0, requests)
+        List<ProduceResponse> responses = stub.produce(LongStream.range(0, requests)
                 .mapToObj(number -> StubClient.request(
                                 "hasty", StubClient.batch(List.of(number + ":" + "x".repeat(50_000))))
                         .setCorrelationId(number)
                         .setTimeoutMs(1))
                 .toList());
-        assertThat(answers.stream().filter(ProduceResponse::hasError))
+        assertThat(responses.stream().filter(ProduceResponse::hasError))
                 .isNotEmpty()
-                .allSatisfy(answer ->
-                        assertThat(answer.getError().getReason()).isEqualTo(ErrorCode.REQUEST_TIMED_OUT.name()));
-        Set<Long> refused = numbers(answers, true);
+                .allSatisfy(response ->
+                        assertThat(response.getError().getReason()).isEqualTo(ErrorCode.REQUEST_TIMED_OUT.name()));
+        Set<Long> rejected = numbers(responses, true);
         Set<Long> present = present("hasty");
-        assertThat(present).doesNotContainAnyElementsOf(refused).containsAll(numbers(answers, false));
+        assertThat(present).doesNotContainAnyElementsOf(rejected).containsAll(numbers(responses, false));
     }
 
-    private static Set<Long> numbers(List<ProduceResponse> answers, boolean notApplied) {
-        return answers.stream()
-                .filter(answer -> notApplied
-                        ? answer.getError().getOutcome() == io.flotilla.proto.v1.Outcome.OUTCOME_NOT_APPLIED
-                        : !answer.hasError())
+    private static Set<Long> numbers(List<ProduceResponse> responses, boolean notApplied) {
+        return responses.stream()
+                .filter(response -> notApplied
+                        ? response.getError().getOutcome() == io.flotilla.proto.v1.Outcome.OUTCOME_NOT_APPLIED
+                        : !response.hasError())
                 .map(ProduceResponse::getCorrelationId)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
@@ -295,9 +296,9 @@ class BadRequestTest {
         Set<Long> present = new TreeSet<>();
         long end = Long.MAX_VALUE;
         for (long offset = 0; offset < end; ) {
-            FetchResponse answer = stub.fetch(topic, offset);
-            end = answer.getHighWatermark();
-            for (RecordBatch batch : answer.getBatchesList()) {
+            FetchResponse response = stub.fetch(topic, offset);
+            end = response.getHighWatermark();
+            for (RecordBatch batch : response.getBatchesList()) {
                 String value = RecordSet.parseFrom(batch.getPayload())
                         .getRecords(0)
                         .getValue()
@@ -309,10 +310,10 @@ class BadRequestTest {
         return present;
     }
 
-    private static void assertRefused(ProduceResponse answer, ErrorCode code, String message) {
-        assertThat(answer.getError().getReason()).isEqualTo(code.name());
-        assertThat(answer.getError().getCode()).isEqualTo(code.number());
-        assertThat(answer.getError().getOutcome()).isEqualTo(io.flotilla.proto.v1.Outcome.OUTCOME_NOT_APPLIED);
-        assertThat(answer.getError().getMessage()).contains(message);
+    private static void assertRejected(ProduceResponse response, ErrorCode code, String message) {
+        assertThat(response.getError().getReason()).isEqualTo(code.name());
+        assertThat(response.getError().getCode()).isEqualTo(code.number());
+        assertThat(response.getError().getOutcome()).isEqualTo(io.flotilla.proto.v1.Outcome.OUTCOME_NOT_APPLIED);
+        assertThat(response.getError().getMessage()).contains(message);
     }
 }

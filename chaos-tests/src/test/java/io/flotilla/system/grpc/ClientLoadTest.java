@@ -1,13 +1,9 @@
 package io.flotilla.system.grpc;
 
-import io.flotilla.system.support.Http2Clients;
-import io.flotilla.system.support.Scrape;
-import io.flotilla.system.support.StubClient;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import io.flotilla.client.NewTopic;
-import io.flotilla.system.support.Http2Clients.Reading;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.LogServiceGrpc;
 import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
@@ -15,6 +11,11 @@ import io.flotilla.proto.v1.MetadataServiceGrpc;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.system.support.Http2Clients;
+import io.flotilla.system.support.Http2Clients.Reading;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.StubClient;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("process")
 class ClientLoadTest {
-    private static final Duration WITHIN = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int RESPONSES_AWAITED = Integer.getInteger("flotilla.overload.responses", 100);
     private static final int RECORD_BYTES = 900_000;
 
@@ -54,8 +55,8 @@ class ClientLoadTest {
     void allMemoryIsReturned() {
         assertThat(CLUSTER.node(1).output()).doesNotContain("OutOf", "Exception");
         // The cluster's admin client stays connected.
-        Await.until("memory is released", WITHIN, () -> metric("network_memory_bytes") < 20_000);
-        Await.until("connections are closed", WITHIN, () -> metric("connections") <= 1 && metric("streams") <= 1);
+        Await.until("memory is released", TIMEOUT, () -> metric("network_memory_bytes") < 20_000);
+        Await.until("connections are closed", TIMEOUT, () -> metric("connections") <= 1 && metric("streams") <= 1);
     }
 
     @ParameterizedTest
@@ -77,10 +78,10 @@ class ClientLoadTest {
                     connections,
                     streamsEach,
                     reading);
-            Await.until("memory is short", WITHIN, () -> metric("network_memory_bytes") > 40 << 20);
+            Await.until("memory is short", TIMEOUT, () -> metric("network_memory_bytes") > 40 << 20);
 
             assertServesAHealthyClient();
-            Await.until("stalled clients are evicted", WITHIN, () -> metric("connections_evicted_total") > evicted);
+            Await.until("stalled clients are evicted", TIMEOUT, () -> metric("connections_evicted_total") > evicted);
         }
     }
 
@@ -90,7 +91,7 @@ class ClientLoadTest {
             double evicted = metric("connections_evicted_total");
             ByteBuf describe = Http2Clients.framed(MetadataServiceDescribeRequest.getDefaultInstance(), 1);
             clients.call(MetadataServiceGrpc.getDescribeMethod(), describe, 5, 1_000, Reading.SOCKET_STALLED);
-            Await.until("stalled clients are evicted", WITHIN, () -> metric("connections_evicted_total") > evicted);
+            Await.until("stalled clients are evicted", TIMEOUT, () -> metric("connections_evicted_total") > evicted);
 
             assertServesAHealthyClient();
         }
@@ -111,7 +112,7 @@ class ClientLoadTest {
 
             assertServesAHealthyClient();
             int awaited = Math.min(connections * streamsEach, RESPONSES_AWAITED);
-            Await.until("responses", WITHIN, () -> clients.responses().size() >= awaited || clients.disconnects() > 0);
+            Await.until("responses", TIMEOUT, () -> clients.responses().size() >= awaited || clients.disconnects() > 0);
             assertThat(clients.disconnects()).isZero();
             for (byte[] response : clients.responses()) {
                 assertThat(ProduceResponse.parseFrom(response).getError().getReason())
@@ -129,10 +130,10 @@ class ClientLoadTest {
                     100,
                     1,
                     Reading.NORMALLY);
-            Await.until("requests wait", WITHIN, () -> metric("network_memory_waiting_requests") > 0);
+            Await.until("requests wait", TIMEOUT, () -> metric("network_memory_waiting_requests") > 0);
 
             assertServesAHealthyClient();
-            Await.until("stalled clients are evicted", WITHIN, () -> clients.disconnects() > 0);
+            Await.until("stalled clients are evicted", TIMEOUT, () -> clients.disconnects() > 0);
         }
     }
 
@@ -144,9 +145,10 @@ class ClientLoadTest {
                             .build(),
                     1);
             clients.call(LogServiceGrpc.getProduceMethod(), request, 1, 1, Reading.NORMALLY);
-            Await.until("the first response", WITHIN, () -> clients.responses().size() == 1);
+            Await.until("the first response", TIMEOUT, () -> clients.responses().size() == 1);
             clients.sendOnLastStream(request);
-            Await.until("the second response", WITHIN, () -> clients.responses().size() == 2);
+            Await.until(
+                    "the second response", TIMEOUT, () -> clients.responses().size() == 2);
         }
     }
 

@@ -1,8 +1,7 @@
 package io.flotilla.system.grpc;
 
-import io.flotilla.system.support.StubClient;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.github.luben.zstd.Zstd;
 import com.google.protobuf.ByteString;
 import io.flotilla.fuzz.ForeignBatches;
@@ -16,6 +15,8 @@ import io.flotilla.proto.v1.Record;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordSet;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.system.support.StubClient;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.InputStream;

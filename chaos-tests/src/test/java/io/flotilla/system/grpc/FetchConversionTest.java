@@ -1,13 +1,8 @@
 package io.flotilla.system.grpc;
 
-import io.flotilla.system.support.Scrape;
-import io.flotilla.system.support.Segments;
-import io.flotilla.system.support.StubClient;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.NewTopic;
-import io.flotilla.system.support.KafkaFixture;
-import io.flotilla.system.support.KafkaRequests;
-import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchLayout;
@@ -18,6 +13,12 @@ import io.flotilla.proto.v1.LogServiceGrpc;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.KafkaRequests;
+import io.flotilla.system.support.KafkaSocket;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.Segments;
+import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -53,7 +54,7 @@ class FetchConversionTest {
 
     private static final String CONVERTED = "flotilla_grpc_fetch_converted_batches_total";
     private static final String MEMORY = "flotilla_network_memory_bytes";
-    private static final Duration WITHIN = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final StubClient stub = new StubClient(NODE.address(1));
 
@@ -156,7 +157,7 @@ class FetchConversionTest {
                             file -> Segments.isSegment(file) && file.toString().contains("/corrupt-0."))
                     .findFirst()
                     .orElseThrow();
-            Segments.invertBit(segment, 500);
+            Segments.flipBit(segment, 500);
         }
 
         assertFails(request("corrupt", 0), ErrorCode.KAFKA_STORAGE_ERROR, "crc");
@@ -181,7 +182,7 @@ class FetchConversionTest {
                             request("stalled", 0).setMaxMessageBytes(8 << 20).build()));
             Await.until(
                     "every fetch has a result, and one is converted",
-                    WITHIN,
+                    TIMEOUT,
                     () -> metric("flotilla_fetch_request_seconds_count") == fetches + 60
                             && metric(MEMORY) > valueBytes);
 
@@ -190,7 +191,7 @@ class FetchConversionTest {
         } finally {
             channel.shutdownNow();
         }
-        Await.until("the memory is released", WITHIN, () -> metric(MEMORY) < 1 << 20);
+        Await.until("the memory is released", TIMEOUT, () -> metric(MEMORY) < 1 << 20);
     }
 
     /** Each header takes 3 bytes in Kafka's encoding, and 7 in protobuf. */

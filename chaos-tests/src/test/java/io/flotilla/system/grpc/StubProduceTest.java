@@ -1,8 +1,7 @@
 package io.flotilla.system.grpc;
 
-import io.flotilla.system.support.StubClient;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import io.flotilla.fuzz.ForeignBatches;
 import io.flotilla.proto.v1.CreatePartitionsRequest;
@@ -14,6 +13,8 @@ import io.flotilla.proto.v1.Outcome;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.system.support.StubClient;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
-import io.flotilla.system.hosts.SshHosts.Done;
+import io.flotilla.system.hosts.SshHosts.Result;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
@@ -21,20 +21,21 @@ class SecureHostsTest {
 
     @Test
     void onlyTheAdminIsAdmittedAndEachHostHasOnlyItsOwnKey() throws IOException {
-        Done started = HOSTS.script("start-cluster.sh", "--hosts", HOSTS.names(), "--secure", "--timeout", "180");
+        Result started = HOSTS.script("start-cluster.sh", "--hosts", HOSTS.names(), "--secure", "--timeout", "180");
         assertThat(started.exitCode()).as(started.output()).isZero();
         Matcher printed = Pattern.compile("(?m)^  secrets +(\\S+)").matcher(started.output());
         assertThat(printed.find()).as(started.output()).isTrue();
         Path secrets = Path.of(printed.group(1));
         try {
             String config = "--command-config=" + secrets.resolve("client.properties");
-            Done admin = HOSTS.flotilla("", "topics", "--bootstrap-server=host2:9092", config, "--create", "--topic=t");
+            Result admin =
+                    HOSTS.flotilla("", "topics", "--bootstrap-server=host2:9092", config, "--create", "--topic=t");
             assertThat(admin.exitCode()).as(admin.output()).isZero();
 
-            Done anonymous = HOSTS.flotilla("", "topics", "--bootstrap-server=host2:9092", "--list");
+            Result anonymous = HOSTS.flotilla("", "topics", "--bootstrap-server=host2:9092", "--list");
             assertThat(anonymous.output()).contains("requires TLS");
 
-            Done status = HOSTS.script("cluster-status.sh", "--hosts", HOSTS.names());
+            Result status = HOSTS.script("cluster-status.sh", "--hosts", HOSTS.names());
             assertThat(status.output()).contains("CurrentVoters:     [1, 2, 3]");
 
             String keys = "grep -rl --include='*.pem' --include='*.key' 'PRIVATE KEY' flotilla | xargs stat -c '%a %n'";

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
  * that ssh-hosts.sh creates; if it cannot, the tests are skipped, or fail in CI. Register it in a static field.
  */
 final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecutionExceptionHandler {
-    private static final Duration COMMAND = Duration.ofMinutes(5);
-    private static final Duration UP = Duration.ofSeconds(60);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration BOOT_TIMEOUT = Duration.ofSeconds(60);
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final String SCRIPT =
             ROOT.resolve("chaos-tests/src/test/resources/hosts/ssh-hosts.sh").toString();
@@ -38,7 +38,7 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
     private final Path folder = Path.of("target", "process", prefix).toAbsolutePath();
     private final Map<Integer, Process> hosts = new TreeMap<>();
     private int commands;
-    private boolean made;
+    private boolean networkCreated;
     private boolean failed;
 
     private SshHosts(int count) {
@@ -49,20 +49,20 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
         return new SshHosts(count);
     }
 
-    record Done(int exitCode, String output) {}
+    record Result(int exitCode, String output) {}
 
     @Override
     public void beforeAll(ExtensionContext context) throws IOException {
         Files.createDirectories(folder);
-        Done possible = run(List.of(SCRIPT, "possible"), "");
+        Result possible = run(List.of(SCRIPT, "possible"), "");
         if (System.getenv("CI") == null) {
             Assumptions.assumeTrue(possible.exitCode() == 0, () -> "no hosts to test on: " + possible.output());
         } else if (possible.exitCode() != 0) {
             throw new AssertionError("no hosts to test on: " + possible.output());
         }
         Runtime.getRuntime().addShutdownHook(new Thread(this::down, "end-hosts"));
-        made = true;
-        Done up = run(List.of(SCRIPT, "up", folder.toString(), prefix, Integer.toString(count)), "");
+        networkCreated = true;
+        Result up = run(List.of(SCRIPT, "up", folder.toString(), prefix, Integer.toString(count)), "");
         if (up.exitCode() != 0) {
             throw new AssertionError("cannot create the hosts' network: " + up.output());
         }
@@ -89,7 +89,7 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
         }
         Await.until(
                 "host" + number + " accepts ssh logins",
-                UP,
+                BOOT_TIMEOUT,
                 () -> on(number, "true").exitCode() == 0);
     }
 
@@ -108,14 +108,14 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
     }
 
     /** Runs a command on a host, over ssh. */
-    Done on(int number, String command) {
+    Result on(int number, String command) {
         List<String> ssh = new ArrayList<>(List.of("ssh", "-o", "BatchMode=yes", "-o", knownHosts()));
         ssh.addAll(List.of("-i", key(), "host" + number, command));
         return operator(ssh, "");
     }
 
     /** Runs a script on the operator host, adding the ssh options. A relative name is resolved in scripts/. */
-    Done script(String name, String... arguments) {
+    Result script(String name, String... arguments) {
         List<String> command =
                 new ArrayList<>(List.of(ROOT.resolve("scripts").resolve(name).toString()));
         command.addAll(List.of("--identity", key(), "--ssh-option", knownHosts()));
@@ -124,7 +124,7 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
     }
 
     /** Runs the flotilla command on the operator host, with this text on stdin. */
-    Done flotilla(String input, String... arguments) {
+    Result flotilla(String input, String... arguments) {
         List<String> command =
                 new ArrayList<>(List.of(ROOT.resolve("scripts/flotilla").toString()));
         command.addAll(List.of(arguments));
@@ -149,13 +149,13 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
         return "UserKnownHostsFile=" + folder.resolve("known_hosts");
     }
 
-    private Done operator(List<String> command, String input) {
+    private Result operator(List<String> command, String input) {
         List<String> inside = new ArrayList<>(List.of(SCRIPT, "operator", folder.toString(), prefix));
         inside.addAll(command);
         return run(inside, input);
     }
 
-    private Done run(List<String> command, String input) {
+    private Result run(List<String> command, String input) {
         Path output = folder.resolve("command-" + ++commands + ".log");
         try {
             ProcessBuilder builder =
@@ -165,11 +165,12 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
             try (var stdin = process.outputWriter()) {
                 stdin.write(input);
             }
-            if (!process.waitFor(COMMAND.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!process.waitFor(COMMAND_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 process.destroyForcibly();
-                throw new AssertionError(command + " did not end within " + COMMAND + ":\n" + Files.readString(output));
+                throw new AssertionError(
+                        command + " did not end within " + COMMAND_TIMEOUT + ":\n" + Files.readString(output));
             }
-            return new Done(process.exitValue(), Files.readString(output));
+            return new Result(process.exitValue(), Files.readString(output));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {
@@ -188,10 +189,10 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
     private void down() {
         hosts.values().forEach(host -> host.destroyForcibly().onExit().join());
         hosts.clear();
-        if (made) {
+        if (networkCreated) {
             var unused = run(List.of(SCRIPT, "down", prefix, Integer.toString(count)), "");
         }
-        made = false;
+        networkCreated = false;
     }
 
     @Override

@@ -2,7 +2,7 @@ package io.flotilla.system.hosts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.system.hosts.SshHosts.Done;
+import io.flotilla.system.hosts.SshHosts.Result;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The cluster scripts on three fresh hosts, over real ssh. */
 @Tag("process")
 class ThreeHostsTest {
-    private static final String EVERYWHERE = "host1:9092,host2:9092,host3:9092";
+    private static final String BOOTSTRAP_SERVERS = "host1:9092,host2:9092,host3:9092";
     private static final String[] RUNNING = {"node 1  running", "node 2  running", "node 3  running"};
 
     @RegisterExtension
@@ -24,28 +24,28 @@ class ThreeHostsTest {
 
     @BeforeAll
     static void oneCommandStartsTheCluster() {
-        Done started = start();
+        Result started = start();
         assertThat(started.exitCode()).as(started.output()).isZero();
-        assertThat(started.output()).contains("cluster of 3 combined nodes ready", EVERYWHERE);
+        assertThat(started.output()).contains("cluster of 3 combined nodes ready", BOOTSTRAP_SERVERS);
     }
 
-    private static Done start(String... more) {
+    private static Result start(String... more) {
         String[] arguments = new String[more.length + 4];
         System.arraycopy(new String[] {"--hosts", HOSTS.names(), "--timeout", "180"}, 0, arguments, 0, 4);
         System.arraycopy(more, 0, arguments, 4, more.length);
         return HOSTS.script("start-cluster.sh", arguments);
     }
 
-    private static Done status() {
+    private static Result status() {
         return HOSTS.script("cluster-status.sh", "--hosts", HOSTS.names());
     }
 
     private static void createTopic(String topic) {
-        Done created = HOSTS.flotilla(
+        Result created = HOSTS.flotilla(
                 "",
                 "topics",
                 "--bootstrap-server",
-                EVERYWHERE,
+                BOOTSTRAP_SERVERS,
                 "--create",
                 "--topic",
                 topic,
@@ -57,13 +57,13 @@ class ThreeHostsTest {
     }
 
     private static void produce(int host, String topic, String lines) {
-        Done produced = HOSTS.flotilla(
+        Result produced = HOSTS.flotilla(
                 lines, "console-producer", "--bootstrap-server", "host" + host + ":9092", "--topic", topic);
         assertThat(produced.exitCode()).as(produced.output()).isZero();
     }
 
     private static String consume(int host, String topic, int records) {
-        Done consumed = HOSTS.flotilla(
+        Result consumed = HOSTS.flotilla(
                 "",
                 "console-consumer",
                 "--bootstrap-server",
@@ -80,12 +80,12 @@ class ThreeHostsTest {
     }
 
     private static void awaitFullIsr() {
-        Done ready = HOSTS.flotilla(
+        Result ready = HOSTS.flotilla(
                 "",
                 "cluster",
                 "ready",
                 "--bootstrap-server",
-                EVERYWHERE,
+                BOOTSTRAP_SERVERS,
                 "--brokers",
                 "3",
                 "--full-isr",
@@ -104,31 +104,31 @@ class ThreeHostsTest {
     @Test
     void statusReportsAHealthyCluster() {
         awaitFullIsr();
-        Done status = status();
+        Result status = status();
         assertThat(status.exitCode()).as(status.output()).isZero();
         assertThat(status.output()).contains(RUNNING).contains("CurrentVoters:     [1, 2, 3]", "host3:9092");
     }
 
     @Test
     void secondStartChangesNothing() throws IOException {
-        Map<String, String> before = traces();
-        Done again = start();
+        Map<String, String> before = hostState();
+        Result again = start();
         assertThat(again.exitCode()).as(again.output()).isZero();
         assertThat(again.output()).contains("already running");
-        assertThat(traces()).isEqualTo(before);
+        assertThat(hostState()).isEqualTo(before);
     }
 
     /** The pid, configuration and installed files of every host. */
-    private static Map<String, String> traces() throws IOException {
-        Map<String, String> traces = new TreeMap<>();
+    private static Map<String, String> hostState() throws IOException {
+        Map<String, String> hostState = new TreeMap<>();
         for (int host = 1; host <= 3; host++) {
             Path node = HOSTS.home(host).resolve("flotilla/node-" + host);
-            traces.put("pid " + host, Files.readString(node.resolve("pid")));
-            traces.put("configuration " + host, Files.readString(node.resolve("server.properties")));
-            traces.put(
+            hostState.put("pid " + host, Files.readString(node.resolve("pid")));
+            hostState.put("configuration " + host, Files.readString(node.resolve("server.properties")));
+            hostState.put(
                     "files " + host, HOSTS.on(host, "ls --full-time flotilla").output());
         }
-        return traces;
+        return hostState;
     }
 
     @Test
@@ -139,27 +139,27 @@ class ThreeHostsTest {
         HOSTS.cutPower(3);
         produce(1, "outlived", "meanwhile\n");
 
-        Done lacking = start();
-        assertThat(lacking.exitCode()).as(lacking.output()).isEqualTo(1);
-        assertThat(lacking.output()).contains("host3: ssh: ", "skipped unreachable hosts: host3");
-        Done seen = status();
+        Result partial = start();
+        assertThat(partial.exitCode()).as(partial.output()).isEqualTo(1);
+        assertThat(partial.output()).contains("host3: ssh: ", "skipped unreachable hosts: host3");
+        Result seen = status();
         assertThat(seen.exitCode()).as(seen.output()).isEqualTo(1);
         assertThat(seen.output()).contains("host3  not reachable", "node 1  running", "node 2  running");
 
         HOSTS.boot(3);
-        Map<String, String> others = traces();
-        Done back = start();
+        Map<String, String> others = hostState();
+        Result back = start();
         assertThat(back.exitCode()).as(back.output()).isZero();
         awaitFullIsr();
-        assertThat(traces()).containsEntry("pid 1", others.get("pid 1")).containsEntry("pid 2", others.get("pid 2"));
+        assertThat(hostState()).containsEntry("pid 1", others.get("pid 1")).containsEntry("pid 2", others.get("pid 2"));
         assertThat(consume(3, "outlived", 2)).contains("before", "meanwhile");
     }
 
     @Test
     void aKilledNodeIsStartedAgain() {
-        Done killed = HOSTS.script("stop-cluster.sh", "--hosts", "host2", "--kill");
+        Result killed = HOSTS.script("stop-cluster.sh", "--hosts", "host2", "--kill");
         assertThat(killed.output()).contains("stopped 1 of 1 nodes");
-        Done back = start();
+        Result back = start();
         assertThat(back.exitCode()).as(back.output()).isZero();
         awaitFullIsr();
     }
@@ -168,18 +168,18 @@ class ThreeHostsTest {
     void stoppedClusterRestartsWithItsRecords() {
         createTopic("kept");
         produce(2, "kept", "for good\n");
-        Done stopped = HOSTS.script("stop-cluster.sh", "--hosts", HOSTS.names());
+        Result stopped = HOSTS.script("stop-cluster.sh", "--hosts", HOSTS.names());
         assertThat(stopped.exitCode()).as(stopped.output()).isZero();
         assertThat(stopped.output()).contains("stopped 3 of 3 nodes");
         assertThat(status().exitCode()).isEqualTo(1);
-        Done back = start();
+        Result back = start();
         assertThat(back.exitCode()).as(back.output()).isZero();
         assertThat(consume(3, "kept", 1)).contains("for good");
     }
 
     @Test
     void anUnreachableHostStopsTheFirstStart() {
-        Done refused =
+        Result refused =
                 HOSTS.script("start-cluster.sh", "--hosts", "host1,nobody", "--dir", "first", "--base-port", "19092");
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.output()).contains("nobody: ssh: ", "nothing was started");
@@ -188,7 +188,7 @@ class ThreeHostsTest {
 
     @Test
     void portsInUsePreventASecondCluster() {
-        Done refused = start("--dir", "second");
+        Result refused = start("--dir", "second");
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.output())
                 .contains("host3: port 9094, which node 3 needs, is in use", "--base-port", "nothing was started");
@@ -197,7 +197,7 @@ class ThreeHostsTest {
 
     @Test
     void differentHostOrderIsRejected() {
-        Done refused = HOSTS.script("start-cluster.sh", "--hosts", "host2,host1,host3");
+        Result refused = HOSTS.script("start-cluster.sh", "--hosts", "host2,host1,host3");
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.output())
                 .contains("has the voters 1@host1:9094,2@host2:9094,3@host3:9094", "in the same order");
@@ -205,9 +205,9 @@ class ThreeHostsTest {
 
     @Test
     void dryRunPrintsThePlanAndChangesNothing() {
-        Done told = start("--dir", "third", "--dry-run", "--controllers", "3", "--brokers", "2");
-        assertThat(told.exitCode()).as(told.output()).isZero();
-        assertThat(told.output())
+        Result dryRun = start("--dir", "third", "--dry-run", "--controllers", "3", "--brokers", "2");
+        assertThat(dryRun.exitCode()).as(dryRun.output()).isZero();
+        assertThat(dryRun.output())
                 .contains(
                         "host2$ node.sh write third 5", "process.roles=broker", "advertised.listeners=CLIENT://host2:")
                 .contains("host3$ node.sh start third 3", "cluster ready");

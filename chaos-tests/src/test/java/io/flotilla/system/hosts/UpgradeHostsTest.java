@@ -1,10 +1,11 @@
 package io.flotilla.system.hosts;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.ObjectArrays;
+import io.flotilla.system.hosts.SshHosts.Result;
 import io.flotilla.system.support.Release;
 import io.flotilla.system.support.Shell;
-import static org.assertj.core.api.Assertions.assertThat;
-import com.google.common.collect.ObjectArrays;
-import io.flotilla.system.hosts.SshHosts.Done;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -36,7 +37,7 @@ class UpgradeHostsTest {
     static final SshHosts HOSTS = SshHosts.of(3);
 
     private static final String BOOTSTRAP = "--bootstrap-server=host1:9092,host2:9092,host3:9092";
-    private static final Duration WITHIN = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path folder;
@@ -60,12 +61,12 @@ class UpgradeHostsTest {
                 lines.println(sent.get(sent.size() - 1));
             };
             Future<?> sending = load.scheduleAtFixedRate(send, 0, 10, TimeUnit.MILLISECONDS);
-            Await.until("records flow", WITHIN, () -> !consumed().isEmpty());
+            Await.until("records flow", TIMEOUT, () -> !consumed().isEmpty());
 
-            Done partial = HOSTS.script("upgrade-cluster.sh", "--hosts", "host1,host2");
+            Result partial = HOSTS.script("upgrade-cluster.sh", "--hosts", "host1,host2");
             assertThat(partial.output()).contains("nothing was changed: controller 3 is on none of these hosts");
 
-            Done broken = upgrade("--package", brokenPackage(release).toString());
+            Result broken = upgrade("--package", brokenPackage(release).toString());
             assertThat(broken.exitCode()).as(broken.output()).isEqualTo(1);
             assertThat(broken.output())
                     .contains("node 1 exited", "was rolled back and is in sync; upgraded nodes: none");
@@ -78,7 +79,7 @@ class UpgradeHostsTest {
             sending.cancel(false);
             load.submit(lines::close).get();
             assertThat(producer.waitFor()).isZero();
-            Await.until("every record is consumed", WITHIN, () -> consumed().size() >= sent.size());
+            Await.until("every record is consumed", TIMEOUT, () -> consumed().size() >= sent.size());
             assertThat(consumed().stream().sorted().toList())
                     .isEqualTo(sent.stream().sorted().toList());
             assertThat(Files.readString(folder.resolve("console-producer.errors")))
@@ -115,7 +116,7 @@ class UpgradeHostsTest {
         }
     }
 
-    private static Done upgrade(String... more) {
+    private static Result upgrade(String... more) {
         String[] options = {"--hosts", HOSTS.names(), "--timeout", "180"};
         return HOSTS.script("upgrade-cluster.sh", ObjectArrays.concat(options, more, String.class));
     }
@@ -126,7 +127,7 @@ class UpgradeHostsTest {
                 HOSTS.on(host, "grep -z /lib/ /proc/$(cat flotilla/node-" + host + "/pid)/cmdline | tail -zn 1"));
     }
 
-    private static String succeeded(Done command) {
+    private static String succeeded(Result command) {
         assertThat(command.exitCode()).as(command.output()).isZero();
         return command.output();
     }

@@ -1,17 +1,18 @@
 package io.flotilla.system.kafka;
 
-import io.flotilla.system.support.Command;
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.Segments;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import io.flotilla.client.Consumer;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.model.record.RecordHeader;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.Segments;
+import io.flotilla.system.support.TestCluster;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -52,7 +53,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Kafka's Java client and kcat, with their default settings, against three nodes. */
 @Tag("process")
 class KafkaClientsTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static final List<Row> ROWS = List.of(
             new Row(0, 5_000, "key", "value ".repeat(200), List.of("h=1", "=null", "h=", "键=2")),
@@ -114,7 +115,7 @@ class KafkaClientsTest {
             for (int i = 0; i < count; i++) {
                 sent.add(producer.send(new ProducerRecord<>("failover", Integer.toString(i))));
                 while (i == count / 3 && received.isEmpty()) {
-                    consumer.poll(PATIENCE).forEach(record -> received.add(record.value()));
+                    consumer.poll(TIMEOUT).forEach(record -> received.add(record.value()));
                 }
                 if (i == count / 2) {
                     CLUSTER.node(leader).kill();
@@ -124,7 +125,7 @@ class KafkaClientsTest {
                 assertThat(sent.get(i).get().offset()).isEqualTo(i);
             }
             while (received.size() < count) {
-                consumer.poll(PATIENCE).forEach(record -> received.add(record.value()));
+                consumer.poll(TIMEOUT).forEach(record -> received.add(record.value()));
             }
         }
         CLUSTER.node(leader).start();
@@ -272,7 +273,7 @@ class KafkaClientsTest {
         CLUSTER.awaitEqualReplicas("corrupt");
         PartitionDescription before = CLUSTER.led("corrupt", 0);
         Path segment = Segments.of(CLUSTER.node(before.leader()), "corrupt-0").get(0);
-        Segments.invertBit(segment, Segments.size(segment) - 1);
+        Segments.flipBit(segment, Segments.size(segment) - 1);
 
         assertThat(readWithKafka(new TopicPartition("corrupt", 0), 1))
                 .extracting(Row::value)
@@ -373,7 +374,7 @@ class KafkaClientsTest {
         try (var consumer = consumer(Map.of())) {
             consumer.assign(List.of(partition));
             while (rows.size() < count) {
-                for (var record : consumer.poll(PATIENCE)) {
+                for (var record : consumer.poll(TIMEOUT)) {
                     List<String> headers = Stream.of(record.headers().toArray())
                             .map(header -> header.key() + "=" + text(header.value()))
                             .toList();
@@ -389,7 +390,7 @@ class KafkaClientsTest {
         try (var consumer = new Consumer(CLUSTER.config(Map.of("auto.offset.reset", "earliest")))) {
             consumer.assign(List.of(new io.flotilla.client.TopicPartition(topic, partition)));
             while (rows.size() < count) {
-                for (var record : consumer.poll(PATIENCE)) {
+                for (var record : consumer.poll(TIMEOUT)) {
                     List<String> headers = record.headers().stream()
                             .map(header -> header.key() + "="
                                     + (header.value() == null ? null : StandardCharsets.UTF_8.decode(header.value())))

@@ -1,9 +1,10 @@
 package io.flotilla.system.kafka;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.system.support.ApacheKafka;
 import io.flotilla.system.support.ClientProcess;
 import io.flotilla.system.support.TestCluster;
-import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -43,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("process")
 @EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
 class KafkaEcosystemTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(1, Map.of("offsets.topic.num.partitions", "1"));
@@ -83,7 +84,7 @@ class KafkaEcosystemTest {
                 long read = run * (1 + 6);
                 Await.until(
                         "the input and the words are committed",
-                        PATIENCE,
+                        TIMEOUT,
                         () -> committed(admin, "streams-wordcount") == read);
             }
         }
@@ -112,7 +113,7 @@ class KafkaEcosystemTest {
             addConnector(worker, url, "FileStreamSource", "topic", source);
             addConnector(worker, url, "FileStreamSink", "topics", sink);
             Files.writeString(source, "two\n", StandardOpenOption.APPEND);
-            Await.until("the sink has both lines", PATIENCE, () -> sink.toFile().length() >= 8);
+            Await.until("the sink has both lines", TIMEOUT, () -> sink.toFile().length() >= 8);
         }
         assertThat(sink).hasContent("one\ntwo\n");
     }
@@ -125,7 +126,7 @@ class KafkaEcosystemTest {
                                 .formatted(type, topicKey, file)))
                 .build();
         HttpClient http = HttpClient.newHttpClient();
-        Await.until("Connect accepts " + type, PATIENCE, () -> {
+        Await.until("Connect accepts " + type, TIMEOUT, () -> {
             worker.assertRunning();
             return http.sendAsync(request, HttpResponse.BodyHandlers.discarding())
                     .handle((response, failure) -> failure == null && response.statusCode() < 300)
@@ -171,7 +172,7 @@ class KafkaEcosystemTest {
                         folder, "org.apache.kafka.connect.mirror.MirrorMaker " + file + " --clusters flotilla");
                 Admin target = admin(CLUSTER.client(1))) {
             awaitRecord(mirror, "orders", new StringDeserializer(), "null=third");
-            Await.until("the group's position is copied", PATIENCE, () -> committed(target, "billing") == 3);
+            Await.until("the group's position is copied", TIMEOUT, () -> committed(target, "billing") == 3);
         }
     }
 
@@ -198,7 +199,7 @@ class KafkaEcosystemTest {
         List<String> read = new ArrayList<>();
         try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), values)) {
             consumer.subscribe(List.of(topic));
-            Await.nothingLacks(PATIENCE, () -> {
+            Await.nothingLacks(TIMEOUT, () -> {
                 writer.assertRunning();
                 consumer.poll(Duration.ofMillis(200)).forEach(record -> read.add(record.key() + "=" + record.value()));
                 return read.contains(wanted) ? "" : wanted + " is not in " + read + "; " + writer;

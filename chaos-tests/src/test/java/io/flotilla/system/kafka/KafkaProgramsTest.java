@@ -1,15 +1,16 @@
 package io.flotilla.system.kafka;
 
-import io.flotilla.system.support.ApacheKafka;
-import io.flotilla.system.support.ClientProcess;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OperationResult;
+import io.flotilla.system.support.ApacheKafka;
+import io.flotilla.system.support.ClientProcess;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,9 +1,10 @@
 package io.flotilla.system.kafka;
 
-import io.flotilla.system.support.ApacheKafka;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.conformance.KafkaScript;
 import io.flotilla.conformance.MinIsrScript;
+import io.flotilla.system.support.ApacheKafka;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

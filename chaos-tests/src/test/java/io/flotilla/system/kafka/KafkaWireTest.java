@@ -1,18 +1,19 @@
 package io.flotilla.system.kafka;
 
-import io.flotilla.system.support.Scrape;
-import io.flotilla.system.support.Segments;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import com.google.common.collect.Lists;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetSpec;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.system.support.KafkaRequests;
-import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.system.support.KafkaRequests;
+import io.flotilla.system.support.KafkaSocket;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.Segments;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;

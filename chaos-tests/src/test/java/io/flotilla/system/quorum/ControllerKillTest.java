@@ -1,10 +1,11 @@
 package io.flotilla.system.quorum;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.TopicDescription.PartitionDescription;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Kills a node that is both the partition leader and the active controller. */
 @Tag("process")
 class ControllerKillTest {
-    private static final Duration NEW_CONTROLLER = Duration.ofSeconds(60);
+    private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(60);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(3);
@@ -38,7 +39,7 @@ class ControllerKillTest {
             load.awaitMore(2_000);
             CLUSTER.node(victim).kill();
             load.awaitMore(2_000);
-            Await.until("another controller is active", NEW_CONTROLLER, () -> {
+            Await.until("another controller is active", FAILOVER_TIMEOUT, () -> {
                 var now = CLUSTER.admin().describeQuorum();
                 return now.leaderId() != victim && now.leaderEpoch() > before.leaderEpoch();
             });

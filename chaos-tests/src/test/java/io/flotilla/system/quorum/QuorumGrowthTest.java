@@ -1,11 +1,12 @@
 package io.flotilla.system.quorum;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.QuorumAdmin.Patience;
+import io.flotilla.client.QuorumDescription;
 import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.TestCluster;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.flotilla.client.QuorumAdmin.Patience;
-import io.flotilla.client.QuorumDescription;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class QuorumGrowthTest {
     private static final int RECORDS = 500;
     private static final int FIRST_BROKER = 6;
-    private static final Duration CHANGE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofFounders(1, 5, 2);
@@ -73,10 +74,10 @@ class QuorumGrowthTest {
         CLUSTER.node(id).start();
         Await.until(
                 "node " + id + " is added",
-                CHANGE,
+                TIMEOUT,
                 () -> CLUSTER.admin()
                         .quorum()
-                        .addController(id, CLUSTER.internal(id), Patience.of(CHANGE))
+                        .addController(id, CLUSTER.internal(id), Patience.of(TIMEOUT))
                         .voters()
                         .contains(id));
     }
@@ -84,14 +85,14 @@ class QuorumGrowthTest {
     private static void remove(int id) {
         Await.until(
                 "node " + id + " is removed",
-                CHANGE,
+                TIMEOUT,
                 () -> !voters().contains(id)
                         || !CLUSTER.admin()
                                 .quorum()
-                                .removeController(id, Patience.of(CHANGE))
+                                .removeController(id, Patience.of(TIMEOUT))
                                 .voters()
                                 .contains(id));
-        assertThat(CLUSTER.node(id).awaitExit(CHANGE)).isZero();
+        assertThat(CLUSTER.node(id).awaitExit(TIMEOUT)).isZero();
         assertThat(CLUSTER.node(id).output()).contains("was removed from the metadata quorum");
     }
 

@@ -1,12 +1,13 @@
 package io.flotilla.system.quorum;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.QuorumAdmin.Patience;
+import io.flotilla.client.QuorumDescription;
 import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.TestCluster;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.flotilla.client.QuorumAdmin.Patience;
-import io.flotilla.client.QuorumDescription;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,8 +26,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class QuorumRepairTest {
     private static final int RECORDS = 500;
-    private static final int REFUSED = 1;
-    private static final Duration CHANGE = Duration.ofSeconds(60);
+    private static final int STARTUP_FAILURE = 1;
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofRoles(3, 2);
@@ -51,26 +52,26 @@ class QuorumRepairTest {
 
     private static void replaceTheDiskOf(int id) throws IOException {
         CLUSTER.node(id).kill();
-        empty(id);
-        refusesToFoundAgain(id);
+        wipeMetadata(id);
+        assertDoesNotBootstrapAgain(id);
         NodeProcess joining = CLUSTER.joining(id);
         joining.start();
-        assertThat(joining.awaitExit(CHANGE)).isEqualTo(REFUSED);
+        assertThat(joining.awaitExit(TIMEOUT)).isEqualTo(STARTUP_FAILURE);
         assertThat(joining.output()).contains("is still a voter", "remove-controller --controller-id " + id);
 
-        CLUSTER.admin().quorum().removeController(id, Patience.of(CHANGE));
+        CLUSTER.admin().quorum().removeController(id, Patience.of(TIMEOUT));
         joining.start();
         add(id);
         assertThat(voters()).containsExactly(1, 2, 3);
     }
 
     /** The wiped node is still configured as an initial voter, but must not bootstrap a quorum again. */
-    private static void refusesToFoundAgain(int id) {
+    private static void assertDoesNotBootstrapAgain(int id) {
         Map<String, String> properties = CLUSTER.node(id).properties();
         properties.put("controller.quorum.bootstrap.servers", CLUSTER.internal(1) + "," + CLUSTER.internal(2));
         try (NodeProcess founder = new NodeProcess(CLUSTER.folder().resolve("founder-again"), properties)) {
             founder.start();
-            assertThat(founder.awaitExit(CHANGE)).isEqualTo(REFUSED);
+            assertThat(founder.awaitExit(TIMEOUT)).isEqualTo(STARTUP_FAILURE);
             assertThat(founder.output())
                     .contains("has been part of this cluster", "remove-controller --controller-id " + id);
         }
@@ -85,7 +86,7 @@ class QuorumRepairTest {
             CLUSTER.node(id).kill();
         }
         for (int id : List.of(1, 2)) {
-            empty(id);
+            wipeMetadata(id);
         }
 
         Command found = recover(directory);
@@ -117,7 +118,7 @@ class QuorumRepairTest {
         return Command.run(args.toArray(String[]::new));
     }
 
-    private static void empty(int id) throws IOException {
+    private static void wipeMetadata(int id) throws IOException {
         Path home = Path.of(CLUSTER.node(id).property("metadata.log.dir"));
         try (Stream<Path> files = Files.walk(home)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -129,10 +130,10 @@ class QuorumRepairTest {
     private static void add(int id) {
         Await.until(
                 "node " + id + " is added",
-                CHANGE,
+                TIMEOUT,
                 () -> CLUSTER.admin()
                         .quorum()
-                        .addController(id, CLUSTER.internal(id), Patience.of(CHANGE))
+                        .addController(id, CLUSTER.internal(id), Patience.of(TIMEOUT))
                         .voters()
                         .contains(id));
     }

@@ -1,11 +1,12 @@
 package io.flotilla.system.quorum;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.TestCluster;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.flotilla.client.NewTopic;
-import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.Map;
@@ -19,7 +20,7 @@ class SplitRolesTest {
     private static final int RECORDS = 1_500;
     private static final int SIGTERM_EXIT = 143;
     private static final int FIRST_BROKER = 4;
-    private static final Duration NEW_CONTROLLER = Duration.ofSeconds(60);
+    private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(60);
 
     /** By default acks=all would need both brokers, and the tests kill one. */
     private static final Map<String, String> ONE_REPLICA_IS_ENOUGH = Map.of("min.insync.replicas", "1");
@@ -39,7 +40,7 @@ class SplitRolesTest {
 
     @Test
     void theOtherBrokerLeadsWhenTheLeaderIsKilled() {
-        survives("led", load -> {
+        assertNoLossDuring("led", load -> {
             PartitionDescription before = CLUSTER.led("led", 0);
             CLUSTER.node(before.leader()).kill();
             CLUSTER.awaitOtherLeader("led", before);
@@ -50,11 +51,11 @@ class SplitRolesTest {
 
     @Test
     void writesContinueWhenTheActiveControllerIsKilled() {
-        survives("decided", load -> {
+        assertNoLossDuring("decided", load -> {
             var before = CLUSTER.admin().describeQuorum();
             CLUSTER.node(before.leaderId()).kill();
             load.awaitMore(RECORDS);
-            Await.until("another controller is active", NEW_CONTROLLER, () -> {
+            Await.until("another controller is active", FAILOVER_TIMEOUT, () -> {
                 var now = CLUSTER.admin().describeQuorum();
                 return now.leaderId() != before.leaderId() && now.leaderEpoch() > before.leaderEpoch();
             });
@@ -65,7 +66,7 @@ class SplitRolesTest {
 
     @Test
     void activeControllerTransfersLeadershipOnShutdown() {
-        survives("passed", load -> {
+        assertNoLossDuring("passed", load -> {
             int active = CLUSTER.admin().describeQuorum().leaderId();
             NodeProcess node = CLUSTER.node(active);
             assertThat(node.stop()).isEqualTo(SIGTERM_EXIT);
@@ -77,7 +78,7 @@ class SplitRolesTest {
 
     @Test
     void brokerTransfersLeadershipOnShutdown() {
-        survives("handed", load -> {
+        assertNoLossDuring("handed", load -> {
             PartitionDescription before = CLUSTER.led("handed", 0);
             NodeProcess node = CLUSTER.node(before.leader());
             assertThat(node.stop()).isEqualTo(SIGTERM_EXIT);
@@ -88,19 +89,19 @@ class SplitRolesTest {
         });
     }
 
-    private interface Trouble {
-        void under(AckedLoad load);
+    private interface Fault {
+        void inject(AckedLoad load);
     }
 
     /** Injects the fault under load, waits for a full ISR, and checks that every acknowledged record is stored. */
-    private static void survives(String topic, Trouble trouble) {
+    private static void assertNoLossDuring(String topic, Fault fault) {
         CLUSTER.createTopic(new NewTopic(topic, 2, 2, ONE_REPLICA_IS_ENOUGH, Map.of()));
         CLUSTER.awaitFullIsr();
         CLUSTER.awaitVotersInSync();
         AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, topic)) {
             load.awaitMore(RECORDS);
-            trouble.under(load);
+            fault.inject(load);
             CLUSTER.awaitFullIsr();
             load.awaitMore(RECORDS);
             load.end();

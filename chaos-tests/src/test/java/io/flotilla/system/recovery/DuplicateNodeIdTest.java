@@ -24,11 +24,11 @@ class DuplicateNodeIdTest {
             cluster.start(1, 2);
             Path marker = folder.resolve("copy/data/duplicate-node-id");
 
-            assertThat(RecoveryCluster.refusal(copy))
+            assertThat(RecoveryCluster.startupFailure(copy))
                     .contains("node.id 2 is in use", cluster.layout().internal(2));
 
             cluster.stop(2);
-            assertThat(RecoveryCluster.refusal(copy))
+            assertThat(RecoveryCluster.startupFailure(copy))
                     .as("a supervisor restarts the copy while the broker restarts")
                     .contains("node.id 2", marker.toString());
             cluster.start(2);

@@ -47,8 +47,10 @@ class MetadataRestoreTest {
             cluster.stop(1);
 
             restore(metadata);
-            assertThat(RecoveryCluster.refusal(cluster.node(1))).contains(REMEDY, metadata.toString());
-            assertThat(RecoveryCluster.refusal(cluster.node(1))).as("a retry").contains(REMEDY);
+            assertThat(RecoveryCluster.startupFailure(cluster.node(1))).contains(REMEDY, metadata.toString());
+            assertThat(RecoveryCluster.startupFailure(cluster.node(1)))
+                    .as("a retry")
+                    .contains(REMEDY);
 
             MetadataRecovery.recover(metadata);
             cluster.start(1);
@@ -61,7 +63,7 @@ class MetadataRestoreTest {
 
             restore(metadata);
             MetadataRecovery.recover(metadata);
-            assertThat(RecoveryCluster.refusal(cluster.node(1)))
+            assertThat(RecoveryCluster.startupFailure(cluster.node(1)))
                     .as("recovering the same copy again repeats the ids of the first recovery")
                     .contains(REMEDY);
             MetadataRecovery.recover(metadata);
@@ -81,7 +83,7 @@ class MetadataRestoreTest {
             cluster.stop(1);
 
             MoreFiles.deleteRecursively(metadata, RecursiveDeleteOption.ALLOW_INSECURE);
-            assertThat(RecoveryCluster.refusal(cluster.node(1))).contains(REMEDY);
+            assertThat(RecoveryCluster.startupFailure(cluster.node(1))).contains(REMEDY);
 
             MetadataRecovery.recover(metadata);
             cluster.start(1);
@@ -100,7 +102,7 @@ class MetadataRestoreTest {
             cluster.stop(1);
 
             restore(cluster.data(1));
-            assertThat(RecoveryCluster.refusal(cluster.node(1))).contains("broker 2", REMEDY);
+            assertThat(RecoveryCluster.startupFailure(cluster.node(1))).contains("broker 2", REMEDY);
 
             MetadataRecovery.recover(cluster.data(1));
             cluster.start(1);
@@ -118,7 +120,7 @@ class MetadataRestoreTest {
             int stale = restoreWithAStaleIsr(cluster);
             int complete = 5 - stale;
             cluster.start(1);
-            assertThat(RecoveryCluster.refusal(cluster.node(complete))).contains(REMEDY);
+            assertThat(RecoveryCluster.startupFailure(cluster.node(complete))).contains(REMEDY);
             cluster.stop(1);
 
             MetadataRecovery.recover(cluster.data(1));

@@ -39,7 +39,7 @@ final class RecoveryCluster extends LocalCluster<InProcessNode> {
     }
 
     /** Starts a node that must exit, and returns the reason. */
-    static String refusal(InProcessNode node) {
+    static String startupFailure(InProcessNode node) {
         try {
             node.start();
         } catch (IllegalStateException e) {

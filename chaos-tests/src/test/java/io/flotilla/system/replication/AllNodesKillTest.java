@@ -1,9 +1,10 @@
 package io.flotilla.system.replication;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.TestCluster;
-import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;

@@ -1,13 +1,14 @@
 package io.flotilla.system.replication;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,8 +32,8 @@ class FalseSuspicionTest {
     private static final int RESETS = 8;
     private static final long RESET_EVERY_NANOS = 2_000_000_000L;
     private static final long PAUSE_NANOS = 1_000_000_000L;
-    private static final long LOOK_EVERY_NANOS = 50_000_000L;
-    private static final Duration FENCED = Duration.ofSeconds(30);
+    private static final long SAMPLE_EVERY_NANOS = 50_000_000L;
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Clock CLOCK = new SystemClock();
 
     @RegisterExtension
@@ -45,11 +46,11 @@ class FalseSuspicionTest {
 
     @Test
     void repeatedHeartbeatStreamResetsFenceNoBroker() {
-        suffer("reset", () -> {
+        assertNoLossDuring("reset", () -> {
             List<Integer> fenced = new ArrayList<>();
             for (int reset = 0; reset < RESETS; reset++) {
                 CLUSTER.proxy(CLUSTER.admin().describeQuorum().leaderId()).reset();
-                fenced.addAll(fencedAtOnceDuring(RESET_EVERY_NANOS));
+                fenced.addAll(sampleFencedBrokers(RESET_EVERY_NANOS));
             }
             // The controller's probes still reach every broker and confirm that it is alive.
             assertThat(fenced).containsOnly(0);
@@ -58,15 +59,15 @@ class FalseSuspicionTest {
 
     @Test
     void refusedProbesFenceOnlyAMinorityOfBrokers() {
-        suffer("refused", () -> {
+        assertNoLossDuring("refused", () -> {
             int controller = CLUSTER.admin().describeQuorum().leaderId();
             List<Integer> fenced = new ArrayList<>();
             IntStream.rangeClosed(1, NODES)
                     .filter(node -> node != controller)
                     .forEach(node -> CLUSTER.proxy(node).refuse());
-            Await.until("a live broker is fenced by mistake", FENCED, () -> {
+            Await.until("a live broker is fenced by mistake", TIMEOUT, () -> {
                 CLUSTER.proxy(controller).reset();
-                fenced.addAll(fencedAtOnceDuring(RESET_EVERY_NANOS));
+                fenced.addAll(sampleFencedBrokers(RESET_EVERY_NANOS));
                 return fenced.contains(1);
             });
             assertThat(fenced).allMatch(atOnce -> atOnce <= (NODES - 1) / 2, "a minority");
@@ -77,14 +78,14 @@ class FalseSuspicionTest {
     /** Simulates long GC pauses and overloaded machines. */
     @Test
     void pausesShorterThanASessionMoveNoLeader() {
-        suffer("paused", () -> {
+        assertNoLossDuring("paused", () -> {
             List<Integer> epochs = epochs("paused");
             for (int pause = 0; pause < 2 * NODES; pause++) {
                 NodeProcess node = CLUSTER.node(pause % NODES + 1);
                 node.freeze();
                 LockSupport.parkNanos(PAUSE_NANOS);
                 node.thaw();
-                assertThat(fencedAtOnceDuring(PAUSE_NANOS)).containsOnly(0);
+                assertThat(sampleFencedBrokers(PAUSE_NANOS)).containsOnly(0);
             }
             assertThat(epochs("paused")).isEqualTo(epochs);
         });
@@ -98,30 +99,30 @@ class FalseSuspicionTest {
     }
 
     /** Samples the number of fenced brokers for this long. */
-    private static List<Integer> fencedAtOnceDuring(long nanos) {
-        List<Integer> looks = new ArrayList<>();
+    private static List<Integer> sampleFencedBrokers(long nanos) {
+        List<Integer> samples = new ArrayList<>();
         long beganNanos = CLOCK.nanos();
         while (CLOCK.nanos() - beganNanos < nanos) {
             try {
-                looks.add((int) CLUSTER.admin().describeCluster().brokers().stream()
+                samples.add((int) CLUSTER.admin().describeCluster().brokers().stream()
                         .filter(ClusterDescription.BrokerDescription::fenced)
                         .count());
             } catch (FlotillaException e) {
                 // The request reached a broker that has lost its controller connection; skip this sample.
             }
-            LockSupport.parkNanos(LOOK_EVERY_NANOS);
+            LockSupport.parkNanos(SAMPLE_EVERY_NANOS);
         }
-        return looks;
+        return samples;
     }
 
     /** Injects the fault under load, and checks that every acknowledged record is stored on all replicas. */
-    private static void suffer(String topic, Runnable trouble) {
+    private static void assertNoLossDuring(String topic, Runnable fault) {
         CLUSTER.createTopic(topic, PARTITIONS, NODES);
         CLUSTER.awaitFullIsr();
         AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, topic)) {
             load.awaitMore(RECORDS);
-            trouble.run();
+            fault.run();
             load.awaitMore(RECORDS);
             CLUSTER.awaitFullIsr();
             load.end();

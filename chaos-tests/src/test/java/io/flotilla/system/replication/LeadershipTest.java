@@ -1,16 +1,17 @@
 package io.flotilla.system.replication;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.StubClient;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
 import io.flotilla.proto.v1.Outcome;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.StubClient;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class LeadershipTest {
     private static final int SIGTERM_EXIT = 143;
-    private static final Duration KNOWN = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(3);
@@ -35,12 +36,12 @@ class LeadershipTest {
         int follower = leader % 3 + 1;
         try (StubClient atFollower = new StubClient(CLUSTER.client(follower));
                 StubClient atLeader = new StubClient(CLUSTER.client(leader))) {
-            Await.until("the follower knows the topic", KNOWN, () -> knows(atFollower, "led"));
-            ProduceResponse refused = atFollower.produce(StubClient.request("led", StubClient.batch(List.of("a"))));
-            assertThat(refused.getError().getReason()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER.name());
-            assertThat(refused.getError().getOutcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
-            assertThat(refused.getError().getLeader().getBrokerId()).isEqualTo(leader);
-            assertThat(refused.getError().getLeader().getEndpoint()).isEqualTo(CLUSTER.client(leader));
+            Await.until("the follower knows the topic", TIMEOUT, () -> knows(atFollower, "led"));
+            ProduceResponse rejected = atFollower.produce(StubClient.request("led", StubClient.batch(List.of("a"))));
+            assertThat(rejected.getError().getReason()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER.name());
+            assertThat(rejected.getError().getOutcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
+            assertThat(rejected.getError().getLeader().getBrokerId()).isEqualTo(leader);
+            assertThat(rejected.getError().getLeader().getEndpoint()).isEqualTo(CLUSTER.client(leader));
             ProduceResponse acked = atLeader.produce(StubClient.request("led", StubClient.batch(List.of("b"))));
             assertThat(acked.hasError()).as(acked.toString()).isFalse();
             assertThat(atLeader.fetch("led", 0).getHighWatermark()).isEqualTo(1);
@@ -48,10 +49,10 @@ class LeadershipTest {
     }
 
     private static boolean knows(StubClient stub, String topic) {
-        MetadataServiceDescribeRequest question = MetadataServiceDescribeRequest.newBuilder()
+        MetadataServiceDescribeRequest request = MetadataServiceDescribeRequest.newBuilder()
                 .addTopics(TopicRef.newBuilder().setName(topic))
                 .build();
-        return stub.metadata().describe(question).getUnknownTopicsCount() == 0;
+        return stub.metadata().describe(request).getUnknownTopicsCount() == 0;
     }
 
     @Test

@@ -1,9 +1,7 @@
 package io.flotilla.system.replication;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.NewTopic;
@@ -15,6 +13,9 @@ import io.flotilla.client.TopicResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
@@ -39,7 +40,7 @@ class ManyTopicsTest {
     private static final int RECORDS = 500;
     private static final List<Integer> BEFORE = List.of(0, TOPICS / 2, TOPICS - 1);
     private static final List<Integer> AFTER = List.of(1, TOPICS / 2 + 1, TOPICS - 2);
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
     private static final Clock CLOCK = new SystemClock();
 
     @RegisterExtension
@@ -56,7 +57,7 @@ class ManyTopicsTest {
             CLUSTER.admin().createTopics(topics).forEach(TopicResult::orThrow);
         }
         lap(TOPICS + " topics x " + PARTITIONS + " partitions x 3 replicas acknowledged");
-        Await.nothingLacks(PATIENCE, ManyTopicsTest::unserved);
+        Await.nothingLacks(TIMEOUT, ManyTopicsTest::unserved);
         lap("every partition's leader responds");
         int consumed = consumeOne();
         lap("a consumer of " + consumed + " partitions has the only record in them");
@@ -67,11 +68,11 @@ class ManyTopicsTest {
         int victim =
                 CLUSTER.admin().describeQuorum().leaderId() % CLUSTER.nodes().size() + 1;
         CLUSTER.node(victim).kill();
-        Await.until("the controller fences the dead broker", PATIENCE, () -> decidedToFence(victim));
+        Await.until("the controller fences the dead broker", TIMEOUT, () -> hasLoggedFencing(victim));
         lap("a broker is dead, and the quorum has agreed to fence it");
-        Await.until("the dead broker is fenced", PATIENCE, () -> serving() == 2);
+        Await.until("the dead broker is fenced", TIMEOUT, () -> serving() == 2);
         lap("the other brokers have applied the fencing");
-        Await.nothingLacks(PATIENCE, ManyTopicsTest::unserved);
+        Await.nothingLacks(TIMEOUT, ManyTopicsTest::unserved);
         lap("every partition's leader responds again");
         CLUSTER.node(victim).start();
         CLUSTER.awaitReady(3);
@@ -86,7 +87,7 @@ class ManyTopicsTest {
         lap("every controller has all of the log");
         int active = CLUSTER.admin().describeQuorum().leaderId();
         CLUSTER.node(active).kill();
-        Await.until("another controller creates a topic", PATIENCE, ManyTopicsTest::oneMoreTopic);
+        Await.until("another controller creates a topic", TIMEOUT, ManyTopicsTest::oneMoreTopic);
         lap("the active controller is dead, and another one has created a topic");
         CLUSTER.nodes().stream()
                 .filter(NodeProcess::isRunning)
@@ -113,7 +114,7 @@ class ManyTopicsTest {
     }
 
     /** Returns whether a controller has logged the fencing, which it does once the decision is committed. */
-    private static boolean decidedToFence(int broker) {
+    private static boolean hasLoggedFencing(int broker) {
         return CLUSTER.nodes().stream().anyMatch(node -> node.output().contains("fenced [" + broker + "] after"));
     }
 
@@ -131,8 +132,8 @@ class ManyTopicsTest {
                 all.put(new TopicPartition(name(number), partition), OffsetSpec.latest());
             }
         }
-        int answers = CLUSTER.admin().listOffsets(all).size();
-        return answers == all.size() ? "" : answers + " of " + all.size() + " partitions responded";
+        int responses = CLUSTER.admin().listOffsets(all).size();
+        return responses == all.size() ? "" : responses + " of " + all.size() + " partitions responded";
     }
 
     /** Consumes a single record from many otherwise empty partitions, and returns the number of partitions. */
@@ -151,7 +152,7 @@ class ManyTopicsTest {
             consumer.assign(partitions);
             List<ConsumerRecord> records = List.of();
             while (records.isEmpty()) {
-                records = consumer.poll(PATIENCE);
+                records = consumer.poll(TIMEOUT);
             }
             assertThat(records).extracting(ConsumerRecord::topicPartition).containsExactly(last);
         }

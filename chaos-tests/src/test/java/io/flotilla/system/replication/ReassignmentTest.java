@@ -1,8 +1,7 @@
 package io.flotilla.system.replication;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.ElectionKind;
@@ -12,6 +11,8 @@ import io.flotilla.client.OperationResult;
 import io.flotilla.client.PartitionReassignment;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ReassignmentTest {
     private static final int NODES = 4;
     private static final int PARTITIONS = 3;
-    private static final Duration MOVED = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(NODES);
@@ -44,7 +45,7 @@ class ReassignmentTest {
             CLUSTER.admin().electLeadersOfAll(ElectionKind.PREFERRED);
             for (int number = 0; number < PARTITIONS; number++) {
                 int partition = number;
-                Await.until("the preferred leader of partition " + number + " leads", MOVED, () -> {
+                Await.until("the preferred leader of partition " + number + " leads", TIMEOUT, () -> {
                     PartitionDescription now = CLUSTER.partition("moved", partition);
                     return now.leader() == now.replicas().get(0);
                 });
@@ -127,7 +128,7 @@ class ReassignmentTest {
 
     private static void awaitMoved(String topic) {
         Await.nothingLacks(
-                MOVED,
+                TIMEOUT,
                 () -> CLUSTER.admin().listPartitionReassignments().stream()
                         .filter(move -> move.partition().topic().equals(topic))
                         .map(PartitionReassignment::toString)

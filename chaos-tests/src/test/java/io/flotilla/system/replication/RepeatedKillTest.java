@@ -1,10 +1,11 @@
 package io.flotilla.system.replication;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ class RepeatedKillTest {
 
     private static final int PARTITIONS = 6;
     private static final int RECORDS_BETWEEN_MAX = 1_000;
-    private static final Duration BACK = Duration.ofSeconds(120);
+    private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(120);
     private static final Clock CLOCK = new SystemClock();
 
     @RegisterExtension
@@ -64,7 +65,7 @@ class RepeatedKillTest {
         int before = load.acked();
         long beganNanos = CLOCK.nanos();
         CLUSTER.node(1).start();
-        Await.until("the node acknowledges records again", BACK, () -> load.acked() > before);
+        Await.until("the node acknowledges records again", RESTART_TIMEOUT, () -> load.acked() > before);
         return (CLOCK.nanos() - beganNanos) / 1_000_000;
     }
 }

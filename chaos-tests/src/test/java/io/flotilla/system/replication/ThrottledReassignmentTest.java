@@ -1,9 +1,7 @@
 package io.flotilla.system.replication;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.Segments;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
@@ -13,6 +11,9 @@ import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.Segments;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.File;
 import java.time.Duration;
@@ -42,7 +43,7 @@ class ThrottledReassignmentTest {
     /** Allows for the throttle's initial burst, and for one large batch beyond the limit. */
     private static final long SLACK_BYTES = 256 << 10;
 
-    private static final Duration MOVED = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(NODES);
@@ -52,10 +53,10 @@ class ThrottledReassignmentTest {
     private long beganNanos;
 
     private long rate;
-    private long beganWith;
+    private long initialBytes;
     private long filledBytes;
-    private final List<String> excesses = new ArrayList<>();
-    private int looks;
+    private final List<String> violations = new ArrayList<>();
+    private int samples;
 
     @Test
     void aHundredPartitionsMoveWithinTheRateAndKeepEveryAcknowledgedRecord() {
@@ -96,7 +97,7 @@ class ThrottledReassignmentTest {
             load.end();
             verdict = load.judge();
         }
-        assertThat(excesses).as("throttle violations in %s samples", looks).isEmpty();
+        assertThat(violations).as("throttle violations in %s samples", samples).isEmpty();
         assertThat(verdict.failures()).isEmpty();
         assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         assertThat(replicas()).isEqualTo(targets);
@@ -113,7 +114,7 @@ class ThrottledReassignmentTest {
         CLUSTER.node(NEW).start();
         CLUSTER.awaitNodeReady(NEW);
         CLUSTER.awaitReady(NODES);
-        look();
+        checkThrottle();
         begin(RATE);
         limit(RATE);
     }
@@ -121,7 +122,7 @@ class ThrottledReassignmentTest {
     /** Retries, since the killed node may have been the active controller. */
     private static void limit(long bytesPerSecond) {
         ConfigChange change = ConfigChange.set("follower.replication.throttled.rate", Long.toString(bytesPerSecond));
-        Await.until("the throttle is set", MOVED, () -> {
+        Await.until("the throttle is set", TIMEOUT, () -> {
             CLUSTER.admin()
                     .alterConfigs(Map.of(ConfigResource.broker(NEW), List.of(change)))
                     .forEach(OperationResult::orThrow);
@@ -133,20 +134,20 @@ class ThrottledReassignmentTest {
         rate = bytesPerSecond;
         filledBytes = largestBytes();
         beganNanos = clock.nanos();
-        beganWith = bytes(NEW);
+        initialBytes = bytes(NEW);
     }
 
     /** Waits until the new broker holds this many bytes, checking the throttle meanwhile. */
     private void awaitCopied(long wanted) {
-        Await.nothingLacks(MOVED, () -> {
-            long copied = look();
+        Await.nothingLacks(TIMEOUT, () -> {
+            long copied = checkThrottle();
             return copied >= wanted ? "" : copied + " bytes on node " + NEW + ", fewer than " + wanted;
         });
     }
 
     private void awaitMoved() {
-        Await.nothingLacks(MOVED, () -> {
-            look();
+        Await.nothingLacks(TIMEOUT, () -> {
+            checkThrottle();
             List<PartitionReassignment> left = CLUSTER.admin().listPartitionReassignments();
             return left.isEmpty() ? "" : left.size() + " partitions are being moved, such as " + left.get(0);
         });
@@ -158,14 +159,14 @@ class ThrottledReassignmentTest {
      *
      * @return the bytes on the new broker
      */
-    private long look() {
+    private long checkThrottle() {
         long copied = bytes(NEW);
-        long came = copied - beganWith;
+        long growth = copied - initialBytes;
         long written = largestBytes() - filledBytes;
         long allowed = rate * (clock.nanos() - beganNanos) / 1_000_000_000L + written + SLACK_BYTES;
-        looks++;
-        if (came > allowed) {
-            excesses.add(came + " bytes were copied to node " + NEW + ", where " + allowed + " are allowed");
+        samples++;
+        if (growth > allowed) {
+            violations.add(growth + " bytes were copied to node " + NEW + ", where " + allowed + " are allowed");
         }
         return copied;
     }
@@ -173,7 +174,7 @@ class ThrottledReassignmentTest {
     /** The leader of a moving partition. Leaders are read first, since a move that completes may change its leader. */
     private static int leaderOfMoving() {
         int[] leader = {0};
-        Await.until("a moving partition has a leader", MOVED, () -> {
+        Await.until("a moving partition has a leader", TIMEOUT, () -> {
             TopicDescription topic =
                     CLUSTER.admin().describeTopics(List.of(TOPIC)).get(TOPIC);
             PartitionReassignment moving =

@@ -1,11 +1,10 @@
 package io.flotilla.system.security;
 
-import io.flotilla.system.support.Scrape;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.common.base.Ascii;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
-import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;
@@ -13,6 +12,8 @@ import io.flotilla.model.security.Resource;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.HttpApiConfig;
 import io.flotilla.server.http.api.HttpApi;
+import io.flotilla.system.support.KafkaRequests;
+import io.flotilla.system.support.Scrape;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
@@ -308,17 +309,17 @@ class AuthorizationRulesTest {
             case "POST /v1/groups/{group}/offsets" -> "{'topic':'subject','offsets':{'0':0}}";
             default -> request[0].equals("POST") ? "{}" : "";
         };
-        Scrape.Answer answer = client.https(request[0], CLUSTER.http(), path, json.replace('\'', '"'));
-        boolean admitted = answer.status() == 200
+        Scrape.Response response = client.https(request[0], CLUSTER.http(), path, json.replace('\'', '"'));
+        boolean admitted = response.status() == 200
                 || Stream.of("TOPIC_ALREADY_EXISTS", "COORDINATOR_LOAD_IN_PROGRESS")
-                        .anyMatch(answer.body()::contains);
+                        .anyMatch(response.body()::contains);
         Verdict verdict = admitted ? Verdict.ADMITTED : Verdict.NO_RESPONSE;
-        if (answer.status() == 401) {
+        if (response.status() == 401) {
             verdict = Verdict.UNAUTHENTICATED;
-        } else if (answer.status() == 403 && answer.body().contains("_AUTHORIZATION_FAILED")) {
+        } else if (response.status() == 403 && response.body().contains("_AUTHORIZATION_FAILED")) {
             verdict = Verdict.DENIED;
         }
-        return new Reply(verdict, answer.toString());
+        return new Reply(verdict, response.toString());
     }
 
     private void check(Map<String, Rule> rules, Map<String, Call> served) throws Exception {

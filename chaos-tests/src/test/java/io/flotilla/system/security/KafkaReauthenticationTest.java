@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.nimbusds.jose.JOSEException;
-import io.flotilla.system.support.KafkaRequests;
-import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
+import io.flotilla.system.support.KafkaRequests;
+import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.testkit.internal.Await;
 import java.io.DataInputStream;
 import java.io.IOException;

@@ -1,9 +1,8 @@
 package io.flotilla.system.security;
 
-import io.flotilla.system.support.Scrape;
-import io.flotilla.system.support.Shell;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import com.nimbusds.jose.JOSEException;
@@ -22,6 +21,8 @@ import io.flotilla.model.security.AclFilter;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.Shell;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.FreePorts;
 import java.io.IOException;
@@ -173,8 +174,8 @@ final class SecureCluster implements BeforeAllCallback, AfterAllCallback, TestEx
         }
         Await.nothingLacks(TlsClient.TIMEOUT, () -> {
             String body = "{\"records\":[{\"value\":\"" + value + "\"}]}";
-            Scrape.Answer answer = as("admin").https(http(), "/v1/topics/" + topic + "/records", body);
-            return answer.status() == 200 ? "" : answer.toString();
+            Scrape.Response response = as("admin").https(http(), "/v1/topics/" + topic + "/records", body);
+            return response.status() == 200 ? "" : response.toString();
         });
     }
 

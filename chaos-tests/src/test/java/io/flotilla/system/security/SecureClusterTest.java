@@ -1,12 +1,10 @@
 package io.flotilla.system.security;
 
-import io.flotilla.system.support.ApacheKafka;
-import io.flotilla.system.support.ClientProcess;
-import io.flotilla.system.support.Scrape;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import com.nimbusds.jwt.PlainJWT;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigResource;
@@ -14,8 +12,6 @@ import io.flotilla.client.Consumer;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.system.support.KafkaRequests;
-import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.model.security.AclOperation;
@@ -25,6 +21,11 @@ import io.flotilla.proto.v1.Position;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.flotilla.system.support.ApacheKafka;
+import io.flotilla.system.support.ClientProcess;
+import io.flotilla.system.support.KafkaRequests;
+import io.flotilla.system.support.KafkaSocket;
+import io.flotilla.system.support.Scrape;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -130,9 +131,9 @@ class SecureClusterTest {
         assertThatThrownBy(() -> read(plaintext).next()).hasMessageContainingAll("UNAUTHENTICATED", "requires TLS");
         assertRefused(Map.of("bootstrap.servers", CLUSTER.client()), "requires TLS");
 
-        Scrape.Answer answer = Scrape.get(CLUSTER.http(), "/v1/topics");
-        assertThat(answer.status()).isEqualTo(401);
-        assertThat(answer.body()).contains("requires TLS");
+        Scrape.Response response = Scrape.get(CLUSTER.http(), "/v1/topics");
+        assertThat(response.status()).isEqualTo(401);
+        assertThat(response.body()).contains("requires TLS");
 
         try (var socket = new KafkaSocket(CLUSTER.client())) {
             socket.send(KafkaRequests.metadata(TOPIC), 12);
@@ -419,7 +420,7 @@ class SecureClusterTest {
         createWriters("slow-grpc", "fast-grpc");
         try (var slow = new Producer(CLUSTER.login("slow-grpc", SCRAM));
                 var fast = new Producer(CLUSTER.login("fast-grpc", SCRAM))) {
-            assertSlowedAlone(
+            assertOnlySlowIsThrottled(
                     value -> slow.send(new ProducerRecord(BULK, null, value)),
                     value -> fast.send(new ProducerRecord(BULK, null, value)));
         }
@@ -430,7 +431,7 @@ class SecureClusterTest {
         createWriters("slow-kafka", "fast-kafka");
         try (var slow = kafkaProducer("slow-kafka");
                 var fast = kafkaProducer("fast-kafka")) {
-            assertSlowedAlone(
+            assertOnlySlowIsThrottled(
                     value -> slow.send(new org.apache.kafka.clients.producer.ProducerRecord<>(BULK, value)),
                     value -> fast.send(new org.apache.kafka.clients.producer.ProducerRecord<>(BULK, value)));
         }
@@ -447,7 +448,7 @@ class SecureClusterTest {
         setQuota(slow, QuotaKey.Type.PRODUCER_BYTE_RATE, BYTE_RATE);
     }
 
-    private static void assertSlowedAlone(Function<byte[], Future<?>> slow, Function<byte[], Future<?>> fast)
+    private static void assertOnlySlowIsThrottled(Function<byte[], Future<?>> slow, Function<byte[], Future<?>> fast)
             throws Exception {
         // Connecting and logging in must not count as throttling.
         slow.apply(new byte[1]).get();

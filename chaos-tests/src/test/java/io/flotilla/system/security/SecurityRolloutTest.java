@@ -1,11 +1,8 @@
 package io.flotilla.system.security;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.Scrape;
-import io.flotilla.system.support.TestCluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.common.collect.Sets;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigResource;
@@ -16,6 +13,10 @@ import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import io.flotilla.testkit.internal.LocalCluster;
@@ -56,7 +57,7 @@ class SecurityRolloutTest {
     private static final String EXPIRY = "flotilla_tls_certificate_expiry_timestamp_seconds{certificate=\"node\"} ";
     private static final List<Integer> IDS = List.of(1, 2, 3);
     private static final int PARTITIONS = 3;
-    private static final Duration SOON = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final Nodes cluster = new Nodes();
     private final CertificateAuthority oldCa =
@@ -153,7 +154,7 @@ class SecurityRolloutTest {
 
     private void restart(int id) {
         cluster.node(id).start();
-        Await.until("node " + id + " is ready", SOON, () -> {
+        Await.until("node " + id + " is ready", TIMEOUT, () -> {
             assertThat(cluster.node(id).isRunning()).as("node %d runs", id).isTrue();
             return serves(new TlsClient(bothCas, null), id, "/health/ready");
         });
@@ -210,7 +211,7 @@ class SecurityRolloutTest {
     }
 
     private static void awaitEachNode(String condition, IntPredicate holds) {
-        IDS.forEach(id -> Await.until("node " + id + " " + condition, SOON, () -> holds.test(id)));
+        IDS.forEach(id -> Await.until("node " + id + " " + condition, TIMEOUT, () -> holds.test(id)));
     }
 
     private boolean serves(TlsClient client, int id, String path) {
@@ -256,7 +257,7 @@ class SecurityRolloutTest {
             long total = consumer.endOffsets(partitions).values().stream()
                     .mapToLong(Long::longValue)
                     .sum();
-            Await.until("all " + total + " records are read", SOON, () -> {
+            Await.until("all " + total + " records are read", TIMEOUT, () -> {
                 for (ConsumerRecord record : consumer.poll(Duration.ofSeconds(1))) {
                     stored.add(Integer.valueOf(new String(Objects.requireNonNull(record.value()), UTF_8)));
                 }
@@ -290,7 +291,7 @@ class SecurityRolloutTest {
         /** Waits for records that are not sent yet, enough to reach every partition. */
         void awaitMore() {
             int first = numbers.get();
-            Await.until("records from " + first + " on are acknowledged", SOON, () -> {
+            Await.until("records from " + first + " on are acknowledged", TIMEOUT, () -> {
                 assertThat(sending).isNotDone();
                 assertThat(failures).isEmpty();
                 return IntStream.range(first, first + PROGRESS).allMatch(acked::contains);
@@ -300,7 +301,7 @@ class SecurityRolloutTest {
         @Override
         public void close() {
             sender.shutdown();
-            Await.until("the sender stops", SOON, sender::isTerminated);
+            Await.until("the sender stops", TIMEOUT, sender::isTerminated);
             producer.flush();
             producer.close();
         }

@@ -1,10 +1,11 @@
 package io.flotilla.system.security;
 
-import io.flotilla.system.support.Scrape;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import io.flotilla.system.support.KafkaSocket;
+
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.system.support.KafkaSocket;
+import io.flotilla.system.support.Scrape;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
@@ -81,11 +82,11 @@ record TlsClient(Path trusted, @Nullable Path identity) {
     }
 
     /** Sends a GET, or a POST if there is a body, on a new connection. */
-    Scrape.Answer https(String address, String path, String body) {
+    Scrape.Response https(String address, String path, String body) {
         return https(body.isEmpty() ? "GET" : "POST", address, path, body);
     }
 
-    Scrape.Answer https(String method, String address, String path, String body) {
+    Scrape.Response https(String method, String address, String path, String body) {
         try {
             var http = (HttpsURLConnection)
                     URI.create("https://" + address + path).toURL().openConnection(Proxy.NO_PROXY);
@@ -99,8 +100,9 @@ record TlsClient(Path trusted, @Nullable Path identity) {
                     http.getOutputStream().write(body.getBytes(UTF_8));
                 }
                 int status = http.getResponseCode();
-                InputStream answer = status < 400 ? http.getInputStream() : http.getErrorStream();
-                return new Scrape.Answer(status, answer == null ? "" : new String(answer.readAllBytes(), UTF_8));
+                InputStream responseBody = status < 400 ? http.getInputStream() : http.getErrorStream();
+                return new Scrape.Response(
+                        status, responseBody == null ? "" : new String(responseBody.readAllBytes(), UTF_8));
             } finally {
                 http.disconnect();
             }

@@ -1,11 +1,12 @@
 package io.flotilla.system.server;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Segments;
 import io.flotilla.system.support.StubClient;
 import io.flotilla.system.support.TestCluster;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.FreePorts;
 import java.io.IOException;
@@ -30,10 +31,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class BadStartTest {
     private static final String TOPIC = "kept";
-    private static final int REFUSED = 1;
-    private static final Duration START = Duration.ofSeconds(30);
+    private static final int STARTUP_FAILURE = 1;
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final Set<String> NOT_LED = Set.of("LEADER_NOT_AVAILABLE", "NOT_LEADER_OR_FOLLOWER");
+    private static final Set<String> NO_LEADER_ERRORS = Set.of("LEADER_NOT_AVAILABLE", "NOT_LEADER_OR_FOLLOWER");
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(1);
@@ -67,42 +68,42 @@ class BadStartTest {
 
     /** Retries until the partition has a leader, because a restarted node may still serve stale metadata. */
     private static ProduceResponse produce(String value) {
-        AtomicReference<ProduceResponse> answer = new AtomicReference<>();
+        AtomicReference<ProduceResponse> response = new AtomicReference<>();
         try (StubClient stub = new StubClient(CLUSTER.client(1))) {
-            Await.until("the partition has a leader", START, () -> {
-                answer.set(stub.produce(StubClient.request(TOPIC, StubClient.batch(List.of(value)))));
-                return !NOT_LED.contains(answer.get().getError().getReason());
+            Await.until("the partition has a leader", START_TIMEOUT, () -> {
+                response.set(stub.produce(StubClient.request(TOPIC, StubClient.batch(List.of(value)))));
+                return !NO_LEADER_ERRORS.contains(response.get().getError().getReason());
             });
         }
-        return answer.get();
+        return response.get();
     }
 
     /** Starts a node with the running node's properties plus overrides, expects it to exit, and returns its output. */
-    private static String refused(Map<String, String> changes) {
+    private static String failToStart(Map<String, String> changes) {
         Map<String, String> properties = CLUSTER.node(1).properties();
         properties.putAll(changes);
         Path folder = CLUSTER.folder().resolve("refused-" + System.identityHashCode(properties));
         try (NodeProcess node = new NodeProcess(folder, properties)) {
             node.start();
-            assertThat(node.awaitExit(START)).as(node.output()).isEqualTo(REFUSED);
+            assertThat(node.awaitExit(START_TIMEOUT)).as(node.output()).isEqualTo(STARTUP_FAILURE);
             assertThat(node.output()).doesNotContain("Exception");
             return node.output();
         }
     }
 
-    private static String elsewhere(String name) {
+    private static String otherPath(String name) {
         return CLUSTER.folder().resolve(name).toString();
     }
 
     @Test
     void mistypedKeyGetsASuggestion() {
-        assertThat(refused(Map.of("num.partition", "3")))
+        assertThat(failToStart(Map.of("num.partition", "3")))
                 .contains("unknown key num.partition: did you mean num.partitions?");
     }
 
     @Test
     void allConfigurationProblemsAreReportedTogether() {
-        assertThat(refused(Map.of("zookeeper.connect", "localhost:2181", "num.partitions", "many")))
+        assertThat(failToStart(Map.of("zookeeper.connect", "localhost:2181", "num.partitions", "many")))
                 .contains("2 problems", "zookeeper.connect", "controller.quorum", "num.partitions=many");
     }
 
@@ -112,7 +113,7 @@ class BadStartTest {
         Path foreign = Files.createDirectories(CLUSTER.folder().resolve("not-ours"));
         Files.writeString(foreign.resolve("thesis.txt"), "mine");
         CLUSTER.node(1).stop();
-        assertThat(refused(Map.of("log.dirs", CLUSTER.node(1).property("log.dirs") + "," + foreign)))
+        assertThat(failToStart(Map.of("log.dirs", CLUSTER.node(1).property("log.dirs") + "," + foreign)))
                 .contains("it is not a Flotilla log directory")
                 .doesNotContain("active controller", "quorum cannot be joined");
         assertThat(foreign.resolve("thesis.txt")).hasContent("mine");
@@ -121,7 +122,7 @@ class BadStartTest {
     @Test
     void listenerPortInUseIsReported() {
         String listeners = CLUSTER.node(1).property("listeners");
-        assertThat(refused(Map.of("log.dirs", elsewhere("taken"), "controller.quorum.voters", freeVoter())))
+        assertThat(failToStart(Map.of("log.dirs", otherPath("taken"), "controller.quorum.voters", freeVoter())))
                 .contains("cannot bind 127.0.0.1:")
                 .containsAnyOf(listeners
                         .replace("CLIENT://", "")
@@ -131,7 +132,8 @@ class BadStartTest {
 
     @Test
     void raftPortInUseIsReported() {
-        assertThat(refused(Map.of("log.dirs", elsewhere("raft-taken")))).contains("The Raft port", "cannot be bound");
+        assertThat(failToStart(Map.of("log.dirs", otherPath("raft-taken"))))
+                .contains("The Raft port", "cannot be bound");
     }
 
     private static String freeVoter() {
@@ -140,28 +142,28 @@ class BadStartTest {
 
     @Test
     void logDirInUseIsRejected() {
-        assertThat(refused(Map.of()))
+        assertThat(failToStart(Map.of()))
                 .contains(CLUSTER.node(1).data().toString())
                 .containsIgnoringCase("use");
     }
 
     @Test
     void fileInPlaceOfTheLogDirIsRejected() throws IOException {
-        Path file = Files.writeString(Path.of(elsewhere("a-file")), "somebody's");
-        assertThat(refused(Map.of("log.dirs", file.toString()))).contains(file.toString(), "already exists");
+        Path file = Files.writeString(Path.of(otherPath("a-file")), "somebody's");
+        assertThat(failToStart(Map.of("log.dirs", file.toString()))).contains(file.toString(), "already exists");
         assertThat(file).hasContent("somebody's");
     }
 
     @Test
     void unwritableLogDirIsRejected() {
-        assertThat(refused(Map.of("log.dirs", "/proc/flotilla"))).contains("/proc/flotilla");
+        assertThat(failToStart(Map.of("log.dirs", "/proc/flotilla"))).contains("/proc/flotilla");
     }
 
     @Test
     void logDirWithForeignFilesIsRejected() throws IOException {
-        Path foreign = Files.createDirectories(Path.of(elsewhere("foreign")));
+        Path foreign = Files.createDirectories(Path.of(otherPath("foreign")));
         Files.writeString(foreign.resolve("thesis.txt"), "somebody's");
-        assertThat(refused(Map.of("log.dirs", foreign.toString(), "metadata.log.dir", elsewhere("quorum"))))
+        assertThat(failToStart(Map.of("log.dirs", foreign.toString(), "metadata.log.dir", otherPath("quorum"))))
                 .contains("is not a Flotilla log directory", "thesis.txt");
         assertThat(foreign.resolve("thesis.txt")).hasContent("somebody's");
     }
@@ -169,14 +171,15 @@ class BadStartTest {
     @Test
     void logDirOfAnotherClusterIsRejected() {
         CLUSTER.node(1).kill();
-        assertThat(refused(Map.of("cluster.id", "another"))).contains("belongs to cluster", "another", "cluster.id");
+        assertThat(failToStart(Map.of("cluster.id", "another")))
+                .contains("belongs to cluster", "another", "cluster.id");
     }
 
     @Test
     void logDirOfAnotherNodeIsRejected() {
         CLUSTER.node(1).kill();
         String voters = CLUSTER.node(1).property("controller.quorum.voters").replaceFirst("1@", "2@");
-        assertThat(refused(Map.of("node.id", "2", "controller.quorum.voters", voters)))
+        assertThat(failToStart(Map.of("node.id", "2", "controller.quorum.voters", voters)))
                 .contains("belongs to node", "node.id");
     }
 
@@ -187,7 +190,7 @@ class BadStartTest {
         Path away = CLUSTER.folder().resolve("raft-away");
         Files.move(raft, away);
         try {
-            assertThat(refused(Map.of())).contains("holds none", "was lost, emptied or is not mounted");
+            assertThat(failToStart(Map.of())).contains("holds none", "was lost, emptied or is not mounted");
         } finally {
             delete(raft);
             Files.move(away, raft);

@@ -1,16 +1,17 @@
 package io.flotilla.system.server;
 
-import io.flotilla.system.support.Command;
-import io.flotilla.system.support.Scrape;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigEntry;
 import io.flotilla.client.ConfigEntry.Source;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;

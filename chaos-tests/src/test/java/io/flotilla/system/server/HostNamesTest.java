@@ -1,9 +1,10 @@
 package io.flotilla.system.server;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Scrape;
-import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.FreePorts;
 import java.io.IOException;

@@ -1,7 +1,8 @@
 package io.flotilla.system.server;
 
-import io.flotilla.system.support.Shell;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.system.support.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

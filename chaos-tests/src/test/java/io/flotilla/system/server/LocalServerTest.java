@@ -1,8 +1,9 @@
 package io.flotilla.system.server;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.Shell;
-import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;

@@ -1,13 +1,14 @@
 package io.flotilla.system.server;
 
-import io.flotilla.system.support.Scrape;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.Consumer;
 import io.flotilla.client.OffsetAndMetadata;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Compares the metrics and health endpoints of a three-node cluster with what the cluster did. */
 @Tag("process")
 class MetricsTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int RECORDS = 500;
 
     @RegisterExtension
@@ -45,13 +46,13 @@ class MetricsTest {
     }
 
     private static void awaitSum(String name, double wanted) {
-        Await.nothingLacks(PATIENCE, () -> {
+        Await.nothingLacks(TIMEOUT, () -> {
             double now = sum(name);
             return now == wanted ? "" : name + " is " + now + ", not " + wanted;
         });
     }
 
-    private static Scrape.Answer ready(int id) {
+    private static Scrape.Response ready(int id) {
         return Scrape.get(CLUSTER.http(id), "/health/ready");
     }
 
@@ -95,7 +96,7 @@ class MetricsTest {
         try (Consumer consumer = new Consumer(CLUSTER.config(Map.of("auto.offset.reset", "earliest")))) {
             consumer.assign(List.of(new TopicPartition(topic, 0)));
             int[] read = {0};
-            Await.until("all of " + topic + " is read", PATIENCE, () -> {
+            Await.until("all of " + topic + " is read", TIMEOUT, () -> {
                 consumer.poll(Duration.ofMillis(100)).forEach(record -> read[0]++);
                 return read[0] == records;
             });
@@ -159,7 +160,7 @@ class MetricsTest {
         assertThat(ready(1).body()).contains("\"broker\"", "\"controller\"", "\"activeController\"");
         CLUSTER.node(2).kill();
         CLUSTER.node(3).kill();
-        Await.until("node 1 is not ready", PATIENCE, () -> ready(1).status() == 503);
+        Await.until("node 1 is not ready", TIMEOUT, () -> ready(1).status() == 503);
         assertThat(ready(1).body()).contains("\"lacking\"");
         assertThat(Scrape.get(CLUSTER.http(1), "/health/live").status()).isEqualTo(200);
         assertThat(Scrape.of(CLUSTER.http(1)).value("flotilla_active_controller_count"))
@@ -174,7 +175,7 @@ class MetricsTest {
     private static void awaitThreeReady() {
         for (int id = 1; id <= 3; id++) {
             int node = id;
-            Await.until("node " + id + " is ready", PATIENCE, () -> ready(node).status() == 200);
+            Await.until("node " + id + " is ready", TIMEOUT, () -> ready(node).status() == 200);
         }
     }
 

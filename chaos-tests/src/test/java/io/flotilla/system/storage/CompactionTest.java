@@ -1,8 +1,7 @@
 package io.flotilla.system.storage;
 
-import io.flotilla.system.support.Segments;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.Consumer;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
@@ -11,6 +10,8 @@ import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.system.support.Segments;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -30,10 +31,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A compacted topic keeps the last value of each key, even if brokers are killed during compaction. */
 @Tag("process")
 class CompactionTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int KEYS = 50;
     private static final int VALUE_CHARS = 20_000;
-    private static final String CLEANED = "cleaner-offset-checkpoint";
+    private static final String CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
 
     @RegisterExtension
     static final TestCluster CLUSTER =
@@ -49,14 +50,14 @@ class CompactionTest {
         create("values");
         update("values", 300);
         awaitCleaned("values", 3);
-        assertThat(read("values")).isEqualTo(living());
+        assertThat(read("values")).isEqualTo(liveValues());
 
         PartitionDescription before = CLUSTER.led("values", 0);
-        int away = before.replicas().stream()
+        int stopped = before.replicas().stream()
                 .filter(id -> id != before.leader())
                 .findFirst()
                 .orElseThrow();
-        CLUSTER.node(away).kill();
+        CLUSTER.node(stopped).kill();
         for (int round = 0; round < 3; round++) {
             update("values", 150);
             int leader = CLUSTER.led("values", 0).leader();
@@ -65,15 +66,15 @@ class CompactionTest {
             CLUSTER.led("values", 0);
         }
         update("values", 150);
-        CLUSTER.node(away).start();
+        CLUSTER.node(stopped).start();
         CLUSTER.awaitFullIsr();
         assertThat(CLUSTER.awaitEqualReplicas("values")).hasSize(3);
-        assertThat(read("values")).isEqualTo(living());
+        assertThat(read("values")).isEqualTo(liveValues());
 
         PartitionDescription last = CLUSTER.led("values", 0);
         CLUSTER.node(last.leader()).kill();
         CLUSTER.awaitOtherLeader("values", last);
-        assertThat(read("values")).isEqualTo(living());
+        assertThat(read("values")).isEqualTo(liveValues());
         CLUSTER.node(last.leader()).start();
         CLUSTER.awaitFullIsr();
     }
@@ -85,7 +86,7 @@ class CompactionTest {
             CompletableFuture<?> refused = producer.send(new ProducerRecord("keyed", null, new byte[1_000]));
             producer.flush();
             assertThat(refused)
-                    .failsWithin(PATIENCE)
+                    .failsWithin(TIMEOUT)
                     .withThrowableOfType(ExecutionException.class)
                     .havingCause()
                     .isInstanceOfSatisfying(
@@ -135,10 +136,10 @@ class CompactionTest {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private Map<String, String> living() {
-        Map<String, String> living = new HashMap<>(model);
-        living.values().removeIf(value -> value == null);
-        return living;
+    private Map<String, String> liveValues() {
+        Map<String, String> liveValues = new HashMap<>(model);
+        liveValues.values().removeIf(value -> value == null);
+        return liveValues;
     }
 
     /** Reads the whole topic and returns the latest value of each key that is not deleted. */
@@ -147,7 +148,7 @@ class CompactionTest {
         TopicPartition partition = new TopicPartition(topic, 0);
         try (Consumer consumer = new Consumer(CLUSTER.config(Map.of("auto.offset.reset", "earliest")))) {
             consumer.assign(List.of(partition));
-            Await.until("all of " + topic + " is read", PATIENCE, () -> {
+            Await.until("all of " + topic + " is read", TIMEOUT, () -> {
                 consumer.poll(Duration.ofMillis(200)).forEach(record -> {
                     String key = new String(record.key(), StandardCharsets.UTF_8);
                     if (record.value() == null) {
@@ -165,10 +166,10 @@ class CompactionTest {
     private static void awaitCleaned(String topic, int nodes) {
         Await.until(
                 nodes + " nodes have cleaned " + topic,
-                PATIENCE,
+                TIMEOUT,
                 () -> CLUSTER.nodes().stream()
                                 .filter(node -> Segments.of(node, topic + "-0").stream()
-                                        .anyMatch(file -> Files.exists(file.resolveSibling(CLEANED))))
+                                        .anyMatch(file -> Files.exists(file.resolveSibling(CLEANER_CHECKPOINT))))
                                 .count()
                         == nodes);
     }

@@ -1,14 +1,15 @@
 package io.flotilla.system.storage;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.flotilla.client.Consumer;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicResult;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.File;
 import java.io.IOException;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The file system of a node's only log directory fills up under load, and is then enlarged. */
 @Tag("process")
 class FullDiskTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int MIB = 1 << 20;
     private static final int DISK_MIB = 48;
     private static final int FREE_MIB_MIN = 16;
@@ -77,12 +78,12 @@ class FullDiskTest {
     void lowSpaceRejectsWritesButServesReadsAndRecoversWhenSpaceReturns() throws IOException {
         CLUSTER.createTopic("filling", 2, 1);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "filling").valuesOf(VALUE_CHARS)) {
-            Await.until("the node logs low disk space", PATIENCE, FullDiskTest::saysLow);
+            Await.until("the node logs low disk space", TIMEOUT, FullDiskTest::isLowOnSpace);
             assertThat(DISK.freeBytes()).isBetween(FREE_MIB_MIN / 2L * MIB, FREE_MIB_MIN * (long) MIB);
             Await.until(
                     "releasing the commit journal cannot resume writes",
-                    PATIENCE,
-                    () -> saysLow() && journalBytes() + DISK.freeBytes() < RESUME_BYTES);
+                    TIMEOUT,
+                    () -> isLowOnSpace() && journalBytes() + DISK.freeBytes() < RESUME_BYTES);
 
             assertThatThrownBy(FullDiskTest::produceOne)
                     .hasMessageContaining("KAFKA_STORAGE_ERROR")
@@ -112,7 +113,7 @@ class FullDiskTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, "crowded").valuesOf(VALUE_CHARS)) {
             load.awaitMore(500);
             Path filler = DISK.fill();
-            Await.until("the node rejects writes", PATIENCE, FullDiskTest::saysLow);
+            Await.until("the node rejects writes", TIMEOUT, FullDiskTest::isLowOnSpace);
             assertThat(readSome("crowded")).isPositive();
 
             CLUSTER.createTopic("late", 1, 1);
@@ -134,7 +135,7 @@ class FullDiskTest {
         assertThat(readSome("crowded")).isPositive();
     }
 
-    private static boolean saysLow() {
+    private static boolean isLowOnSpace() {
         String output = CLUSTER.node(1).output();
         return output.lastIndexOf(LOW) > output.lastIndexOf(RESUMED);
     }
@@ -158,7 +159,7 @@ class FullDiskTest {
             consumer.assign(partitions);
             consumer.seekToBeginning(partitions);
             int[] read = {0};
-            Await.until("records can be read", PATIENCE, () -> {
+            Await.until("records can be read", TIMEOUT, () -> {
                 read[0] += consumer.poll(Duration.ofSeconds(1)).size();
                 return read[0] > 0;
             });

@@ -1,10 +1,11 @@
 package io.flotilla.system.storage;
 
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A node keeps running while it has a working log directory, and halts when the last one fails. */
 @Tag("process")
 class LastDirectoryTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int HALTED = 3;
     private static final int KEYS = 20;
 
@@ -40,24 +41,24 @@ class LastDirectoryTest {
         CLUSTER.createTopic("spread", 4, 1);
         try (Producer producer =
                 new Producer(CLUSTER.config(Map.of("request.timeout.ms", "1000", "delivery.timeout.ms", "2000")))) {
-            vanishes(dirs.get(0));
-            Await.until("the directory is offline", PATIENCE, () -> {
+            moveAway(dirs.get(0));
+            Await.until("the directory is offline", TIMEOUT, () -> {
                 write(producer);
                 return node.output().contains("log directory " + dirs.get(0) + " failed and is offline");
             });
             assertThat(node.isRunning()).isTrue();
 
-            vanishes(dirs.get(1));
-            Await.until("the node has halted", PATIENCE, () -> {
+            moveAway(dirs.get(1));
+            Await.until("the node has halted", TIMEOUT, () -> {
                 write(producer);
                 return !node.isRunning();
             });
         }
-        assertThat(node.awaitExit(PATIENCE)).isEqualTo(HALTED);
+        assertThat(node.awaitExit(TIMEOUT)).isEqualTo(HALTED);
         assertThat(node.output()).contains("all log directories have failed");
     }
 
-    private static void vanishes(Path dir) throws IOException {
+    private static void moveAway(Path dir) throws IOException {
         Files.move(dir, dir.resolveSibling(dir.getFileName() + ".away"));
     }
 

@@ -1,14 +1,15 @@
 package io.flotilla.system.storage;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.Command;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.LogDirDescription;
 import io.flotilla.client.OperationResult;
 import io.flotilla.client.TopicDescription.PartitionDescription;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Replicas move between the log directories of a broker while a producer writes to them. */
 @Tag("process")
 class LogDirMovesTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofSeconds(120);
     private static final String TOPIC = "moving";
     private static final int VALUE_CHARS = 8_000;
     /** The number of 8 KB records written before the first move. */
@@ -32,7 +33,7 @@ class LogDirMovesTest {
     /** The produce rate during the moves, low enough to keep the final replica comparison short. */
     private static final int RECORDS_PER_SECOND = 250;
     /** A throttle in bytes per second that leaves time to kill the broker during the move. */
-    private static final String SLOW = "100000";
+    private static final String THROTTLE = "100000";
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodesWithLogDirs(3, 2);
@@ -49,9 +50,9 @@ class LogDirMovesTest {
             load.valuesOf(1).atMost(RECORDS_PER_SECOND);
             PartitionDescription before = CLUSTER.partition(TOPIC, 0);
             int leader = before.leader();
-            Path goal = otherDir(leader);
-            reassign("--execute", leader, goal);
-            awaitThere(leader, goal);
+            Path target = otherDir(leader);
+            reassign("--execute", leader, target);
+            awaitMoved(leader, target);
             load.awaitMore(500);
             assertThat(CLUSTER.partition(TOPIC, 0).leaderEpoch())
                     .as("the leader epoch is unchanged")
@@ -61,24 +62,26 @@ class LogDirMovesTest {
                     .filter(id -> id != leader)
                     .findFirst()
                     .orElseThrow();
-            goal = otherDir(follower);
-            Command begun = reassign("--execute", follower, goal, "--replica-alter-log-dirs-throttle", SLOW);
+            target = otherDir(follower);
+            Command begun = reassign("--execute", follower, target, "--replica-alter-log-dirs-throttle", THROTTLE);
             assertThat(begun.code()).as(begun.output()).isZero();
-            Await.until("the copy has started", PATIENCE, () -> bytesCopied(follower) > 200_000);
-            Command moving = reassign("--verify", follower, goal);
+            Await.until("the copy has started", TIMEOUT, () -> bytesCopied(follower) > 200_000);
+            Command moving = reassign("--verify", follower, target);
             assertThat(moving.code()).isOne();
             assertThat(moving.output()).contains("is moving from", "offsets behind");
             assertThat(Command.run("reassign-partitions", "--list", "--bootstrap-server", CLUSTER.client(leader))
                             .output())
-                    .contains("FutureLogDir", goal.toString());
+                    .contains("FutureLogDir", target.toString());
 
             CLUSTER.node(follower).kill();
             load.awaitMore(500);
             CLUSTER.node(follower).start();
             CLUSTER.awaitFullIsr();
-            assertThat(dirOf(follower)).as("the replica is still in the source directory").isNotEqualTo(goal);
-            speedUp(follower);
-            awaitThere(follower, goal);
+            assertThat(dirOf(follower))
+                    .as("the replica is still in the source directory")
+                    .isNotEqualTo(target);
+            removeThrottle(follower);
+            awaitMoved(follower, target);
             load.awaitMore(500);
             load.end();
             verdict = load.judge();
@@ -109,13 +112,13 @@ class LogDirMovesTest {
         return Command.run(words.toArray(String[]::new));
     }
 
-    private void awaitThere(int broker, Path dir) throws IOException {
-        Await.until("the replica is in " + dir, PATIENCE, () -> dirOf(broker).equals(dir));
+    private void awaitMoved(int broker, Path dir) throws IOException {
+        Await.until("the replica is in " + dir, TIMEOUT, () -> dirOf(broker).equals(dir));
         Command verified = reassign("--verify", broker, dir);
         assertThat(verified.code()).as(verified.output()).isZero();
     }
 
-    private static void speedUp(int broker) {
+    private static void removeThrottle(int broker) {
         CLUSTER.admin()
                 .alterConfigs(Map.of(
                         ConfigResource.broker(broker),

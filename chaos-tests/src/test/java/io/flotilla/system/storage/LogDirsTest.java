@@ -1,13 +1,14 @@
 package io.flotilla.system.storage;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.Command;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.BrokerLogDirs;
 import io.flotilla.client.LogDirDescription;
 import io.flotilla.client.LogDirDescription.ReplicaDescription;
 import io.flotilla.client.TopicDescription;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** One of several log directories of a node fails under load: only its replicas fail over. */
 @Tag("process")
 class LogDirsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int LOG_DIRS = 4;
     private static final int PARTITIONS = 12;
     private static final int VALUE_CHARS = 8_000;
@@ -49,7 +50,7 @@ class LogDirsTest {
     @Test
     void onlyTheReplicasOfADirectoryThatVanishesFailOver() throws IOException {
         Path failing = CLUSTER.node(VANISHING_NODE).logDirs().get(VANISHING);
-        failsOver("vanishing", VANISHING_NODE, VANISHING, () -> {
+        assertFailsOver("vanishing", VANISHING_NODE, VANISHING, () -> {
             Files.move(failing, failing.resolveSibling("gone")); // open files keep working; creating files fails
         });
 
@@ -77,21 +78,21 @@ class LogDirsTest {
                         .code())
                 .isEqualTo(2);
 
-        repaired("vanishing", VANISHING_NODE, () -> Files.move(failing.resolveSibling("gone"), failing));
+        assertRecovers("vanishing", VANISHING_NODE, () -> Files.move(failing.resolveSibling("gone"), failing));
     }
 
     @Test
     void onlyTheReplicasOfADirectoryThatTurnsReadOnlyFailOver() throws IOException {
         DISK.assumeMounted();
-        failsOver("read-only", READ_ONLY_NODE, READ_ONLY, DISK::fail);
-        repaired("read-only", READ_ONLY_NODE, DISK::repair);
+        assertFailsOver("read-only", READ_ONLY_NODE, READ_ONLY, DISK::fail);
+        assertRecovers("read-only", READ_ONLY_NODE, DISK::repair);
     }
 
-    private interface OnFiles {
+    private interface DiskAction {
         void run() throws IOException;
     }
 
-    private static void failsOver(String name, int victim, int failing, OnFiles breaks) throws IOException {
+    private static void assertFailsOver(String name, int victim, int failing, DiskAction fault) throws IOException {
         TopicDescription topic = CLUSTER.createTopic(name, PARTITIONS, 3);
         assertThat(dirs(name, victim))
                 .hasSize(LOG_DIRS)
@@ -104,13 +105,13 @@ class LogDirsTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, name).valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
 
-            breaks.run();
+            fault.run();
 
             Await.nothingLacks(
-                    PATIENCE,
+                    TIMEOUT,
                     () -> dirs(name, victim).get(failing).online() ? "the directory still counts as online" : "");
             Await.nothingLacks(
-                    PATIENCE,
+                    TIMEOUT,
                     () -> hit.stream().anyMatch(partition -> isInSync(name, partition, victim)) ? "still in sync" : "");
             load.awaitMore(RECORDS);
             load.end();
@@ -128,7 +129,7 @@ class LogDirsTest {
     }
 
     /** Repairs the directory and restarts the node, which must catch up on all its replicas. */
-    private static void repaired(String name, int victim, OnFiles repair) throws IOException {
+    private static void assertRecovers(String name, int victim, DiskAction repair) throws IOException {
         CLUSTER.node(victim).kill();
         repair.run();
         CLUSTER.node(victim).start();

@@ -1,12 +1,8 @@
 package io.flotilla.system.storage;
 
-import io.flotilla.system.support.Command;
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.Scrape;
-import io.flotilla.system.support.Segments;
-import io.flotilla.system.support.TestCluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
@@ -15,6 +11,11 @@ import io.flotilla.client.OperationResult;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.Segments;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;

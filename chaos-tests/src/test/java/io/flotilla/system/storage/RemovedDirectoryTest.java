@@ -1,14 +1,15 @@
 package io.flotilla.system.storage;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.LogDirDescription;
 import io.flotilla.client.LogDirDescription.ReplicaDescription;
 import io.flotilla.client.OffsetSpec;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.TestCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

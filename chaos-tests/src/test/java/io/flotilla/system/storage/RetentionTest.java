@@ -1,9 +1,7 @@
 package io.flotilla.system.storage;
 
-import io.flotilla.system.support.Command;
-import io.flotilla.system.support.Segments;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
@@ -14,6 +12,9 @@ import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.Segments;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Deletion by size, by age and through DeleteRecords. The log start offset survives a leader failover. */
 @Tag("process")
 class RetentionTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int VALUE_BYTES = 100_000;
     private static final String SEGMENT_BYTES = Integer.toString(1 << 20);
 
@@ -158,14 +159,14 @@ class RetentionTest {
     }
 
     private static void awaitStart(String topic, LongPredicate holds) {
-        Await.until(topic + " has the expected log start offset", PATIENCE, () -> holds.test(start(topic)));
+        Await.until(topic + " has the expected log start offset", TIMEOUT, () -> holds.test(start(topic)));
     }
 
     private static long firstRead(String topic) {
         try (Consumer consumer = new Consumer(CLUSTER.config(Map.of("auto.offset.reset", "earliest")))) {
             consumer.assign(List.of(new TopicPartition(topic, 0)));
             long[] first = {-1};
-            Await.until("a record of " + topic, PATIENCE, () -> {
+            Await.until("a record of " + topic, TIMEOUT, () -> {
                 consumer.poll(Duration.ofMillis(200)).stream().limit(1).forEach(record -> first[0] = record.offset());
                 return first[0] >= 0;
             });
@@ -177,10 +178,10 @@ class RetentionTest {
     private static void awaitFiles(String topic, int segmentsMax) {
         Await.until(
                 "files of " + topic + " are gone on every node",
-                PATIENCE,
+                TIMEOUT,
                 () -> CLUSTER.nodes().stream()
                         .allMatch(node -> count(topic, Segments.of(node)) <= segmentsMax
-                                && count(topic, Segments.givenUpBy(node)) == 0));
+                                && count(topic, Segments.pendingDeletion(node)) == 0));
     }
 
     private static long count(String topic, List<Path> files) {

@@ -24,7 +24,7 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
             .toAbsolutePath();
     private final boolean inMemory;
     private final int mib;
-    private String refusal = "";
+    private String mountError = "";
 
     private SmallDisk(boolean inMemory, int mib) {
         this.inMemory = inMemory;
@@ -63,8 +63,8 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
                 mountImage();
             }
         } catch (AssertionError e) {
-            refusal = "cannot mount a file system: " + e.getMessage();
-            System.out.println(refusal);
+            mountError = "cannot mount a file system: " + e.getMessage();
+            System.out.println(mountError);
         }
     }
 
@@ -75,9 +75,9 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
     /** If the mount failed, skips the test, or fails it in CI. */
     void assumeMounted() {
         if (System.getenv("CI") == null) {
-            Assumptions.assumeTrue(refusal.isEmpty(), refusal);
-        } else if (!refusal.isEmpty()) {
-            throw new AssertionError(refusal);
+            Assumptions.assumeTrue(mountError.isEmpty(), mountError);
+        } else if (!mountError.isEmpty()) {
+            throw new AssertionError(mountError);
         }
     }
 
@@ -131,8 +131,8 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
     }
 
     private void unmount() {
-        if (refusal.isEmpty() && Files.exists(path())) {
-            refusal = "already unmounted";
+        if (mountError.isEmpty() && Files.exists(path())) {
+            mountError = "already unmounted";
             run("umount", "-l", path().toString());
         }
     }

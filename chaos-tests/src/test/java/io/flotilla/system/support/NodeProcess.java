@@ -114,8 +114,8 @@ public final class NodeProcess extends ForkedNode {
 
     /** Forces a full GC and returns the used heap. */
     public long heapMibAfterCollection() {
-        tell("GC.run");
-        String heap = tell("GC.heap_info");
+        runJcmd("GC.run");
+        String heap = runJcmd("GC.heap_info");
         Matcher used = Pattern.compile("used (\\d+)K").matcher(heap);
         if (!used.find()) {
             throw new IllegalStateException("no heap size in the output of jcmd: " + heap);
@@ -124,7 +124,7 @@ public final class NodeProcess extends ForkedNode {
     }
 
     /** Runs a jcmd command on the process and returns its output. */
-    private String tell(String command) {
+    private String runJcmd(String command) {
         try {
             Process jcmd = new ProcessBuilder(
                             Path.of(System.getProperty("java.home"), "bin", "jcmd")

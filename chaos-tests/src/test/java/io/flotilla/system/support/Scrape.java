@@ -30,16 +30,16 @@ public final class Scrape {
     private final Set<String> families = new TreeSet<>();
 
     /** A response from a node's HTTP listener. */
-    public record Answer(int status, String body) {}
+    public record Response(int status, String body) {}
 
-    public static Answer get(String endpoint, String path) {
+    public static Response get(String endpoint, String path) {
         try {
-            HttpResponse<String> answer = HTTP.send(
+            HttpResponse<String> response = HTTP.send(
                     HttpRequest.newBuilder(URI.create("http://" + endpoint + path))
                             .timeout(Duration.ofSeconds(10))
                             .build(),
                     HttpResponse.BodyHandlers.ofString());
-            return new Answer(answer.statusCode(), answer.body());
+            return new Response(response.statusCode(), response.body());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {

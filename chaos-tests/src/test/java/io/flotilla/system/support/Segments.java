@@ -35,7 +35,7 @@ public final class Segments {
     }
 
     /** The segments that were renamed for deletion and still exist. */
-    public static List<Path> givenUpBy(NodeProcess node) {
+    public static List<Path> pendingDeletion(NodeProcess node) {
         return files(node, file -> file.getFileName().toString().endsWith(".log.deleted"));
     }
 
@@ -87,7 +87,7 @@ public final class Segments {
     }
 
     /** Flips one bit of a file in place. */
-    public static void invertBit(Path file, long position) {
+    public static void flipBit(Path file, long position) {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             ByteBuffer bytes = ByteBuffer.allocate(1);
             if (channel.read(bytes, position) != 1) {
@@ -101,7 +101,7 @@ public final class Segments {
     }
 
     /** Changes the last record of every batch in place and recomputes the CRCs. The batches must be uncompressed. */
-    public static void exchangeRecords(Path file) {
+    public static void alterRecords(Path file) {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
             for (BatchView batch : BatchRegion.of(bytes)) {

@@ -33,7 +33,7 @@ import org.xerial.snappy.Snappy;
 
 /** A client that uses only generated stubs and messages, as any language can. The test closes it. */
 public final class StubClient implements AutoCloseable {
-    private static final int ANSWER_SECONDS = 30;
+    private static final int TIMEOUT_SECONDS = 30;
     /** In the future, so that retention goes by the append time. */
     private static final long TIMESTAMP_MS = 4_000_000_000_000L;
 
@@ -45,15 +45,15 @@ public final class StubClient implements AutoCloseable {
     }
 
     public AdminServiceGrpc.AdminServiceBlockingStub admin() {
-        return AdminServiceGrpc.newBlockingStub(channel).withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS);
+        return AdminServiceGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     public LogServiceGrpc.LogServiceBlockingStub log() {
-        return LogServiceGrpc.newBlockingStub(channel).withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS);
+        return LogServiceGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     public StreamServiceGrpc.StreamServiceBlockingStub streams() {
-        return StreamServiceGrpc.newBlockingStub(channel).withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS);
+        return StreamServiceGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     public MetadataServiceGrpc.MetadataServiceBlockingStub metadata() {
@@ -128,13 +128,13 @@ public final class StubClient implements AutoCloseable {
 
     private static <Q, A> List<A> exchange(Function<StreamObserver<A>, StreamObserver<Q>> call, List<Q> requests) {
         CompletableFuture<List<A>> all = new CompletableFuture<>();
-        List<A> answers = new ArrayList<>();
+        List<A> responses = new ArrayList<>();
         StreamObserver<Q> stream = call.apply(new StreamObserver<>() {
             @Override
-            public void onNext(A answer) {
-                answers.add(answer);
-                if (answers.size() == requests.size()) {
-                    all.complete(List.copyOf(answers));
+            public void onNext(A response) {
+                responses.add(response);
+                if (responses.size() == requests.size()) {
+                    all.complete(List.copyOf(responses));
                 }
             }
 
@@ -145,12 +145,12 @@ public final class StubClient implements AutoCloseable {
 
             @Override
             public void onCompleted() {
-                all.completeExceptionally(new IllegalStateException("the stream ended after " + answers));
+                all.completeExceptionally(new IllegalStateException("the stream ended after " + responses));
             }
         });
         requests.forEach(stream::onNext);
         try {
-            return all.get(ANSWER_SECONDS, TimeUnit.SECONDS);
+            return all.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
             throw new AssertionError("not every request got a response", e);
         } catch (InterruptedException e) {
@@ -165,7 +165,7 @@ public final class StubClient implements AutoCloseable {
     public void close() {
         channel.shutdownNow();
         try {
-            channel.awaitTermination(ANSWER_SECONDS, TimeUnit.SECONDS);
+            channel.awaitTermination(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

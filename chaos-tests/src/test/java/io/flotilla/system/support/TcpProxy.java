@@ -71,9 +71,9 @@ public final class TcpProxy implements AutoCloseable {
             try {
                 Socket client = bound.accept();
                 Socket server = new Socket();
-                if (join(client, server)) {
-                    start("to", () -> carry(client, server));
-                    start("from", () -> carry(server, client));
+                if (connect(client, server)) {
+                    start("to", () -> forward(client, server));
+                    start("from", () -> forward(server, client));
                 }
             } catch (IOException e) {
                 return; // the listener was closed
@@ -82,13 +82,13 @@ public final class TcpProxy implements AutoCloseable {
     }
 
     /** Returns false, after resetting the client's connection, if the target is unreachable. */
-    private boolean join(Socket client, Socket server) {
+    private boolean connect(Socket client, Socket server) {
         try {
             client.setTcpNoDelay(true);
             server.setTcpNoDelay(true);
             server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target), CONNECT_MS);
         } catch (IOException e) {
-            cut(client, server);
+            resetBoth(client, server);
             return false;
         }
         synchronized (this) {
@@ -98,7 +98,7 @@ public final class TcpProxy implements AutoCloseable {
         return true;
     }
 
-    private void carry(Socket from, Socket to) {
+    private void forward(Socket from, Socket to) {
         byte[] buffer = new byte[BUFFER_BYTES];
         try (InputStream in = from.getInputStream();
                 OutputStream out = to.getOutputStream()) {
@@ -106,7 +106,7 @@ public final class TcpProxy implements AutoCloseable {
                 out.write(buffer, 0, read);
             }
         } catch (IOException e) {
-            cut(from, to);
+            resetBoth(from, to);
         }
         synchronized (this) {
             open.remove(from);
@@ -117,7 +117,7 @@ public final class TcpProxy implements AutoCloseable {
     }
 
     /** Resets both connections. */
-    private static void cut(Socket one, Socket other) {
+    private static void resetBoth(Socket one, Socket other) {
         for (Socket socket : List.of(one, other)) {
             try {
                 socket.setSoLinger(true, 0);

@@ -225,10 +225,10 @@ public final class TestCluster extends LocalCluster<NodeProcess>
                             admin().describeTopics(List.of(topic)).get(topic))
                     .partitions()
                     .size();
-            ReplicaAgreement now = ReplicaAgreement.look(admin(), topic, partitions);
+            ReplicaAgreement now = ReplicaAgreement.compare(admin(), topic, partitions);
             last.clear();
             last.addAll(now.digests());
-            return now.lacking();
+            return now.mismatch();
         });
         return List.copyOf(last);
     }

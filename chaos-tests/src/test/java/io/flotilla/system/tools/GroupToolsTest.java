@@ -1,12 +1,13 @@
 package io.flotilla.system.tools;
 
-import io.flotilla.system.support.Command;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.ConsumerGroupDescription;
 import io.flotilla.client.ConsumerGroupState;
 import io.flotilla.client.PartitionLag;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the consumer group commands as processes against a cluster, with valid and invalid flags. */
 @Tag("process")
 class GroupToolsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(1);
@@ -140,7 +141,7 @@ class GroupToolsTest {
         PartitionLag before = lagOf("late");
         assertThat(before.records()).isEqualTo(3);
         assertThat(before.logEndOffset()).isEqualTo(10);
-        Await.until("time passes", PATIENCE, () -> lagOf("late").ageMs() > before.ageMs());
+        Await.until("time passes", TIMEOUT, () -> lagOf("late").ageMs() > before.ageMs());
         assertThat(run("consumer-groups --describe --group late").output())
                 .containsPattern("late +songs +0 +7 +10 +3 +[0-9]+\\.[0-9] +- +- +-");
     }
@@ -161,7 +162,7 @@ class GroupToolsTest {
         Process member = Command.start(on("verifiable-consumer", "--topic", "songs", "--group-id", "living"));
         try {
             Await.nothingLacks(
-                    PATIENCE,
+                    TIMEOUT,
                     () -> describe("living").members().stream()
                                     .anyMatch(known -> known.assigned().size() == 1)
                             ? ""
@@ -182,12 +183,12 @@ class GroupToolsTest {
         } finally {
             member.toHandle().destroy(); // unlike Process.destroy, keeps the output readable
         }
-        Command told = Command.end(member);
-        assertThat(told.output())
+        Command result = Command.end(member);
+        assertThat(result.output())
                 .contains("partitions_assigned", "records_consumed", "\"minOffset\":0,\"maxOffset\":9")
                 .contains("offsets_committed", "\"success\":true", "partitions_revoked", "shutdown_complete");
         Await.nothingLacks(
-                PATIENCE, () -> describe("living").state() == ConsumerGroupState.EMPTY ? "" : "it still has members");
+                TIMEOUT, () -> describe("living").state() == ConsumerGroupState.EMPTY ? "" : "it still has members");
         Command deleted = run("consumer-groups --delete --group living --group nobody");
         assertThat(deleted.code()).isOne();
         assertThat(deleted.output()).containsPattern("living +deleted").containsPattern("nobody +GROUP_ID_NOT_FOUND");

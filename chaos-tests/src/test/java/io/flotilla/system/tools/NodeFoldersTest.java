@@ -1,7 +1,8 @@
 package io.flotilla.system.tools;
 
-import io.flotilla.system.support.Shell;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.system.support.Shell;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

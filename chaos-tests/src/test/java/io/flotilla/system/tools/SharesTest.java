@@ -1,8 +1,9 @@
 package io.flotilla.system.tools;
 
-import io.flotilla.system.support.Shell;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.chaos.scenario.Scenario;
+import io.flotilla.system.support.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

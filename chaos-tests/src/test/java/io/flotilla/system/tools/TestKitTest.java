@@ -1,14 +1,15 @@
 package io.flotilla.system.tools;
 
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.Shell;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.flotilla.client.Admin;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicDescription.PartitionDescription;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.Shell;
 import io.flotilla.testkit.FlotillaCluster;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClassPathNode;

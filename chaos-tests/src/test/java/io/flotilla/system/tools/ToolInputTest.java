@@ -1,15 +1,16 @@
 package io.flotilla.system.tools;
 
-import io.flotilla.system.support.Command;
-import io.flotilla.system.support.Segments;
-import io.flotilla.system.support.Shell;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.Segments;
+import io.flotilla.system.support.Shell;
+import io.flotilla.system.support.TestCluster;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

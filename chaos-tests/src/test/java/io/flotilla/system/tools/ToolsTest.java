@@ -1,8 +1,9 @@
 package io.flotilla.system.tools;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.TestCluster;
-import static org.assertj.core.api.Assertions.assertThat;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

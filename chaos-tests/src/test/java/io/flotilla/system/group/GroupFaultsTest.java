@@ -1,11 +1,12 @@
 package io.flotilla.system.group;
 
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
@@ -18,16 +19,16 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Randomly kills and restarts group members and brokers under a keyed load. Members also leave gracefully. */
 @Tag("process")
-class GroupsUnderFireTest {
+class GroupFaultsTest {
     private static final int SECONDS = Integer.getInteger("flotilla.process.groups.seconds", 20);
     private static final long SEED = Long.getLong("flotilla.process.groups.seed", 1);
     private static final int PARTITIONS = 12;
     private static final int NODES = 3;
     private static final int MEMBERS = 3;
     /** The maximum number of records consumed between two faults. */
-    private static final int CALM_MAX = 20_000;
+    private static final int RECORDS_BETWEEN_MAX = 20_000;
 
-    private static final Duration PROGRESS = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String TOPIC = "fire";
     private static final Clock CLOCK = new SystemClock();
 
@@ -36,9 +37,9 @@ class GroupsUnderFireTest {
 
     private final Random random = new Random(SEED);
     private final CoordinatorView view = new CoordinatorView(CLUSTER, TOPIC);
-    private final Map<Deed, Integer> done = new TreeMap<>();
+    private final Map<Fault, Integer> injected = new TreeMap<>();
 
-    private enum Deed {
+    private enum Fault {
         KILL_MEMBER,
         CLOSE_MEMBER,
         KILL_BROKER
@@ -54,19 +55,19 @@ class GroupsUnderFireTest {
         Map<Integer, List<Integer>> acknowledged;
         try (readers;
                 KeyedLoad load = KeyedLoad.on(CLUSTER, TOPIC, readers::read)) {
-            for (int place = 0; place < MEMBERS; place++) {
-                readers.start(place);
+            for (int slot = 0; slot < MEMBERS; slot++) {
+                readers.start(slot);
             }
             awaitMore(readers, 1);
             long beganNanos = CLOCK.nanos();
             while (CLOCK.nanos() - beganNanos < Duration.ofSeconds(SECONDS).toNanos()) {
-                strike(readers);
-                awaitMore(readers, 1 + random.nextInt(CALM_MAX));
+                injectFault(readers);
+                awaitMore(readers, 1 + random.nextInt(RECORDS_BETWEEN_MAX));
             }
             load.end();
             assertThat(load.failures()).isEmpty();
             acknowledged = load.acknowledged();
-            Await.nothingLacks(PROGRESS, () -> lag(acknowledged));
+            Await.nothingLacks(TIMEOUT, () -> lag(acknowledged));
         }
         GroupHistory.Verdict verdict =
                 GroupHistory.judge(readers.events(), KeyedLoad.KEYS, readers.killedAtNanos(), acknowledged);
@@ -75,37 +76,37 @@ class GroupsUnderFireTest {
                         + " asked %d times, %d violations%n",
                 SEED,
                 SECONDS,
-                done,
+                injected,
                 verdict.fresh(),
                 verdict.repeated(),
                 longestPauseMs(readers),
-                view.answers(),
+                view.samples(),
                 verdict.violations().size());
         assertThat(verdict.violations()).as("seed " + SEED).isEmpty();
         assertThat(view.violations()).as("seed " + SEED).isEmpty();
-        assertThat(view.answers()).isPositive();
+        assertThat(view.samples()).isPositive();
         assertThat(lag(acknowledged)).isEmpty();
     }
 
-    private void strike(GroupReaders readers) {
-        Deed deed = Deed.values()[random.nextInt(Deed.values().length)];
-        int place = random.nextInt(MEMBERS);
-        done.merge(deed, 1, Integer::sum);
-        switch (deed) {
+    private void injectFault(GroupReaders readers) {
+        Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
+        int slot = random.nextInt(MEMBERS);
+        injected.merge(fault, 1, Integer::sum);
+        switch (fault) {
             case KILL_MEMBER -> {
-                readers.kill(place);
-                awaitMore(readers, 1 + random.nextInt(CALM_MAX));
-                readers.start(place);
+                readers.kill(slot);
+                awaitMore(readers, 1 + random.nextInt(RECORDS_BETWEEN_MAX));
+                readers.start(slot);
             }
             case CLOSE_MEMBER -> {
-                readers.leave(place);
-                awaitMore(readers, 1 + random.nextInt(CALM_MAX));
-                readers.start(place);
+                readers.leave(slot);
+                awaitMore(readers, 1 + random.nextInt(RECORDS_BETWEEN_MAX));
+                readers.start(slot);
             }
             case KILL_BROKER -> {
                 int id = 1 + random.nextInt(NODES);
                 CLUSTER.node(id).kill();
-                awaitMore(readers, 1 + random.nextInt(CALM_MAX));
+                awaitMore(readers, 1 + random.nextInt(RECORDS_BETWEEN_MAX));
                 CLUSTER.node(id).start();
                 CLUSTER.awaitFullIsr();
             }
@@ -115,8 +116,8 @@ class GroupsUnderFireTest {
     /** Waits until this many more records are consumed, sampling the coordinator meanwhile. */
     private void awaitMore(GroupReaders readers, long records) {
         long wanted = readers.read() + records;
-        Await.nothingLacks(PROGRESS, () -> {
-            view.look();
+        Await.nothingLacks(TIMEOUT, () -> {
+            view.sample();
             return readers.read() >= wanted ? "" : "records read: " + readers.read() + " of " + wanted;
         });
     }

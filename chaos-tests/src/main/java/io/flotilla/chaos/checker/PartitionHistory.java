@@ -1,6 +1,6 @@
 package io.flotilla.chaos.checker;
 
-import io.flotilla.chaos.history.Mop.Fate;
+import io.flotilla.chaos.history.Mop.SendOutcome;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The sends, offsets and reads of one partition in a history. */
-final class PartitionFacts {
+final class PartitionHistory {
     private final String key;
     /** In the order of invocation. */
     private final Map<Long, SentValue> sent = new LinkedHashMap<>();
@@ -36,9 +36,9 @@ final class PartitionFacts {
     private final Set<Long> finallyRead = new TreeSet<>();
     private long highestFinallyRead = -1;
     /** The sorted offsets of all known records. Built on first use, and reset when a record is added. */
-    private long @Nullable [] places;
+    private long @Nullable [] knownOffsets;
 
-    PartitionFacts(String key) {
+    PartitionHistory(String key) {
         this.key = key;
     }
 
@@ -49,14 +49,14 @@ final class PartitionFacts {
         }
     }
 
-    void ended(long value, Fate fate, long offset, long idx) {
+    void ended(long value, SendOutcome outcome, long offset, long idx) {
         SentValue found = sent.get(value);
         if (found == null) {
             throw new IllegalArgumentException(
                     "op " + idx + " completes a send of value " + value + " to " + key + " that was never invoked");
         }
-        found.end(fate, offset, idx);
-        if (fate == Fate.ACKED) {
+        found.end(outcome, offset, idx);
+        if (outcome == SendOutcome.ACKED) {
             place(offset, value, idx);
             highestAcked = Math.max(highestAcked, offset);
         }
@@ -81,7 +81,7 @@ final class PartitionFacts {
         if (offsets.computeIfAbsent(value, none -> new TreeSet<>()).add(offset)) {
             placedBy.computeIfAbsent(value, none -> new ArrayList<>(1)).add(idx);
         }
-        places = null;
+        knownOffsets = null;
     }
 
     /** The operations that sent the values, first read them, or showed them at a new offset. */
@@ -165,21 +165,21 @@ final class PartitionFacts {
     }
 
     /** The minimum end offset, given the records acknowledged or read so far. */
-    long leastEnd() {
+    long minEnd() {
         return Math.max(highestAcked, highestRead) + 1;
     }
 
     /** The maximum log start offset, which is that of the first known record. */
-    long mostStart() {
+    long maxStart() {
         return log.isEmpty() ? Long.MAX_VALUE : log.firstKey();
     }
 
     /** The number of known records below the offset. Unlike offsets, these indexes have no gaps. */
-    int place(long offset) {
-        long[] known = places;
+    int indexOf(long offset) {
+        long[] known = knownOffsets;
         if (known == null) {
             known = log.keySet().stream().mapToLong(Long::longValue).toArray();
-            places = known;
+            knownOffsets = known;
         }
         int found = Arrays.binarySearch(known, offset);
         return found >= 0 ? found : -found - 1;

@@ -1,12 +1,13 @@
 package io.flotilla.system.storage;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.LogDirDescription.Scrub;
+import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.Segments;
 import io.flotilla.system.support.TestCluster;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.flotilla.client.LogDirDescription.Scrub;
-import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.testkit.internal.Await;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,8 +19,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A closed segment gets different records with valid CRCs, which only replica comparison can detect (R19). */
 @Tag("process")
-class DifferentCopyTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+class DivergentReplicaTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int VALUE_CHARS = 1_000;
     /** Enough for three segments. */
     private static final int RECORDS = 2_600;
@@ -38,17 +39,17 @@ class DifferentCopyTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, "follower").valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
             PartitionDescription before = CLUSTER.led("follower", 0);
-            int odd = otherThanLeader(before);
-            long damaged = scrub(odd).damagedLogs();
-            exchangeFirstSegment(odd, "follower");
-            awaitKeptAside(odd, "follower");
+            int divergent = otherThanLeader(before);
+            long damaged = scrub(divergent).damagedLogs();
+            alterFirstSegment(divergent, "follower");
+            awaitQuarantined(divergent, "follower");
             CLUSTER.awaitFullIsr();
             load.awaitMore(200);
             load.end();
             assertThat(load.judge()).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
             assertThat(CLUSTER.led("follower", 0).leaderEpoch()).isEqualTo(before.leaderEpoch());
-            assertThat(CLUSTER.node(odd).output()).contains("a majority of the replicas holds other records");
-            assertThat(scrub(odd).damagedLogs()).isEqualTo(damaged + 1);
+            assertThat(CLUSTER.node(divergent).output()).contains("a majority of the replicas holds other records");
+            assertThat(scrub(divergent).damagedLogs()).isEqualTo(damaged + 1);
             assertThat(scrub(before.leader()).differentLogs()).isPositive();
         }
         assertThat(CLUSTER.awaitEqualReplicas("follower")).hasSize(3);
@@ -61,7 +62,7 @@ class DifferentCopyTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, "leader").valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
             PartitionDescription before = CLUSTER.led("leader", 0);
-            exchangeFirstSegment(before.leader(), "leader");
+            alterFirstSegment(before.leader(), "leader");
             CLUSTER.awaitRepaired("leader", before);
             load.awaitMore(200);
             load.end();
@@ -80,10 +81,10 @@ class DifferentCopyTest {
             before = CLUSTER.led("pair", 0);
         }
         long different = scrub(before.leader()).differentLogs();
-        exchangeFirstSegment(otherThanLeader(before), "pair");
+        alterFirstSegment(otherThanLeader(before), "pair");
         Await.until(
                 "two passes have found the difference",
-                PATIENCE,
+                TIMEOUT,
                 () -> scrub(before.leader()).differentLogs() >= different + 2);
         assertThat(CLUSTER.node(before.leader()).output()).contains("no majority of the 2 replicas agrees");
         for (int replica : before.replicas()) {
@@ -100,16 +101,16 @@ class DifferentCopyTest {
                 .orElseThrow();
     }
 
-    private static void exchangeFirstSegment(int broker, String topic) {
+    private static void alterFirstSegment(int broker, String topic) {
         List<Path> segments = Segments.of(CLUSTER.node(broker), topic + "-0");
         assertThat(segments).hasSizeGreaterThan(1);
-        Segments.exchangeRecords(segments.get(0));
+        Segments.alterRecords(segments.get(0));
     }
 
-    private static void awaitKeptAside(int broker, String topic) {
+    private static void awaitQuarantined(int broker, String topic) {
         Await.until(
                 "broker " + broker + " quarantines its log of " + topic + "-0",
-                PATIENCE,
+                TIMEOUT,
                 () -> Segments.folders(CLUSTER.node(broker), topic + "-0").stream()
                         .anyMatch(name -> name.endsWith(".damaged-1")));
     }

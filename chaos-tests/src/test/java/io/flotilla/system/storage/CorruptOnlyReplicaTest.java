@@ -1,18 +1,19 @@
 package io.flotilla.system.storage;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.Segments;
-import io.flotilla.system.support.Shell;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ElectionKind;
 import io.flotilla.client.LogDirDescription.ReplicaDescription;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.Segments;
+import io.flotilla.system.support.Shell;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -34,9 +35,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A partition's only replica is corrupted. Its files are kept, and it stays readable below the corruption (R19). */
 @Tag("process")
-class OnlyCopyTest {
+class CorruptOnlyReplicaTest {
     private static final TopicPartition PARTITION = new TopicPartition("only", 0);
-    private static final Duration FOUND = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(
@@ -60,15 +61,15 @@ class OnlyCopyTest {
             node.start();
             CLUSTER.awaitReady(1);
             Path segment = Segments.of(node, "only-0").get(0);
-            Segments.invertBit(segment, Segments.size(segment) / 2);
+            Segments.flipBit(segment, Segments.size(segment) / 2);
             byte[] stored = Files.readAllBytes(segment);
             awaitNoLeader();
             assertThat(segment.resolveSibling("damage")).exists();
             assertThat(node.output()).contains("is corrupt from offset ", "otherwise nothing is deleted");
-            long damagedFrom = damagedFrom(segment);
-            assertReadBelow(damagedFrom);
-            assertNotWritten(damagedFrom, segment);
-            assertHttpReadFails(damagedFrom);
+            long corruptFrom = corruptFrom(segment);
+            assertReadBelow(corruptFrom);
+            assertNotWritten(corruptFrom, segment);
+            assertHttpReadFails(corruptFrom);
             assertReportedAsOffline();
 
             node.kill();
@@ -77,7 +78,7 @@ class OnlyCopyTest {
             awaitNoLeader();
             assertThat(Segments.folders(node, "only-0")).hasSize(1);
             assertThat(Files.readAllBytes(segment)).isEqualTo(stored);
-            assertReadBelow(damagedFrom);
+            assertReadBelow(corruptFrom);
 
             CLUSTER.admin().electLeaders(ElectionKind.UNCLEAN, List.of(PARTITION));
             CLUSTER.led("only", 0);
@@ -99,56 +100,59 @@ class OnlyCopyTest {
     }
 
     /** Returns the first corrupt offset, as DescribeLogDirs reports it. */
-    private static long damagedFrom(Path segment) {
+    private static long corruptFrom(Path segment) {
         String damage = CLUSTER.admin().describeLogDirs(List.of(1), List.of("only")).stream()
                 .flatMap(broker -> broker.dirs().stream())
                 .flatMap(dir -> dir.replicas().stream())
                 .map(ReplicaDescription::damage)
                 .collect(Collectors.joining());
-        Matcher told = Pattern.compile("lost from offset (\\d+) on, kept and read-only below: .*")
+        Matcher matcher = Pattern.compile("lost from offset (\\d+) on, kept and read-only below: .*")
                 .matcher(damage);
-        assertThat(told).matches(Matcher::matches, "describes the corruption");
+        assertThat(matcher).matches(Matcher::matches, "describes the corruption");
         assertThat(damage).contains(segment.getFileName().toString());
-        return Long.parseLong(told.group(1));
+        return Long.parseLong(matcher.group(1));
     }
 
-    private static void assertReadBelow(long damagedFrom) {
+    private static void assertReadBelow(long corruptFrom) {
         List<Long> offsets = new ArrayList<>();
         try (Consumer consumer = new Consumer(CLUSTER.config(Map.of()))) {
             consumer.assign(List.of(PARTITION));
             consumer.seekToBeginning(List.of(PARTITION));
-            Await.until("all records below the corruption are read", FOUND, () -> {
+            Await.until("all records below the corruption are read", TIMEOUT, () -> {
                 consumer.poll(Duration.ofMillis(200)).forEach(record -> offsets.add(record.offset()));
-                return offsets.size() >= damagedFrom;
+                return offsets.size() >= corruptFrom;
             });
             assertThat(consumer.poll(Duration.ofMillis(200))).isEmpty();
-            assertThat(consumer.position(PARTITION)).isEqualTo(damagedFrom);
+            assertThat(consumer.position(PARTITION)).isEqualTo(corruptFrom);
         }
-        assertThat(offsets).isEqualTo(LongStream.range(0, damagedFrom).boxed().toList());
+        assertThat(offsets).isEqualTo(LongStream.range(0, corruptFrom).boxed().toList());
     }
 
-    private static void assertNotWritten(long damagedFrom, Path segment) {
+    private static void assertNotWritten(long corruptFrom, Path segment) {
         try (Producer producer = new Producer(CLUSTER.config(
                 Map.of("linger.ms", "0", "request.timeout.ms", "1000", "delivery.timeout.ms", "1500")))) {
             assertThatThrownBy(() -> producer.send(ProducerRecord.of("only", "key", "late"))
                             .get())
-                    .hasMessageContaining("corrupt from offset " + damagedFrom)
+                    .hasMessageContaining("corrupt from offset " + corruptFrom)
                     .hasMessageContaining(segment.getFileName().toString())
                     .hasMessageContaining("restore the file");
         }
     }
 
-    private static void assertHttpReadFails(long damagedFrom) throws IOException {
+    private static void assertHttpReadFails(long corruptFrom) throws IOException {
         var url = URI.create("http://" + CLUSTER.http(1) + "/v1/topics/only/records")
                 .toURL();
         var connection = (HttpURLConnection) url.openConnection();
         assertThat(connection.getResponseCode()).isEqualTo(503);
         try (var body = connection.getErrorStream()) {
-            assertThat(body).asString(StandardCharsets.UTF_8).contains("corrupt from offset " + damagedFrom);
+            assertThat(body).asString(StandardCharsets.UTF_8).contains("corrupt from offset " + corruptFrom);
         }
     }
 
     private static void awaitNoLeader() {
-        Await.until("the partition has no leader", FOUND, () -> CLUSTER.partition("only", 0).leader() < 1);
+        Await.until(
+                "the partition has no leader",
+                TIMEOUT,
+                () -> CLUSTER.partition("only", 0).leader() < 1);
     }
 }

@@ -1,7 +1,7 @@
 package io.flotilla.chaos.checker;
 
 import io.flotilla.chaos.history.Mop;
-import io.flotilla.chaos.history.Mop.Fate;
+import io.flotilla.chaos.history.Mop.SendOutcome;
 import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
@@ -17,67 +17,67 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** A history indexed by partition, built in one pass. */
-final class Facts {
+final class IndexedHistory {
     /** The end offset that a client received, and the minimum that is consistent with earlier operations. */
-    record ToldEnd(long idx, String key, long end, long leastEnd) {}
+    record ReportedEnd(long idx, String key, long end, long minEnd) {}
 
     private final List<Op> ops;
-    private final Map<String, PartitionFacts> partitions = new TreeMap<>();
+    private final Map<String, PartitionHistory> partitions = new TreeMap<>();
     private final Map<Integer, Workload> workloads = new TreeMap<>();
-    private final List<ToldEnd> toldEnds = new ArrayList<>();
+    private final List<ReportedEnd> reportedEnds = new ArrayList<>();
     /** For each process with an end offset request in flight, the minimum valid result per partition. */
-    private final Map<Integer, Map<String, Long>> askedEnds = new TreeMap<>();
+    private final Map<Integer, Map<String, Long>> minEndsByProcess = new TreeMap<>();
 
-    private final Optional<FinalReading> finalReading;
+    private final Optional<FinalRead> finalRead;
     private final Optional<Mop.Expectation> expectation;
 
     /** @throws IllegalArgumentException if the history is malformed */
-    Facts(List<Op> ops) {
+    IndexedHistory(List<Op> ops) {
         this.ops = List.copyOf(ops);
-        this.finalReading = FinalReading.of(this.ops);
+        this.finalRead = FinalRead.of(this.ops);
         this.expectation = ops(Act.EXPECT).stream()
                 .flatMap(op -> op.mops().stream())
                 .map(Mop.Expectation.class::cast)
                 .findFirst();
-        this.ops.forEach(this::take);
+        this.ops.forEach(this::index);
     }
 
-    private void take(Op op) {
+    private void index(Op op) {
         switch (op.f()) {
-            case SEND -> takeSend(op);
+            case SEND -> indexSend(op);
             case CLIENT -> op.mops().forEach(mop -> workloads.put(op.process(), ((Mop.Client) mop).workload()));
-            case POLL -> takePoll(op);
-            case END_OFFSETS -> takeEndOffsets(op);
+            case POLL -> indexPoll(op);
+            case END_OFFSETS -> indexEndOffsets(op);
             default -> {
                 // Other checks read the remaining operations.
             }
         }
     }
 
-    private void takeSend(Op op) {
+    private void indexSend(Op op) {
         for (Mop mop : op.mops()) {
             if (!(mop instanceof Mop.Send send)) {
                 throw new IllegalArgumentException(
                         "op " + op.idx() + " is a send but contains another kind of operation: " + mop);
             }
-            PartitionFacts partition = partition(send.key());
+            PartitionHistory partition = partition(send.key());
             if (op.type() == OpType.INVOKE) {
                 partition.invoked(op.process(), send.value(), op.idx());
             } else {
-                Fate fate = op.type() == OpType.FAIL ? Fate.NOT_APPLIED : send.fate();
-                partition.ended(send.value(), fate, send.offset(), op.idx());
+                SendOutcome outcome = op.type() == OpType.FAIL ? SendOutcome.NOT_APPLIED : send.outcome();
+                partition.ended(send.value(), outcome, send.offset(), op.idx());
             }
         }
     }
 
-    private void takePoll(Op op) {
+    private void indexPoll(Op op) {
         if (op.type() == OpType.OK) {
-            boolean last = finalReading
-                    .filter(reading -> reading.process() == op.process())
+            boolean last = finalRead
+                    .filter(finalRead -> finalRead.process() == op.process())
                     .isPresent();
             op.mops().forEach(mop -> {
                 Mop.Read read = (Mop.Read) mop;
-                PartitionFacts partition = partition(read.key());
+                PartitionHistory partition = partition(read.key());
                 partition.read(read.offset(), read.value(), op.idx());
                 if (last) {
                     partition.readFinally(read.offset(), read.value());
@@ -86,46 +86,47 @@ final class Facts {
         }
     }
 
-    private void takeEndOffsets(Op op) {
+    private void indexEndOffsets(Op op) {
         if (op.type() == OpType.INVOKE) {
-            Map<String, Long> least = new TreeMap<>();
-            partitions.forEach((key, partition) -> least.put(key, partition.leastEnd()));
-            askedEnds.put(op.process(), least);
+            Map<String, Long> minEnds = new TreeMap<>();
+            partitions.forEach((key, partition) -> minEnds.put(key, partition.minEnd()));
+            minEndsByProcess.put(op.process(), minEnds);
             return;
         }
-        Map<String, Long> least = askedEnds.remove(op.process());
-        if (op.type() == OpType.OK && least != null) {
+        Map<String, Long> minEnds = minEndsByProcess.remove(op.process());
+        if (op.type() == OpType.OK && minEnds != null) {
             op.mops().forEach(mop -> {
                 Mop.Position end = (Mop.Position) mop;
-                toldEnds.add(new ToldEnd(op.idx(), end.key(), end.offset(), least.getOrDefault(end.key(), 0L)));
+                reportedEnds.add(
+                        new ReportedEnd(op.idx(), end.key(), end.offset(), minEnds.getOrDefault(end.key(), 0L)));
             });
         }
     }
 
-    private PartitionFacts partition(String key) {
-        return partitions.computeIfAbsent(key, PartitionFacts::new);
+    private PartitionHistory partition(String key) {
+        return partitions.computeIfAbsent(key, PartitionHistory::new);
     }
 
     List<Op> ops() {
         return ops;
     }
 
-    Collection<PartitionFacts> partitions() {
+    Collection<PartitionHistory> partitions() {
         return Collections.unmodifiableCollection(partitions.values());
     }
 
-    PartitionFacts of(String key) {
-        PartitionFacts found = partitions.get(key);
-        return found == null ? new PartitionFacts(key) : found;
+    PartitionHistory of(String key) {
+        PartitionHistory found = partitions.get(key);
+        return found == null ? new PartitionHistory(key) : found;
     }
 
-    List<ToldEnd> toldEnds() {
-        return Collections.unmodifiableList(toldEnds);
+    List<ReportedEnd> reportedEnds() {
+        return Collections.unmodifiableList(reportedEnds);
     }
 
     /** The final read after healing; empty if the history has none. */
-    Optional<FinalReading> finalReading() {
-        return finalReading;
+    Optional<FinalRead> finalRead() {
+        return finalRead;
     }
 
     /** The scenario's requirements; empty if the history declares none. */

@@ -1,10 +1,11 @@
 package io.flotilla.system.storage;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.Segments;
 import io.flotilla.system.support.TestCluster;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.flotilla.client.TopicDescription.PartitionDescription;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The scrubber finds a bit flip in a running leader's closed segment that no client reads (R19). */
 @Tag("process")
 @Tag("smoke")
-class SpoiledSegmentTest {
+class ScrubberRepairTest {
     private static final int VALUE_CHARS = 1_000;
     /** Enough for three segments. */
     private static final int RECORDS = 2_600;
@@ -36,7 +37,7 @@ class SpoiledSegmentTest {
             PartitionDescription before = CLUSTER.led("closed", 0);
             List<Path> segments = Segments.of(CLUSTER.node(before.leader()), "closed-0");
             assertThat(segments).hasSizeGreaterThan(1);
-            Segments.invertBit(segments.get(0), Segments.size(segments.get(0)) / 2);
+            Segments.flipBit(segments.get(0), Segments.size(segments.get(0)) / 2);
             CLUSTER.awaitRepaired("closed", before);
             load.awaitMore(200);
             load.end();

@@ -1,10 +1,7 @@
 package io.flotilla.system.storage;
 
-import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.Segments;
-import io.flotilla.system.support.StubClient;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ElectionKind;
 import io.flotilla.client.LogDirDescription.ReplicaDescription;
@@ -16,6 +13,10 @@ import io.flotilla.client.TopicPartition;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.Segments;
+import io.flotilla.system.support.StubClient;
+import io.flotilla.system.support.TestCluster;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -32,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A running leader's log is corrupted on disk. The first consumer or follower to read that range detects it (R19). */
 @Tag("process")
-class DamagedLeaderTest {
+class CorruptLeaderTest {
     private static final int RECORDS = 1_500;
 
     /** The scrubber is disabled, so that only fetches can find the corruption. */
@@ -49,7 +50,7 @@ class DamagedLeaderTest {
             load.awaitMore(RECORDS);
             load.end();
             CLUSTER.awaitEqualReplicas("damaged");
-            Segments.invertBit(segment(before, "damaged"), 0);
+            Segments.flipBit(segment(before, "damaged"), 0);
             verdict = load.judge();
         }
         assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
@@ -70,7 +71,7 @@ class DamagedLeaderTest {
             load.awaitMore(400);
             PartitionDescription before = CLUSTER.led("needed", 0);
             Path segment = segment(before, "needed");
-            Segments.invertBit(segment, Segments.size(segment) / 2);
+            Segments.flipBit(segment, Segments.size(segment) / 2);
             CLUSTER.node(absent).start();
             CLUSTER.awaitRepaired("needed", before);
             load.awaitMore(200);
@@ -87,7 +88,7 @@ class DamagedLeaderTest {
         produce(reader);
         PartitionDescription before = CLUSTER.led(reader, 0);
         Path segment = segment(before, reader);
-        Segments.invertBit(segment, Segments.size(segment) - 1);
+        Segments.flipBit(segment, Segments.size(segment) - 1);
 
         if (reader.equals("consumer")) {
             assertThat(consume(reader)).containsExactly("first", "last");
@@ -114,7 +115,7 @@ class DamagedLeaderTest {
         PartitionDescription before = CLUSTER.led(topic, 0);
         List<Path> segments = Segments.of(CLUSTER.node(before.leader()), topic + "-0");
         assertThat(segments).hasSize(2);
-        Segments.invertBit(segments.get(0), 500_000);
+        Segments.flipBit(segments.get(0), 500_000);
 
         if (reader.equals("consumer")) {
             assertThat(consume(topic).equals(List.of(large, large, "last"))).isTrue();
@@ -142,7 +143,7 @@ class DamagedLeaderTest {
         var node = CLUSTER.node(id);
         node.stop();
         List<String> files = List.of("catalogue", "offsets", "incarnations");
-        files.forEach(file -> Segments.invertBit(node.data().resolve(file), 9));
+        files.forEach(file -> Segments.flipBit(node.data().resolve(file), 9));
 
         node.start();
 

@@ -16,13 +16,13 @@ import java.util.TreeMap;
  * @param beganAt the idx of that process's first operation
  * @param ends its final position in each partition
  */
-record FinalReading(int process, long beganAt, Map<String, Long> ends) {
+record FinalRead(int process, long beganAt, Map<String, Long> ends) {
     /** Finds the last completed final read in the history. */
-    static Optional<FinalReading> of(List<Op> ops) {
+    static Optional<FinalRead> of(List<Op> ops) {
         return ops.stream()
                 .filter(op -> op.f() == Act.FINAL && op.type() == OpType.OK)
                 .reduce((earlier, later) -> later)
-                .map(end -> new FinalReading(end.process(), beganAt(ops, end.process()), ends(end)));
+                .map(end -> new FinalRead(end.process(), beganAt(ops, end.process()), ends(end)));
     }
 
     private static long beganAt(List<Op> ops, int process) {

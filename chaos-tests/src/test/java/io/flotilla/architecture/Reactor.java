@@ -12,10 +12,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The Maven reactor on disk: its modules, their sources and their compiled main classes. Stateless. */
-final class House {
+final class Reactor {
     private static final Pattern MODULE = Pattern.compile("<module>([^<]+)</module>");
 
-    private House() {}
+    private Reactor() {}
 
     /** The nearest ancestor directory whose pom lists modules. */
     static Path root() {

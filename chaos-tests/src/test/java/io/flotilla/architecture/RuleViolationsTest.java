@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Shows that each architecture rule rejects a violation and accepts its named exceptions. */
-class RulesBiteTest {
+class RuleViolationsTest {
     private static final Pattern TYPE = Pattern.compile("package ([a-z.]+);.*?class (\\w+)");
 
     private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
@@ -39,7 +39,7 @@ class RulesBiteTest {
 
     @Test
     void packageCycleIsRejected() throws IOException {
-        refused(
+        assertRejected(
                 ImportRules.NO_PACKAGE_CYCLES,
                 "package io.flotilla.broker.log; public class Log { io.flotilla.broker.rpc.Rpc rpc; }",
                 "package io.flotilla.broker.rpc; public class Rpc { io.flotilla.broker.log.Log log; }");
@@ -47,56 +47,56 @@ class RulesBiteTest {
 
     @Test
     void adapterThatImportsPartitionIsRejected() throws IOException {
-        refused(
+        assertRejected(
                 ImportRules.ADAPTERS_USE_THE_REQUEST_LAYER,
                 "package io.flotilla.broker.rpc.data; class Stream { io.flotilla.broker.partition.Partition log; }");
     }
 
     @Test
     void unknownRootPackageIsRejected() throws IOException {
-        refused(ImportRules.KNOWN_ROOTS, "package io.flotilla.misc; class Thing {}");
+        assertRejected(ImportRules.KNOWN_ROOTS, "package io.flotilla.misc; class Thing {}");
     }
 
     @Test
     void brokerThatImportsTheQuorumIsRejected() throws IOException {
-        refused(
-                ImportRules.MODULES_POINT_DOWN,
+        assertRejected(
+                ImportRules.MODULE_LAYERS,
                 "package io.flotilla.quorum.command; public class Command {}",
                 "package io.flotilla.broker.log; class Log { io.flotilla.quorum.command.Command command; }");
     }
 
     @Test
     void clientThatImportsTheBrokerIsRejected() throws IOException {
-        refused(
-                ImportRules.MODULES_POINT_DOWN,
+        assertRejected(
+                ImportRules.MODULE_LAYERS,
                 "package io.flotilla.broker.log; public class Log {}",
                 "package io.flotilla.client; class Reader { io.flotilla.broker.log.Log log; }");
     }
 
     @Test
     void metricsLibraryInTheBrokerIsRejected() throws IOException {
-        refused(
+        assertRejected(
                 ImportRules.METRICS_IN_ONE_PACKAGE,
                 "package io.flotilla.broker.log; class Flusher { io.prometheus.metrics.model.snapshots.Unit unit; }");
     }
 
     @Test
     void kafkaClassInTheBrokerIsRejected() throws IOException {
-        refused(
+        assertRejected(
                 ImportRules.KAFKA_IN_ONE_MODULE,
                 "package io.flotilla.broker.api; class Api { org.apache.kafka.common.Uuid id; }");
     }
 
     @Test
     void ratisOutsideItsPackageIsRejected() throws IOException {
-        refused(
+        assertRejected(
                 ImportRules.RATIS_IN_ONE_PACKAGE,
                 "package io.flotilla.quorum.feed; class Feed { org.apache.ratis.protocol.RaftPeerId peer; }");
     }
 
     @Test
     void ratisInItsPackageIsAccepted() throws IOException {
-        spared(
+        assertAccepted(
                 ImportRules.RATIS_IN_ONE_PACKAGE,
                 "package io.flotilla.quorum.raft; class Raft { org.apache.ratis.protocol.RaftPeerId peer; }",
                 "package io.flotilla.quorum.feed; class Feed {}");
@@ -110,12 +110,12 @@ class RulesBiteTest {
                 "package io.flotilla.client; class Reader { io.netty.buffer.ByteBuf bytes; }"
             })
     void grpcOutsideAdaptersIsRejected(String source) throws IOException {
-        refused(ImportRules.GRPC_AT_THE_EDGE, source);
+        assertRejected(ImportRules.GRPC_AT_THE_EDGE, source);
     }
 
     @Test
     void grpcInAdaptersIsAccepted() throws IOException {
-        spared(
+        assertAccepted(
                 ImportRules.GRPC_AT_THE_EDGE,
                 "package io.flotilla.broker.rpc.data; class Adapter { io.grpc.Status status; }",
                 "package io.flotilla.broker.rpc; class FetchService { io.grpc.Status status; }",
@@ -131,7 +131,7 @@ class RulesBiteTest {
                 "package io.flotilla.client; class Cache { Object open() { return new java.io.File(\"x\"); } }"
             })
     void fileAccessOutsideTheDiskPortIsRejected(String source) throws IOException {
-        refused(ImportRules.FILES_BEHIND_THE_DISK_PORT, source);
+        assertRejected(ImportRules.FILES_BEHIND_THE_DISK_PORT, source);
     }
 
     @ParameterizedTest
@@ -145,12 +145,12 @@ class RulesBiteTest {
                 "class A { Object o = java.util.concurrent.CompletableFuture.runAsync(() -> {}); }"
             })
     void threadCreationOutsideWiringIsRejected(String type) throws IOException {
-        refused(ImportRules.THREADS_FROM_WIRING, "package io.flotilla.broker.partition; " + type);
+        assertRejected(ImportRules.THREADS_FROM_WIRING, "package io.flotilla.broker.partition; " + type);
     }
 
     @Test
     void threadCreationInWiringIsAccepted() throws IOException {
-        spared(
+        assertAccepted(
                 ImportRules.THREADS_FROM_WIRING,
                 "package io.flotilla.server; class Node { Thread thread = new Thread(() -> {}); }",
                 "package io.flotilla.client; class ClientWiring { Thread thread = new Thread(() -> {}); }",
@@ -168,14 +168,14 @@ class RulesBiteTest {
                 "((java.util.function.LongSupplier) System::nanoTime)"
             })
     void clockReadOutsideSystemClockIsRejected(String reading) throws IOException {
-        refused(
+        assertRejected(
                 ImportRules.TIME_FROM_THE_CLOCK_PORT,
                 "package io.flotilla.server; class Node { Object now = " + reading + "; }");
     }
 
     @Test
     void clockReadInSystemClockIsAccepted() throws IOException {
-        spared(
+        assertAccepted(
                 ImportRules.TIME_FROM_THE_CLOCK_PORT,
                 "package io.flotilla.model.time; class SystemClock { long nanos() { return System.nanoTime(); } }",
                 "package io.flotilla.model.time; class Other {}");
@@ -183,15 +183,15 @@ class RulesBiteTest {
 
     @Test
     void generatedTypeInTheImageIsRejected() throws IOException {
-        refused(
+        assertRejected(
                 ImportRules.GENERATED_TYPES_STAY_OUT,
                 "package io.flotilla.model.image; class Image { io.flotilla.proto.v1.Topic topic; }");
     }
 
     @Test
     void printingInTheBrokerIsRejected() throws IOException {
-        refused(
-                ImportRules.CONSOLE_FOR_THE_COMMAND,
+        assertRejected(
+                ImportRules.STDOUT_ONLY_IN_COMMANDS,
                 "package io.flotilla.broker.log; class Log { void print() { System.out.println(); } }");
     }
 
@@ -207,38 +207,43 @@ class RulesBiteTest {
                 "io.flotilla.proto.v1.Topic topic"
             })
     void impureTypeInPureCodeIsRejected(String field) throws IOException {
-        refused(PurityRules.PURE_VOCABULARY, "package io.flotilla.broker.isr; class Leader { " + field + "; }");
+        assertRejected(
+                PurityRules.ONLY_ALLOWED_TYPES, "package io.flotilla.broker.isr; class Leader { " + field + "; }");
     }
 
     @Test
     void protobufTypesInCommandsAreAccepted() throws IOException {
-        spared(
-                PurityRules.PURE_VOCABULARY,
+        assertAccepted(
+                PurityRules.ONLY_ALLOWED_TYPES,
                 "package io.flotilla.quorum.command; class Create { io.flotilla.proto.v1.Topic[] topics; long[] n; }");
     }
 
     @Test
     void subpackagesOfPurePackagesArePure() throws IOException {
-        refused(PurityRules.PURE_VOCABULARY, "package io.flotilla.broker.isr.leader; class State { Thread thread; }");
+        assertRejected(
+                PurityRules.ONLY_ALLOWED_TYPES,
+                "package io.flotilla.broker.isr.leader; class State { Thread thread; }");
     }
 
     @Test
     void subpackagesMayUseTheLibrariesOfTheirParent() throws IOException {
-        spared(
-                PurityRules.PURE_VOCABULARY,
+        assertAccepted(
+                PurityRules.ONLY_ALLOWED_TYPES,
                 "package io.flotilla.quorum.command.topic; class Create { io.flotilla.proto.v1.Topic topic; }");
     }
 
     @Test
     void synchronizedMethodInPureCodeIsRejected() throws IOException {
-        refused(PurityRules.NO_LOCKED_METHODS, "package io.flotilla.model.id; class Id { synchronized void x() {} }");
+        assertRejected(
+                PurityRules.NO_SYNCHRONIZED_METHODS,
+                "package io.flotilla.model.id; class Id { synchronized void x() {} }");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"Math.random()", "new java.util.Random()", "java.util.UUID.randomUUID()"})
     void unseededRandomnessInPureCodeIsRejected(String draw) throws IOException {
-        refused(
-                PurityRules.NO_CHANCE,
+        assertRejected(
+                PurityRules.NO_UNSEEDED_RANDOMNESS,
                 "package io.flotilla.quorum.placement; class Placer { Object o = " + draw + "; }");
     }
 
@@ -255,25 +260,25 @@ class RulesBiteTest {
                 "org.pcollections.HashTreePMap.empty()"
             })
     void unorderedCollectionInPureCodeIsRejected(String collection) throws IOException {
-        refused(
+        assertRejected(
                 PurityRules.NO_HASH_ORDER,
                 "package io.flotilla.quorum.placement; class Placer { Object o = " + collection + "; }");
     }
 
     @Test
     void orderedCollectionsAreAccepted() throws IOException {
-        spared(
+        assertAccepted(
                 PurityRules.NO_HASH_ORDER,
                 "package io.flotilla.quorum.placement; class Placer { Object[] o = {"
                         + "new java.util.LinkedHashMap<String, String>(), new java.util.TreeSet<String>(),"
                         + "java.util.Set.of(1), java.util.Map.of(1, 2), java.util.List.of(1, 2, 3)}; }");
     }
 
-    private void refused(ArchRule rule, String... sources) throws IOException {
+    private void assertRejected(ArchRule rule, String... sources) throws IOException {
         assertThat(violations(rule, sources)).isTrue();
     }
 
-    private void spared(ArchRule rule, String... sources) throws IOException {
+    private void assertAccepted(ArchRule rule, String... sources) throws IOException {
         assertThat(violations(rule, sources)).isFalse();
     }
 

@@ -1,9 +1,7 @@
 package io.flotilla.system.grpc;
 
-import io.flotilla.system.support.Segments;
-import io.flotilla.system.support.StubClient;
-import io.flotilla.system.support.TestCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
@@ -13,6 +11,9 @@ import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.RecordSet;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.system.support.Segments;
+import io.flotilla.system.support.StubClient;
+import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -27,13 +28,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Generated stubs suffice as a client, and the .proto schema suffices to decode a segment. */
 @Tag("process")
-class StockStubTest {
+class GeneratedStubTest {
     private static final Path PROTOC = Path.of(
             System.getProperty("maven.repo.local", System.getProperty("user.home") + "/.m2/repository"),
             "com/google/protobuf/protoc");
     private static final Path SCHEMA = Path.of("..", "proto", "src", "main", "proto");
 
-    private static final Duration SERVED = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(1);
@@ -96,7 +97,7 @@ class StockStubTest {
         FetchRequest.Builder first = FetchRequest.newBuilder()
                 .setTopic(TopicRef.newBuilder().setName(name))
                 .setMaxWaitMs(0);
-        Await.until(name + " is served", SERVED, () -> !stub.fetch(first).hasError());
+        Await.until(name + " is served", TIMEOUT, () -> !stub.fetch(first).hasError());
     }
 
     /** Clears the fields that the broker assigns. */

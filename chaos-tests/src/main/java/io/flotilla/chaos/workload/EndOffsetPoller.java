@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Map;
 
 /** Periodically requests the partitions' end offsets. Owned by one thread. */
-final class EndAsker implements Runnable {
+final class EndOffsetPoller implements Runnable {
     private static final int PAUSE_MS = 200;
 
     private final Load load;
 
-    EndAsker(Load load) {
+    EndOffsetPoller(Load load) {
         this.load = load;
     }
 
@@ -25,7 +25,7 @@ final class EndAsker implements Runnable {
         try (Consumer consumer = new Consumer(load.config(Map.of("auto.offset.reset", "none")))) {
             while (!load.isEnding()) {
                 try {
-                    ask(load, process, consumer);
+                    fetchEndOffsets(load, process, consumer);
                 } catch (FlotillaException e) {
                     load.history().write(process, OpType.FAIL, Act.END_OFFSETS, List.of());
                     load.recordError(process, e.toString());
@@ -35,7 +35,7 @@ final class EndAsker implements Runnable {
         }
     }
 
-    static Map<TopicPartition, Long> ask(Load load, int process, Consumer consumer) {
+    static Map<TopicPartition, Long> fetchEndOffsets(Load load, int process, Consumer consumer) {
         load.history().write(process, OpType.INVOKE, Act.END_OFFSETS, List.of());
         Map<TopicPartition, Long> ends = consumer.endOffsets(load.partitions());
         load.history()
