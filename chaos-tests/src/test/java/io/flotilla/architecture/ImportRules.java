@@ -97,7 +97,7 @@ final class ImportRules {
 
     static final ArchRule RATIS_IN_ONE_PACKAGE = noClasses()
             .that()
-            .resideOutsideOfPackage("io.flotilla.quorum.raft")
+            .resideOutsideOfPackage("io.flotilla.quorum.raft..")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.apache.ratis..")
@@ -142,7 +142,7 @@ final class ImportRules {
             .that()
             .resideOutsideOfPackages(
                     "io.flotilla.broker.log.disk", // the real Disk
-                    "io.flotilla.quorum.raft", // Ratis keeps its own files
+                    "io.flotilla.quorum.raft..", // Ratis keeps its own files
                     "io.flotilla.client.internal.security", // reads key stores and tokens
                     "io.flotilla.server..", // reads server.properties, checks directories before start
                     "io.flotilla.cli..", // reads the user's input files

@@ -99,6 +99,7 @@ class RuleViolationsTest {
         assertAccepted(
                 ImportRules.RATIS_IN_ONE_PACKAGE,
                 "package io.flotilla.quorum.raft; class Raft { org.apache.ratis.protocol.RaftPeerId peer; }",
+                "package io.flotilla.quorum.raft.storage; class Log { org.apache.ratis.protocol.RaftPeerId peer; }",
                 "package io.flotilla.quorum.feed; class Feed {}");
     }
 

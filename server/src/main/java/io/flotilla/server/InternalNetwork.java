@@ -2,7 +2,7 @@ package io.flotilla.server;
 
 import io.flotilla.broker.network.PeerTransport;
 import io.flotilla.model.image.BrokerRegistration;
-import io.flotilla.quorum.raft.PeerConnections;
+import io.flotilla.quorum.raft.network.PeerConnections;
 import io.flotilla.server.config.FileDescriptors;
 import io.grpc.Grpc;
 import io.grpc.Metadata;

@@ -12,7 +12,7 @@ import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
 import io.flotilla.proto.internal.v1.QuorumServiceGrpc;
 import io.flotilla.quorum.raft.MetadataRaft;
-import io.flotilla.quorum.raft.NodeIdentity;
+import io.flotilla.quorum.raft.config.NodeIdentity;
 import io.flotilla.server.config.NodeConfig;
 import io.grpc.ManagedChannel;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.flotilla.quorum.command;
 
 import io.flotilla.model.delta.MetadataDelta;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.quorum.command.decision.RiskyElection;
 import java.util.List;
 
 /**

@@ -6,6 +6,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.BootstrapCommand;
+import io.flotilla.quorum.command.decision.Decision;
 import java.util.List;
 
 /** Sets the cluster id, history id and feature level of a new cluster. */

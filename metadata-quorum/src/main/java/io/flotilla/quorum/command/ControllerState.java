@@ -7,6 +7,8 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.CommandResult;
+import io.flotilla.quorum.command.admin.NewHistory;
+import io.flotilla.quorum.command.decision.Decision;
 import io.flotilla.quorum.log.CapturedState;
 import io.flotilla.quorum.log.ReplicatedCore;
 import java.io.IOException;

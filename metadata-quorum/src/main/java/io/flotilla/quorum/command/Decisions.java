@@ -4,6 +4,21 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.Command.CommandCase;
+import io.flotilla.quorum.command.admin.Administration;
+import io.flotilla.quorum.command.admin.AlterTopicConfigs;
+import io.flotilla.quorum.command.admin.BalanceLeaders;
+import io.flotilla.quorum.command.admin.BrokerConfigs;
+import io.flotilla.quorum.command.admin.CreateTopics;
+import io.flotilla.quorum.command.admin.DeleteTopics;
+import io.flotilla.quorum.command.broker.AllocateProducerIds;
+import io.flotilla.quorum.command.broker.AlterPartition;
+import io.flotilla.quorum.command.broker.BeginShutdown;
+import io.flotilla.quorum.command.broker.FenceBrokers;
+import io.flotilla.quorum.command.broker.RegisterBroker;
+import io.flotilla.quorum.command.broker.ReplaceLeaders;
+import io.flotilla.quorum.command.broker.ReportLostReplicas;
+import io.flotilla.quorum.command.broker.UnfenceBroker;
+import io.flotilla.quorum.command.decision.Decision;
 
 /** Dispatches each command to the class that decides it. */
 public final class Decisions {

@@ -2,6 +2,7 @@ package io.flotilla.quorum.raft;
 
 import io.flotilla.model.disk.DescriptorExhaustion;
 import io.flotilla.quorum.log.ReplicatedCore;
+import io.flotilla.quorum.raft.storage.StorageSync;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedByInterruptException;

@@ -1,5 +1,6 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.quorum.raft.storage.StorageSync;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;

@@ -1,6 +1,7 @@
 package io.flotilla.quorum.raft;
 
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
+import io.flotilla.quorum.raft.config.Voter;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,6 +2,8 @@ package io.flotilla.quorum.raft;
 
 import io.flotilla.quorum.raft.QuorumChange.Verdict;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
+import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.config.Voter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,6 +3,9 @@ package io.flotilla.quorum.raft;
 import io.flotilla.quorum.log.ReplicatedCore;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
 import io.flotilla.quorum.raft.SubmitOutcome.Reason;
+import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.config.Voter;
+import io.flotilla.quorum.raft.storage.StoragePreflight;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -160,9 +163,7 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
 
     /** Whether the directory holds formatted Raft storage. If not, the node must first discover the quorum. */
     public static boolean isFormatted(Path directory) throws IOException {
-        return MetaProperties.read(directory.resolve(RaftConfig.IDENTITY_FILE))
-                .filter(MetaProperties::formatted)
-                .isPresent();
+        return StoragePreflight.isFormatted(directory);
     }
 
     /**

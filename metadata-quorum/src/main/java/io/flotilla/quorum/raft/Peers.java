@@ -1,5 +1,6 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.quorum.raft.config.Voter;
 import java.util.OptionalInt;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;

@@ -1,5 +1,6 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.quorum.raft.config.Voter;
 import java.util.List;
 import java.util.OptionalInt;
 

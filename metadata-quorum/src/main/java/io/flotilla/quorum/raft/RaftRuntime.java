@@ -2,6 +2,7 @@ package io.flotilla.quorum.raft;
 
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.quorum.raft.network.RaftTls;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;

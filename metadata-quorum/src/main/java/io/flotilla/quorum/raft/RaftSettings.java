@@ -1,5 +1,7 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.config.RaftTuning;
 import java.io.File;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -17,9 +19,6 @@ import org.apache.ratis.util.TimeDuration;
 
 /** Every Ratis setting that we depend on, with the reason; what is not listed keeps its default on purpose. */
 final class RaftSettings {
-
-    /** A leader that cannot send a larger entry steps down. Never lower it: it also limits entries read from disk. */
-    static final int APPENDER_BYTES_MAX = 4 << 20;
 
     /** Adding a voter fails if it is silent for this long. It may first have to load a snapshot. */
     static final int STAGING_SECONDS = 60;
@@ -59,7 +58,7 @@ final class RaftSettings {
         // A returning follower hears from the leader within 100 ms, or 1 s after a long outage. With the default of up
         // to 5 s it would start elections, and any majority that needs it would stall.
         Log.Appender.setRetryPolicy(properties, "1ms,10, 100ms,100, 1s,1000");
-        Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(APPENDER_BYTES_MAX));
+        Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(RaftConfig.APPENDER_BYTES_MAX));
         // Cache at most 64 MB of log, since a 1 GiB heap may be shared with a broker.
         Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("16MB"));
         Log.setSegmentCacheNumMax(properties, 2);

@@ -1,6 +1,12 @@
 package io.flotilla.quorum.raft;
 
 import io.flotilla.quorum.log.ReplicatedCore;
+import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.network.PeerNameResolverProvider;
+import io.flotilla.quorum.raft.network.RaftListenerWiring;
+import io.flotilla.quorum.raft.storage.DirectoryLock;
+import io.flotilla.quorum.raft.storage.StoragePreflight;
+import io.flotilla.quorum.raft.storage.StorageSync;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;

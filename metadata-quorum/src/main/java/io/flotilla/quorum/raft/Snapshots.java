@@ -2,7 +2,8 @@ package io.flotilla.quorum.raft;
 
 import io.flotilla.quorum.log.CapturedState;
 import io.flotilla.quorum.log.ReplicatedCore;
-import io.flotilla.quorum.raft.RaftTuning.SnapshotPolicy;
+import io.flotilla.quorum.raft.config.RaftTuning.SnapshotPolicy;
+import io.flotilla.quorum.raft.storage.SnapshotFiles;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,8 @@
 package io.flotilla.quorum.raft;
 
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
+import io.flotilla.quorum.raft.config.RaftTuning;
+import io.flotilla.quorum.raft.network.PeerReconnects;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;

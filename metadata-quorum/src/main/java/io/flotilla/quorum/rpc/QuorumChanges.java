@@ -10,7 +10,7 @@ import io.flotilla.proto.v1.QuorumChangeState;
 import io.flotilla.proto.v1.QuorumNode;
 import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.quorum.raft.QuorumChange;
-import io.flotilla.quorum.raft.Voter;
+import io.flotilla.quorum.raft.config.Voter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

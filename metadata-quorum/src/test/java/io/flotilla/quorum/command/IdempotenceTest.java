@@ -174,7 +174,7 @@ class IdempotenceTest {
             case ALTER_SECURITY -> {
                 cluster.accepted(Operations.command(AdministrativeOperation.newBuilder()
                         .setUpdateFeatures(UpdateFeaturesRequest.newBuilder().setLevel(7))));
-                yield AdministrativeOperation.newBuilder().setAlterSecurity(AlterSecurityTest.creating(0, 1));
+                yield AdministrativeOperation.newBuilder().setAlterSecurity(Operations.createAcls(0, 1));
             }
             case GROW_OFFSETS_TOPIC -> {
                 cluster.topic("__consumer_offsets", Map.of(), 1);

@@ -1,6 +1,7 @@
 package io.flotilla.quorum.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.Replay;
@@ -230,11 +231,14 @@ class ImageComparisonTest {
         if (!(record instanceof MetadataRecord.ResponseCached cached)) {
             return record;
         }
-        CreateTopicsResponse.Builder response =
-                ResponseCache.read(CreateTopicsResponse.parser(), cached.response()).toBuilder();
+        CreateTopicsResponse.Builder response = parse(cached.response()).toBuilder();
         response.getResultsBuilder(1).getErrorBuilder().setMessage("another wording");
         return new MetadataRecord.ResponseCached(
                 cached.requestId(), response.build().toByteArray());
+    }
+
+    private static CreateTopicsResponse parse(byte[] response) {
+        return assertDoesNotThrow(() -> CreateTopicsResponse.parseFrom(response));
     }
 
     private ControllerState voterWith(MetadataImage image) throws IOException {

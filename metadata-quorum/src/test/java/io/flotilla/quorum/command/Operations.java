@@ -1,12 +1,18 @@
 package io.flotilla.quorum.command;
 
+import static io.flotilla.model.security.AclOperation.READ;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.CommandResult;
 import io.flotilla.proto.internal.v1.GrowOffsetsTopicOperation;
+import io.flotilla.proto.internal.v1.SecurityOperation;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.AlterPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.ConfigAlteration;
@@ -22,24 +28,25 @@ import io.flotilla.proto.v1.PartitionReassignment;
 import io.flotilla.proto.v1.TopicPartitions;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** Builds and runs administrative operations. */
-final class Operations {
+public final class Operations {
     private Operations() {}
 
     /** Runs the operation, expects it to be accepted, and returns its result. */
-    static AdministrativeResult run(TestCluster cluster, AdministrativeOperation.Builder operation) {
+    public static AdministrativeResult run(TestCluster cluster, AdministrativeOperation.Builder operation) {
         CommandResult result = cluster.accepted(command(operation));
         assertThat(result.getAdminister().getRevision()).isEqualTo(result.getRevision());
         return result.getAdminister();
     }
 
-    static Command.Builder command(AdministrativeOperation.Builder operation) {
+    public static Command.Builder command(AdministrativeOperation.Builder operation) {
         return Command.newBuilder().setSeed(11).setAdminister(operation);
     }
 
     /** No topics means every partition. */
-    static AdministrativeOperation.Builder elect(ElectionType type, String... topics) {
+    public static AdministrativeOperation.Builder elect(ElectionType type, String... topics) {
         ElectLeadersRequest.Builder request =
                 ElectLeadersRequest.newBuilder().setType(type).setEveryPartition(topics.length == 0);
         for (String topic : topics) {
@@ -49,7 +56,7 @@ final class Operations {
     }
 
     /** An empty target cancels the reassignment. */
-    static AdministrativeOperation.Builder reassign(String topic, int partition, List<Integer> target) {
+    public static AdministrativeOperation.Builder reassign(String topic, int partition, List<Integer> target) {
         return AdministrativeOperation.newBuilder()
                 .setAlterPartitionReassignments(AlterPartitionReassignmentsRequest.newBuilder()
                         .addReassignments(PartitionReassignment.newBuilder()
@@ -59,7 +66,7 @@ final class Operations {
     }
 
     /** Reassigns partition 0 and returns the error's reason, or an empty string on success. */
-    static String reassigned(TestCluster cluster, String topic, Integer... target) {
+    public static String reassigned(TestCluster cluster, String topic, Integer... target) {
         Error error = run(cluster, reassign(topic, 0, List.of(target)))
                 .getAlterPartitionReassignments()
                 .getResults(0)
@@ -67,12 +74,12 @@ final class Operations {
         return error.getReason();
     }
 
-    static AdministrativeOperation.Builder brokerConfig(int broker, String key, String value) {
+    public static AdministrativeOperation.Builder brokerConfig(int broker, String key, String value) {
         return config(
                 ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER, broker < 0 ? "" : Integer.toString(broker), key, value);
     }
 
-    static AdministrativeOperation.Builder topicConfig(String topic, String key, String value) {
+    public static AdministrativeOperation.Builder topicConfig(String topic, String key, String value) {
         return config(ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC, topic, key, value);
     }
 
@@ -88,14 +95,14 @@ final class Operations {
                                         ConfigChange.newBuilder().setKey(key).setValue(value))));
     }
 
-    static AdministrativeOperation.Builder partitions(String topic, int count) {
+    public static AdministrativeOperation.Builder partitions(String topic, int count) {
         return AdministrativeOperation.newBuilder()
                 .setCreatePartitions(CreatePartitionsRequest.newBuilder()
                         .addTopics(NewPartitions.newBuilder().setTopic(topic).setCount(count)));
     }
 
     /** The same config change as a deletion. */
-    static AdministrativeOperation.Builder deleting(AdministrativeOperation.Builder config) {
+    public static AdministrativeOperation.Builder deleting(AdministrativeOperation.Builder config) {
         config.getAlterConfigsBuilder()
                 .getAlterationsBuilder(0)
                 .getChangesBuilder(0)
@@ -103,11 +110,21 @@ final class Operations {
         return config;
     }
 
-    static AdministrativeOperation.Builder growOffsetsTopic() {
+    public static SecurityOperation.Builder createAcls(int from, int to) {
+        var operation = SecurityOperation.newBuilder();
+        IntStream.range(from, to).forEach(user -> operation.addCreateAcls(SecurityMessages.toMessage(acl(user))));
+        return operation;
+    }
+
+    public static Acl acl(int user) {
+        return new Acl(new ResourcePattern(Resource.Type.TOPIC, false, "orders"), "User:" + user, "*", READ, true);
+    }
+
+    public static AdministrativeOperation.Builder growOffsetsTopic() {
         return AdministrativeOperation.newBuilder().setGrowOffsetsTopic(GrowOffsetsTopicOperation.getDefaultInstance());
     }
 
-    static AdministrativeOperation.Builder upgrade() {
+    public static AdministrativeOperation.Builder upgrade() {
         return AdministrativeOperation.newBuilder().setUpdateFeatures(UpdateFeaturesRequest.getDefaultInstance());
     }
 }

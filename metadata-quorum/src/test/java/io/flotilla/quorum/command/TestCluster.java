@@ -42,10 +42,10 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /** A controller and its brokers' log directories. Serializes every command, and checks invariants on every revision. */
-final class TestCluster {
-    static final long TERM = 5;
+public final class TestCluster {
+    public static final long TERM = 5;
 
-    final List<AppliedDelta> history = new ArrayList<>();
+    public final List<AppliedDelta> history = new ArrayList<>();
     private final Predicates predicates = new Predicates();
     private final Map<Integer, Map<DirectoryId, List<IncarnationId>>> disks = new TreeMap<>();
     private final ControllerState state = new ControllerState(new DeltaListener() {
@@ -64,11 +64,11 @@ final class TestCluster {
     private long ids;
 
     /** Bootstrapped, with brokers 1 to n in service. */
-    static TestCluster of(int brokers) {
+    public static TestCluster of(int brokers) {
         return atLevel(FeatureRange.CURRENT.max(), brokers);
     }
 
-    static TestCluster atLevel(int level, int brokers) {
+    public static TestCluster atLevel(int level, int brokers) {
         TestCluster cluster = new TestCluster();
         cluster.accepted(Command.newBuilder()
                 .setBootstrap(BootstrapCommand.newBuilder()
@@ -82,15 +82,15 @@ final class TestCluster {
         return cluster;
     }
 
-    ControllerState state() {
+    public ControllerState state() {
         return state;
     }
 
-    MetadataImage image() {
+    public MetadataImage image() {
         return state.image();
     }
 
-    CommandResult run(Command.Builder command) {
+    public CommandResult run(Command.Builder command) {
         try {
             return CommandResult.parseFrom(
                     state.apply(command.build().toByteArray(), TERM, ++index).get());
@@ -99,20 +99,20 @@ final class TestCluster {
         }
     }
 
-    CommandResult accepted(Command.Builder command) {
+    public CommandResult accepted(Command.Builder command) {
         CommandResult result = run(command);
         assertThat(result.hasError()).as("%s", result).isFalse();
         return result;
     }
 
-    void refused(ErrorCode code, Command.Builder command) {
+    public void refused(ErrorCode code, Command.Builder command) {
         long revision = image().revision();
         assertThat(run(command).getError().getReason()).isEqualTo(code.name());
         assertThat(image().revision()).isEqualTo(revision);
     }
 
     /** Records a new incarnation in the broker's directories, and returns its registration request. */
-    RegisterBrokerRequest.Builder newIncarnation(int broker, boolean clean) {
+    public RegisterBrokerRequest.Builder newIncarnation(int broker, boolean clean) {
         IncarnationId incarnation = new IncarnationId(new UUID(broker, ++ids));
         Map<DirectoryId, List<IncarnationId>> dirs = disks.computeIfAbsent(broker, id -> {
             Map<DirectoryId, List<IncarnationId>> fresh = new LinkedHashMap<>();
@@ -141,47 +141,47 @@ final class TestCluster {
         return request;
     }
 
-    static Command.Builder register(RegisterBrokerRequest.Builder request) {
+    public static Command.Builder register(RegisterBrokerRequest.Builder request) {
         return Command.newBuilder().setRegisterBroker(request);
     }
 
     /** Registers a new incarnation on the same disks. */
-    void restart(int broker, boolean clean) {
+    public void restart(int broker, boolean clean) {
         accepted(register(newIncarnation(broker, clean)));
     }
 
     /** Adds a log directory for the broker's next incarnation. */
-    DirectoryId addDirectory(int broker) {
+    public DirectoryId addDirectory(int broker) {
         DirectoryId added = new DirectoryId(new UUID(100 + broker, ++ids));
         disks.get(broker).put(added, new ArrayList<>());
         return added;
     }
 
     /** Removes a log directory for the broker's next incarnation, and returns the incarnations recorded in it. */
-    List<IncarnationId> removeDirectory(int broker, DirectoryId directory) {
+    public List<IncarnationId> removeDirectory(int broker, DirectoryId directory) {
         return disks.get(broker).remove(directory);
     }
 
-    void putBack(int broker, DirectoryId directory, List<IncarnationId> incarnations) {
+    public void putBack(int broker, DirectoryId directory, List<IncarnationId> incarnations) {
         disks.get(broker).put(directory, incarnations);
     }
 
     /** The broker loses its disks. */
-    void wipe(int broker) {
+    public void wipe(int broker) {
         disks.remove(broker);
     }
 
-    long epoch(int broker) {
+    public long epoch(int broker) {
         return image().brokers().broker(broker).orElseThrow().epoch();
     }
 
-    void unfence(int broker) {
+    public void unfence(int broker) {
         accepted(Command.newBuilder()
                 .setUnfenceBroker(
                         UnfenceBrokerCommand.newBuilder().setBrokerId(broker).setBrokerEpoch(epoch(broker))));
     }
 
-    void fence(int... brokers) {
+    public void fence(int... brokers) {
         FenceBrokersCommand.Builder fence = FenceBrokersCommand.newBuilder();
         for (int broker : brokers) {
             fence.addBrokers(BrokerToFence.newBuilder().setBrokerId(broker).setBrokerEpoch(epoch(broker)));
@@ -189,7 +189,7 @@ final class TestCluster {
         accepted(Command.newBuilder().setFenceBrokers(fence));
     }
 
-    Command.Builder replaceLeader(TopicId topic, int successor) {
+    public Command.Builder replaceLeader(TopicId topic, int successor) {
         Command.Builder command = Command.newBuilder();
         command.getReplaceLeadersBuilder()
                 .addReplacementsBuilder()
@@ -199,21 +199,21 @@ final class TestCluster {
         return command;
     }
 
-    void beginShutdown(int broker) {
+    public void beginShutdown(int broker) {
         accepted(Command.newBuilder()
                 .setBeginShutdown(
                         BeginShutdownCommand.newBuilder().setBrokerId(broker).setBrokerEpoch(epoch(broker))));
     }
 
     /** Reports the broker's current log as lost. */
-    void lost(int broker, TopicId topic) {
+    public void lost(int broker, TopicId topic) {
         lost(
                 broker,
                 topic,
                 partition(topic).replica(broker).map(Replica::logRevision).orElse(0L));
     }
 
-    void lost(int broker, TopicId topic, long logRevision) {
+    public void lost(int broker, TopicId topic, long logRevision) {
         accepted(Command.newBuilder()
                 .setReportLostReplicas(ReportLostReplicasCommand.newBuilder()
                         .setBrokerId(broker)
@@ -223,11 +223,11 @@ final class TestCluster {
                                 .setLogRevision(logRevision))));
     }
 
-    TopicToCreate.Builder newTopic(String name) {
+    public TopicToCreate.Builder newTopic(String name) {
         return TopicToCreate.newBuilder().setName(name).setId(Ids.bytes(new TopicId(new UUID(7, ++ids))));
     }
 
-    static Command.Builder create(TopicToCreate.Builder... topics) {
+    public static Command.Builder create(TopicToCreate.Builder... topics) {
         CreateTopicsCommand.Builder create = CreateTopicsCommand.newBuilder();
         for (TopicToCreate.Builder topic : topics) {
             create.addTopics(topic);
@@ -236,7 +236,7 @@ final class TestCluster {
     }
 
     /** A topic of one partition with these replicas, all in service. */
-    TopicId topic(String name, Map<String, String> configs, Integer... replicas) {
+    public TopicId topic(String name, Map<String, String> configs, Integer... replicas) {
         TopicToCreate.Builder topic = newTopic(name).putAllConfigs(configs);
         topic.addAssignmentsBuilder().addAllBrokerIds(List.of(replicas));
         CommandResult result = accepted(create(topic));
@@ -246,16 +246,16 @@ final class TestCluster {
         return Ids.topic(topic.getId());
     }
 
-    TopicImage topicImage(TopicId topic) {
+    public TopicImage topicImage(TopicId topic) {
         return image().topics().withId(topic).orElseThrow();
     }
 
-    PartitionState partition(TopicId topic) {
+    public PartitionState partition(TopicId topic) {
         return topicImage(topic).partitions().get(0);
     }
 
     /** A valid proposal for the partition's current state. */
-    PartitionProposal.Builder proposal(TopicId topic, Integer... isr) {
+    public PartitionProposal.Builder proposal(TopicId topic, Integer... isr) {
         PartitionState state = partition(topic);
         PartitionProposal.Builder proposal = PartitionProposal.newBuilder()
                 .setTopicId(Ids.bytes(topic))
@@ -272,7 +272,7 @@ final class TestCluster {
         return proposal;
     }
 
-    Command.Builder alter(int leader, PartitionProposal.Builder... proposals) {
+    public Command.Builder alter(int leader, PartitionProposal.Builder... proposals) {
         AlterPartitionRequest.Builder request =
                 AlterPartitionRequest.newBuilder().setBrokerId(leader).setBrokerEpoch(epoch(leader));
         for (PartitionProposal.Builder proposal : proposals) {
@@ -281,20 +281,20 @@ final class TestCluster {
         return Command.newBuilder().setAlterPartition(request);
     }
 
-    void shrinkOrExpand(TopicId topic, Integer... isr) {
+    public void shrinkOrExpand(TopicId topic, Integer... isr) {
         AlterPartitionResponse response =
                 accepted(alter(partition(topic).leader(), proposal(topic, isr))).getAlterPartition();
         assertThat(response.getResults(0).hasError()).as("%s", response).isFalse();
     }
 
-    Command.Builder config(TopicId topic, String key, String value) {
+    public Command.Builder config(TopicId topic, String key, String value) {
         return Command.newBuilder()
                 .setAlterTopicConfigs(AlterTopicConfigsCommand.newBuilder()
                         .setTopicId(Ids.bytes(topic))
                         .addChanges(TopicConfigChange.newBuilder().setKey(key).setValue(value)));
     }
 
-    static ByteString requestId(long number) {
+    public static ByteString requestId(long number) {
         return Ids.bytes(new TopicId(new UUID(42, number)));
     }
 }

@@ -3,6 +3,9 @@ package io.flotilla.quorum.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.quorum.raft.config.RaftTuning;
+import io.flotilla.quorum.raft.config.Voter;
+import io.flotilla.quorum.raft.storage.StorageSync;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Deletes, copies and lists directory trees. */
-final class Directories {
+public final class Directories {
 
     private Directories() {}
 
-    static void delete(Path directory) throws IOException {
+    public static void delete(Path directory) throws IOException {
         try (Stream<Path> paths = Files.walk(directory)) {
             for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(path);
@@ -21,7 +21,7 @@ final class Directories {
     }
 
     /** Copies a tree into an existing directory. */
-    static void copy(Path from, Path to) throws IOException {
+    public static void copy(Path from, Path to) throws IOException {
         try (Stream<Path> paths = Files.walk(from)) {
             for (Path path : paths.filter(path -> !path.equals(from)).toList()) {
                 Files.copy(path, to.resolve(from.relativize(path)));
@@ -29,7 +29,7 @@ final class Directories {
         }
     }
 
-    static List<Path> filesStartingWith(Path directory, String prefix) throws IOException {
+    public static List<Path> filesStartingWith(Path directory, String prefix) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> file.getFileName().toString().startsWith(prefix))
                     .sorted()

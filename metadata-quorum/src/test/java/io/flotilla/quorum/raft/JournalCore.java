@@ -13,7 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /** A core that remembers every command; {@code boom} breaks an invariant. Replies with the number of commands. */
-final class JournalCore implements ReplicatedCore {
+public final class JournalCore implements ReplicatedCore {
 
     static final String BOOM = "boom";
 
@@ -56,7 +56,7 @@ final class JournalCore implements ReplicatedCore {
         commands.addAll(List.of(loaded));
     }
 
-    List<String> commands() {
+    public List<String> commands() {
         return List.copyOf(commands);
     }
 

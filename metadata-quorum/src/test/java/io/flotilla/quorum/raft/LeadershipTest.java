@@ -3,6 +3,7 @@ package io.flotilla.quorum.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
+import io.flotilla.quorum.raft.config.RaftConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

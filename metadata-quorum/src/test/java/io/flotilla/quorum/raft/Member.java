@@ -1,12 +1,13 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.quorum.raft.config.RaftConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** One running node with its runtime. */
-final class Member implements AutoCloseable {
+public final class Member implements AutoCloseable {
 
     private final RaftConfig config;
     private final JournalCore core = new JournalCore();
@@ -23,23 +24,23 @@ final class Member implements AutoCloseable {
         }
     }
 
-    static Member start(RaftConfig config) throws IOException {
+    public static Member start(RaftConfig config) throws IOException {
         return new Member(config);
     }
 
-    int id() {
+    public int id() {
         return config.self().nodeId();
     }
 
-    RaftConfig config() {
+    public RaftConfig config() {
         return config;
     }
 
-    MetadataRaft raft() {
+    public MetadataRaft raft() {
         return raft;
     }
 
-    JournalCore core() {
+    public JournalCore core() {
         return core;
     }
 
@@ -55,16 +56,16 @@ final class Member implements AutoCloseable {
         return runtime.stops();
     }
 
-    SubmitOutcome submit(String command) {
+    public SubmitOutcome submit(String command) {
         return submit(command, Quorum.TIMEOUT);
     }
 
-    SubmitOutcome submit(String command, Duration timeout) {
+    public SubmitOutcome submit(String command, Duration timeout) {
         return raft.submit(JournalCore.bytes(command), timeout).join();
     }
 
     /** Submits and expects the command to be applied; returns the reply. */
-    String apply(String command) {
+    public String apply(String command) {
         SubmitOutcome outcome = submit(command);
         if (outcome instanceof SubmitOutcome.Applied applied) {
             return JournalCore.text(applied.reply());

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.quorum.raft.QuorumChange.Verdict;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
+import io.flotilla.quorum.raft.config.RaftTuning;
+import io.flotilla.quorum.raft.config.Voter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,6 +3,7 @@ package io.flotilla.quorum.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.quorum.raft.config.RaftConfig;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;

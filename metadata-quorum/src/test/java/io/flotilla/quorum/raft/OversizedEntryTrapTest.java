@@ -2,6 +2,7 @@ package io.flotilla.quorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.quorum.raft.config.RaftConfig;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.ClientId;
@@ -20,7 +21,7 @@ class OversizedEntryTrapTest {
         try (RawRatis raw = RawRatis.start(1, Quorum.freeVoters(1), directory, new RawRatis.Journal())) {
             long term = raw.awaitLeader().division().getInfo().getCurrentTerm();
 
-            RaftClientReply reply = raw.submit(ClientId.randomId(), 1, new byte[RaftSettings.APPENDER_BYTES_MAX + 1])
+            RaftClientReply reply = raw.submit(ClientId.randomId(), 1, new byte[RaftConfig.APPENDER_BYTES_MAX + 1])
                     .get(5, TimeUnit.SECONDS);
 
             assertThat(reply.isSuccess()).isFalse();

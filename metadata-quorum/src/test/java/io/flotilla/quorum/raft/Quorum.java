@@ -1,5 +1,9 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.quorum.raft.config.NodeIdentity;
+import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.config.RaftTuning;
+import io.flotilla.quorum.raft.config.Voter;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,10 +18,10 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.IntStream;
 
 /** A quorum of one to five nodes in this JVM, on loopback, each with a directory of its own. */
-final class Quorum implements AutoCloseable {
+public final class Quorum implements AutoCloseable {
 
-    static final Duration TIMEOUT = Duration.ofSeconds(10);
-    static final String CLUSTER = "test-cluster";
+    public static final Duration TIMEOUT = Duration.ofSeconds(10);
+    public static final String CLUSTER = "test-cluster";
 
     /** A single voter can use short election timeouts. */
     private static final RaftTuning.ElectionTiming ALONE = new RaftTuning.ElectionTiming(100, 200);
@@ -34,7 +38,7 @@ final class Quorum implements AutoCloseable {
     }
 
     /** Started, with a leader that is ready. */
-    static Quorum of(int size, Path directory, RaftTuning tuning) throws IOException {
+    public static Quorum of(int size, Path directory, RaftTuning tuning) throws IOException {
         Quorum quorum = started(size, directory, tuning);
         quorum.leader();
         return quorum;
@@ -69,21 +73,21 @@ final class Quorum implements AutoCloseable {
         return quorum;
     }
 
-    static Quorum of(int size, Path directory) throws IOException {
+    public static Quorum of(int size, Path directory) throws IOException {
         return of(size, directory, tuning(size, RaftTuning.SnapshotPolicy.defaults()));
     }
 
     /** Timeouts long enough that a busy machine causes no election, for tests that need a stable leader. */
-    static RaftTuning stableLeader() {
+    public static RaftTuning stableLeader() {
         return new RaftTuning(new RaftTuning.ElectionTiming(1_500, 3_000), RaftTuning.SnapshotPolicy.defaults());
     }
 
-    static RaftTuning tuning(int voters, RaftTuning.SnapshotPolicy snapshots) {
+    public static RaftTuning tuning(int voters, RaftTuning.SnapshotPolicy snapshots) {
         return new RaftTuning(voters == 1 ? ALONE : RaftTuning.ElectionTiming.defaults(), snapshots);
     }
 
     /** Endpoints on ports that were free a moment ago. */
-    static List<Voter> freeVoters(int size) throws IOException {
+    public static List<Voter> freeVoters(int size) throws IOException {
         List<ServerSocket> held = new ArrayList<>();
         try {
             for (int i = 0; i < size; i++) {
@@ -99,18 +103,18 @@ final class Quorum implements AutoCloseable {
         }
     }
 
-    Member start(int id) throws IOException {
+    public Member start(int id) throws IOException {
         Member member = Member.start(config(id));
         members.put(id, member);
         return member;
     }
 
     /** Starts a node that is not an initial voter; the leader must still add it. */
-    Member join(Voter voter) throws IOException {
+    public Member join(Voter voter) throws IOException {
         return join(voter, NodeIdentity.initialQuorumId(CLUSTER));
     }
 
-    Member join(Voter voter, UUID quorumId) throws IOException {
+    public Member join(Voter voter, UUID quorumId) throws IOException {
         RaftConfig config = new RaftConfig(
                 new NodeIdentity(CLUSTER, voter.id(), quorumId),
                 new InetSocketAddress(voter.host(), voter.port()),
@@ -122,15 +126,15 @@ final class Quorum implements AutoCloseable {
         return member;
     }
 
-    RaftConfig config(int id) {
+    public RaftConfig config(int id) {
         return configOf(id, voters, directory.resolve("node-" + id), tuning);
     }
 
-    static RaftConfig configOf(int id, List<Voter> voters, Path directory) {
+    public static RaftConfig configOf(int id, List<Voter> voters, Path directory) {
         return configOf(id, voters, directory, tuning(voters.size(), RaftTuning.SnapshotPolicy.defaults()));
     }
 
-    static RaftConfig configOf(int id, List<Voter> voters, Path directory, RaftTuning tuning) {
+    public static RaftConfig configOf(int id, List<Voter> voters, Path directory, RaftTuning tuning) {
         Voter self =
                 voters.stream().filter(voter -> voter.id() == id).findFirst().orElseThrow();
         return new RaftConfig(
@@ -142,7 +146,7 @@ final class Quorum implements AutoCloseable {
     }
 
     /** Waits until exactly one running node leads. */
-    Member leader() {
+    public Member leader() {
         Await.until("a leader that is ready", () -> leaders().size() == 1);
         return leaders().get(0);
     }
@@ -153,7 +157,7 @@ final class Quorum implements AutoCloseable {
                 .toList();
     }
 
-    List<Member> followers() {
+    public List<Member> followers() {
         Member leader = leader();
         return members.values().stream().filter(member -> member != leader).toList();
     }
@@ -162,16 +166,16 @@ final class Quorum implements AutoCloseable {
         return members.get(id);
     }
 
-    List<Member> members() {
+    public List<Member> members() {
         return List.copyOf(members.values());
     }
 
-    void stop(Member member) {
+    public void stop(Member member) {
         members.remove(member.id());
         member.close();
     }
 
-    void stopAll() {
+    public void stopAll() {
         members().parallelStream().forEach(Member::close);
         members.clear();
     }

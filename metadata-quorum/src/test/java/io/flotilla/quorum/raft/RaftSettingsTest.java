@@ -2,6 +2,10 @@ package io.flotilla.quorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.quorum.raft.config.NodeIdentity;
+import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.config.RaftTuning;
+import io.flotilla.quorum.raft.config.Voter;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.config.Voter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,7 +27,7 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** Ratis with our settings but none of our workarounds, to demonstrate each trap. */
-final class RawRatis implements AutoCloseable {
+public final class RawRatis implements AutoCloseable {
 
     private final RaftServer server;
     private final RaftServer.Division division;
@@ -35,11 +37,11 @@ final class RawRatis implements AutoCloseable {
         this.division = division;
     }
 
-    static RawRatis start(int id, List<Voter> voters, Path directory, StateMachine machine) throws IOException {
+    public static RawRatis start(int id, List<Voter> voters, Path directory, StateMachine machine) throws IOException {
         return start(Quorum.configOf(id, voters, directory), machine);
     }
 
-    static RawRatis start(RaftConfig config, StateMachine machine) throws IOException {
+    public static RawRatis start(RaftConfig config, StateMachine machine) throws IOException {
         return start(config, RaftSettings.of(config, false), machine);
     }
 
@@ -90,16 +92,16 @@ final class RawRatis implements AutoCloseable {
         return division.getInfo().isLeader() && division.getInfo().isLeaderReady();
     }
 
-    RawRatis awaitLeader() {
+    public RawRatis awaitLeader() {
         Await.until("this node leads", this::leads);
         return this;
     }
 
-    CompletableFuture<RaftClientReply> submit(ClientId client, long callId, byte[] command) {
+    public CompletableFuture<RaftClientReply> submit(ClientId client, long callId, byte[] command) {
         return send(client, callId, command, RaftClientRequest.writeRequestType());
     }
 
-    CompletableFuture<RaftClientReply> submit(String command) {
+    public CompletableFuture<RaftClientReply> submit(String command) {
         return submit(ClientId.randomId(), 1, JournalCore.bytes(command));
     }
 
@@ -130,10 +132,10 @@ final class RawRatis implements AutoCloseable {
     }
 
     /** A state machine that records commands; tests override its methods to inject faults. */
-    static class Journal extends BaseStateMachine {
+    public static class Journal extends BaseStateMachine {
         private final List<String> commands = new CopyOnWriteArrayList<>();
 
-        List<String> commands() {
+        public List<String> commands() {
             return commands;
         }
 

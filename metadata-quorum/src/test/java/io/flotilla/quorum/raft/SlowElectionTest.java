@@ -1,5 +1,6 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.quorum.raft.config.RaftTuning;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -3,7 +3,8 @@ package io.flotilla.quorum.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.quorum.raft.RaftTuning.SnapshotPolicy;
+import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.config.RaftTuning.SnapshotPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

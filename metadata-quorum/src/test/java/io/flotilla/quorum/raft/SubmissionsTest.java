@@ -6,6 +6,7 @@ import io.flotilla.quorum.raft.SubmitOutcome.Applied;
 import io.flotilla.quorum.raft.SubmitOutcome.Reason;
 import io.flotilla.quorum.raft.SubmitOutcome.Refused;
 import io.flotilla.quorum.raft.SubmitOutcome.Unknown;
+import io.flotilla.quorum.raft.config.NodeIdentity;
 import java.util.OptionalInt;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftGroupId;

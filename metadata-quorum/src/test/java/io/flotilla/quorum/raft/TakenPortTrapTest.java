@@ -3,6 +3,8 @@ package io.flotilla.quorum.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.config.Voter;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

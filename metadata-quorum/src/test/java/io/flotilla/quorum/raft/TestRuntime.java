@@ -9,7 +9,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 
 /** A {@link RaftRuntime} for tests that records leadership events and fatal stops. */
-final class TestRuntime implements AutoCloseable {
+public final class TestRuntime implements AutoCloseable {
 
     private final List<String> events = new CopyOnWriteArrayList<>();
     private final List<String> stops = new CopyOnWriteArrayList<>();
@@ -23,7 +23,7 @@ final class TestRuntime implements AutoCloseable {
         disk = thaw;
     }
 
-    RaftRuntime get() {
+    public RaftRuntime get() {
         LeadershipListener leadership = new LeadershipListener() {
             @Override
             public void leaderReady(long term) {

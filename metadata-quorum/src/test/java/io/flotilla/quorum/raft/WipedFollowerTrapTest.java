@@ -2,6 +2,8 @@ package io.flotilla.quorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.config.Voter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -20,7 +20,7 @@ import io.flotilla.quorum.liveness.LivenessConfig;
 import io.flotilla.quorum.liveness.ProbeResult;
 import io.flotilla.quorum.raft.QuorumStatus;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
-import io.flotilla.quorum.raft.Voter;
+import io.flotilla.quorum.raft.config.Voter;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;

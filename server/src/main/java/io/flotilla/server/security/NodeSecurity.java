@@ -13,7 +13,7 @@ import io.flotilla.client.internal.rpc.JvmNameResolverProvider;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
-import io.flotilla.quorum.raft.RaftTls;
+import io.flotilla.quorum.raft.network.RaftTls;
 import io.flotilla.server.config.SecurityConfig;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.Readings;

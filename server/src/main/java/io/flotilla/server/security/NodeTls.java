@@ -4,7 +4,7 @@ import com.google.common.base.Throwables;
 import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.client.internal.security.KeyMaterial;
 import io.flotilla.model.time.Clock;
-import io.flotilla.quorum.raft.RaftTls;
+import io.flotilla.quorum.raft.network.RaftTls;
 import io.flotilla.server.config.SecurityConfig;
 import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.metrics.MetricGroup;

@@ -6,7 +6,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.quorum.raft.QuorumStatus;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
-import io.flotilla.quorum.raft.Voter;
+import io.flotilla.quorum.raft.config.Voter;
 import java.util.List;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;

@@ -1,0 +1,133 @@
+package io.flotilla.quorum.command.admin;
+
+import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.delta.MetadataRecord.PartitionSet;
+import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
+import io.flotilla.model.delta.MetadataRecord.TopicCreated;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.BrokersImage;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionPlan;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.Replica;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.wire.ClusterViews;
+import io.flotilla.model.wire.Errors;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.CommandResult;
+import io.flotilla.proto.internal.v1.ControllerServiceCreateTopicsResponse;
+import io.flotilla.proto.internal.v1.CreateTopicsCommand;
+import io.flotilla.proto.internal.v1.TopicDefaults;
+import io.flotilla.proto.internal.v1.TopicToCreate;
+import io.flotilla.proto.v1.CreateTopicResult;
+import io.flotilla.proto.v1.CreateTopicsResponse;
+import io.flotilla.proto.v1.Topic;
+import io.flotilla.quorum.command.decision.Decision;
+import io.flotilla.quorum.command.decision.Draft;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Creates topics, each independently: an invalid one does not fail the others. */
+public final class CreateTopics {
+    private CreateTopics() {}
+
+    /** @param seed randomizes replica placement */
+    public static Decision decide(MetadataImage image, CreateTopicsCommand command, long seed) {
+        ResponseCache cache = new ResponseCache(command.getRequestId());
+        Optional<byte[]> cached = command.getValidateOnly() ? Optional.empty() : cache.response(image);
+        if (cached.isPresent()) {
+            return Decision.response(
+                    result(complete(ResponseCache.read(CreateTopicsResponse.parser(), cached.get()), image)));
+        }
+        RequestBounds.check(command.getTopicsCount());
+        Draft draft = new Draft(image);
+        CreateTopicsResponse.Builder response = CreateTopicsResponse.newBuilder();
+        TopicDefaults defaults = BrokerConfigs.topicDefaults(image.brokerConfigs(), command.getDefaults());
+        Set<String> names = new TreeSet<>();
+        PartitionLimit limit = new PartitionLimit(image);
+        int partitions = 0;
+        for (int i = 0; i < command.getTopicsCount(); i++) {
+            TopicToCreate topic = command.getTopics(i);
+            NewTopic plan = new NewTopic(draft.image(), topic, defaults);
+            Optional<FlotillaError> invalid =
+                    names.add(topic.getName()) ? plan.validate() : Optional.of(NewTopic.duplicateName(topic.getName()));
+            if (invalid.isEmpty()) {
+                partitions += plan.partitionCount();
+                invalid = partitions > NewTopic.PARTITIONS_PER_REQUEST_MAX
+                        ? Optional.of(NewTopic.tooManyPartitions())
+                        : Optional.empty();
+            }
+            List<List<Integer>> assignments = invalid.isEmpty() ? plan.assignments(seed + i) : List.of();
+            if (invalid.isEmpty() && !InternalTopics.contains(plan.name())) { // a full cluster still serves groups
+                invalid = limit.reserve(plan.name(), assignments);
+            }
+            CreateTopicResult.Builder result = CreateTopicResult.newBuilder().setName(topic.getName());
+            if (invalid.isPresent()) {
+                result.setError(Errors.toMessage(invalid.get()));
+            } else {
+                create(draft, plan, assignments);
+                result.setTopic(Topic.newBuilder().setName(topic.getName()).setId(topic.getId()));
+            }
+            response.addResults(result);
+        }
+        if (command.getValidateOnly()) {
+            return Decision.response(
+                    result(complete(response.setRevision(image.revision()).build(), draft.image())));
+        }
+        response.setRevision(draft.revision());
+        CreateTopicsResponse named = response.build();
+        cache.put(draft, named);
+        MetadataImage created = draft.image();
+        return draft.accept(() -> result(complete(named, created)));
+    }
+
+    private static void create(Draft draft, NewTopic plan, List<List<Integer>> assignments) {
+        TopicId id = plan.id();
+        draft.add(new TopicCreated(plan.name(), id));
+        List<MetadataRecord> records = new ArrayList<>();
+        plan.configs().forEach((key, value) -> records.add(new TopicConfigSet(id, key, Optional.of(value))));
+        for (int number = 0; number < assignments.size(); number++) {
+            records.add(new PartitionSet(
+                    id, number, newPartition(draft.brokers(), assignments.get(number), draft.nextRevision())));
+        }
+        draft.add(records);
+    }
+
+    /** Returns the initial state of a partition, led by its first replica in service. */
+    static PartitionState newPartition(BrokersImage brokers, List<Integer> replicas, long revision) {
+        List<Replica> logs = new ArrayList<>(replicas.size()); // no streams: this is a hot path
+        List<Integer> isr = new ArrayList<>(replicas.size());
+        for (int id : replicas) {
+            logs.add(new Replica(id, revision));
+            if (brokers.eligible(id)) {
+                isr.add(id);
+            }
+        }
+        return new PartitionState(logs, isr, List.of(), isr.get(0), 0, 0, PartitionState.NO_LEADER, PartitionPlan.NONE);
+    }
+
+    /** Fills in the topics' current descriptions; a cached response holds only their names and ids. */
+    private static CreateTopicsResponse complete(CreateTopicsResponse response, MetadataImage image) {
+        CreateTopicsResponse.Builder complete = response.toBuilder();
+        for (CreateTopicResult.Builder result : complete.getResultsBuilderList()) {
+            if (result.hasTopic()) {
+                Optional<TopicImage> topic =
+                        image.topics().withId(Ids.topic(result.getTopic().getId()));
+                topic.map(ClusterViews::topic).ifPresent(result::setTopic);
+            }
+        }
+        return complete.build();
+    }
+
+    private static CommandResult result(CreateTopicsResponse response) {
+        return CommandResult.newBuilder()
+                .setCreateTopics(
+                        ControllerServiceCreateTopicsResponse.newBuilder().setResponse(response))
+                .build();
+    }
+}

@@ -1,0 +1,60 @@
+package io.flotilla.quorum.command.admin;
+
+import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
+import io.flotilla.model.delta.MetadataRecord.PartitionSet;
+import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
+import io.flotilla.model.delta.Replay;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicImage;
+
+/**
+ * Starts a new metadata history after the loss of a majority. The lost voters may have committed later changes that
+ * brokers and clients have seen. Revisions, epochs and producer ids therefore jump past any value that those changes
+ * could have used.
+ */
+public final class NewHistory {
+    /** Exceeds the number of revisions, and of producer ids, that the lost voters can have used. */
+    static final long REVISIONS_SKIPPED = MetadataImage.REVISIONS_PER_RECOVERY;
+
+    /** Exceeds the number of leader and partition epochs that the lost voters can have used for one partition. */
+    static final int EPOCHS_SKIPPED = MetadataImage.EPOCHS_PER_RECOVERY;
+
+    private NewHistory() {}
+
+    public static MetadataImage of(MetadataImage image, String historyId) {
+        MetadataImage next = Replay.one(image, new ClusterIdSet(image.clusterId(), historyId));
+        for (TopicImage topic : image.topics().byName().values()) {
+            for (int number = 0; number < topic.partitions().size(); number++) {
+                PartitionState advanced = advanced(topic.partitions().get(number), EPOCHS_SKIPPED);
+                next = Replay.one(next, new PartitionSet(topic.id(), number, advanced));
+            }
+        }
+        next = Replay.one(next, new ProducerIdsReserved(image.nextProducerId() + REVISIONS_SKIPPED));
+        return next.withRevision(image.revision() + REVISIONS_SKIPPED);
+    }
+
+    /**
+     * The first state of a partition that is added to a topic. A recovery may have lost a partition with the same id,
+     * whose logs the brokers kept, so the epochs start above that one's.
+     */
+    static PartitionState ofAddedPartition(MetadataImage image, PartitionState state) {
+        return image.featureLevel() < FeatureRange.KAFKA_PARITY
+                ? state
+                : advanced(state, Math.toIntExact(MetadataImage.recoveriesBefore(image.revision()) * EPOCHS_SKIPPED));
+    }
+
+    /** Returns the same state with both epochs advanced. */
+    private static PartitionState advanced(PartitionState state, int epochs) {
+        return new PartitionState(
+                state.replicas(),
+                state.isr(),
+                state.elr(),
+                state.leader(),
+                Math.addExact(state.leaderEpoch(), epochs),
+                Math.addExact(state.partitionEpoch(), epochs),
+                state.lastKnownLeader(),
+                state.plan());
+    }
+}

@@ -1,0 +1,191 @@
+package io.flotilla.quorum.command.admin;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.id.TopicName;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.AssignedReplicas;
+import io.flotilla.proto.internal.v1.TopicDefaults;
+import io.flotilla.proto.internal.v1.TopicToCreate;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Validates one topic of a create request and resolves its defaults. */
+final class NewTopic {
+    /** The maximum number of partitions in a topic. */
+    static final int PARTITIONS_MAX = 10_000;
+
+    /** The maximum per request; keeps a revision and its response to a few megabytes. */
+    static final int PARTITIONS_PER_REQUEST_MAX = 20_000;
+
+    private final MetadataImage image;
+    private final TopicToCreate requested;
+    private final TopicDefaults defaults;
+
+    NewTopic(MetadataImage image, TopicToCreate requested, TopicDefaults defaults) {
+        this.image = image;
+        this.requested = requested;
+        this.defaults = defaults;
+    }
+
+    static FlotillaError tooManyPartitions() {
+        return error(
+                ErrorCode.INVALID_PARTITIONS,
+                "one request can create at most " + PARTITIONS_PER_REQUEST_MAX
+                        + " partitions; create the rest in another");
+    }
+
+    static FlotillaError duplicateName(String name) {
+        return error(ErrorCode.INVALID_REQUEST, "the request names topic '" + name + "' twice");
+    }
+
+    String name() {
+        return requested.getName();
+    }
+
+    TopicId id() {
+        return Ids.topic(requested.getId());
+    }
+
+    /** Why the topic cannot be created; empty when it can. */
+    Optional<FlotillaError> validate() {
+        Optional<String> badName = TopicName.validate(name());
+        if (badName.isPresent()) {
+            return refused(ErrorCode.INVALID_TOPIC_EXCEPTION, badName.get());
+        }
+        if (image.topics().named(name()).isPresent()) {
+            return refused(ErrorCode.TOPIC_ALREADY_EXISTS, "topic '" + name() + "' already exists");
+        }
+        if (image.topics().withId(id()).isPresent()) {
+            return refused(ErrorCode.INVALID_REQUEST, "topic id " + id() + " is taken");
+        }
+        Map<String, String> configs = configs();
+        for (Map.Entry<String, String> config : configs.entrySet()) {
+            Optional<String> badConfig =
+                    TopicConfigKey.validate(image.featureLevel(), config.getKey(), config.getValue(), configs);
+            if (badConfig.isPresent()) {
+                return refused(ErrorCode.INVALID_CONFIG, badConfig.get());
+            }
+        }
+        return requested.getAssignmentsCount() > 0 ? validateAssignments() : validateCounts();
+    }
+
+    /** The configs that the topic is created with: its own, and a copy of each default that it cannot inherit. */
+    SortedMap<String, String> configs() {
+        SortedMap<String, String> configs = new TreeMap<>();
+        for (TopicConfigKey key : List.of(TopicConfigKey.DURABILITY, TopicConfigKey.MIN_INSYNC_REPLICAS)) {
+            configs.put(key.key(), key.defaultValue());
+        }
+        configs.putAll(defaults.getConfigsMap());
+        configs.keySet().removeAll(image.topics().defaults().keySet());
+        if (usesAutomaticReplicationFactor() && image.cordonLowersDefaultReplicationFactor()) {
+            configs.put(TopicConfigKey.ADD_REPLICAS_ON_UNCORDON.key(), "true");
+        }
+        configs.putAll(requested.getConfigsMap());
+        return configs;
+    }
+
+    /** Replicas by partition, in order of preference. {@link #validate} must have returned empty. */
+    List<List<Integer>> assignments(long seed) {
+        return requested.getAssignmentsCount() > 0
+                ? requested.getAssignmentsList().stream()
+                        .sorted((a, b) -> Integer.compare(a.getPartition(), b.getPartition()))
+                        .map(AssignedReplicas::getBrokerIdsList)
+                        .toList()
+                : AutomaticAssignment.assign(image, partitions(), replicationFactor(), seed);
+    }
+
+    int partitionCount() {
+        return requested.getAssignmentsCount() > 0 ? requested.getAssignmentsCount() : partitions();
+    }
+
+    private int partitions() {
+        return requested.getPartitions() != 0 ? requested.getPartitions() : Math.max(1, defaults.getPartitions());
+    }
+
+    /** The offsets topic grows by {@link GrowOffsetsTopic} instead. */
+    private boolean usesAutomaticReplicationFactor() {
+        return requested.getAssignmentsCount() == 0
+                && requested.getReplicationFactor() == 0
+                && defaults.getReplicationFactor() == 0
+                && !InternalTopics.contains(name());
+    }
+
+    private int replicationFactor() {
+        if (requested.getReplicationFactor() != 0) {
+            return requested.getReplicationFactor();
+        }
+        return defaults.getReplicationFactor() != 0
+                ? defaults.getReplicationFactor()
+                : image.defaultReplicationFactor();
+    }
+
+    private Optional<FlotillaError> validateCounts() {
+        if (partitions() < 1 || partitions() > PARTITIONS_MAX) {
+            return refused(
+                    ErrorCode.INVALID_PARTITIONS,
+                    "topic '" + name() + "' cannot have " + partitions() + " partitions; 1 to " + PARTITIONS_MAX
+                            + " are allowed");
+        }
+        if (replicationFactor() < 0) {
+            return refused(
+                    ErrorCode.INVALID_REPLICATION_FACTOR, "replication factor " + replicationFactor() + " is below 1");
+        }
+        return AutomaticAssignment.check(image, replicationFactor());
+    }
+
+    private Optional<FlotillaError> validateAssignments() {
+        if (requested.getPartitions() != 0 || requested.getReplicationFactor() != 0) {
+            return refused(
+                    ErrorCode.INVALID_REQUEST,
+                    "topic '" + name() + "' has replica assignments; leave out partitions and replication factor");
+        }
+        int count = requested.getAssignmentsCount();
+        if (count > PARTITIONS_MAX) {
+            return refused(
+                    ErrorCode.INVALID_PARTITIONS,
+                    "topic '" + name() + "' cannot have " + count + " partitions; at most " + PARTITIONS_MAX
+                            + " are allowed");
+        }
+        TreeSet<Integer> seen = new TreeSet<>();
+        for (AssignedReplicas assigned : requested.getAssignmentsList()) {
+            int partition = assigned.getPartition();
+            if (partition < 0 || partition >= count || !seen.add(partition)) {
+                return refused(
+                        ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+                        "assignments of topic '" + name() + "' must name the partitions 0 to " + (count - 1)
+                                + " once each; partition " + partition + " does not fit");
+            }
+            Optional<String> invalid = validateReplicas(assigned.getBrokerIdsList());
+            if (invalid.isPresent()) {
+                return refused(
+                        ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+                        "partition " + partition + " of topic '" + name() + "': " + invalid.get());
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<String> validateReplicas(List<Integer> replicas) {
+        int expected = requested.getAssignments(0).getBrokerIdsCount();
+        return replicas.size() != expected
+                ? Optional.of("has " + replicas.size() + " replicas; every partition must have the same number, from 1")
+                : Assignments.validateNew(image, replicas);
+    }
+
+    private static Optional<FlotillaError> refused(ErrorCode code, String message) {
+        return Optional.of(error(code, message));
+    }
+
+    private static FlotillaError error(ErrorCode code, String message) {
+        return FlotillaError.notApplied(code, message);
+    }
+}

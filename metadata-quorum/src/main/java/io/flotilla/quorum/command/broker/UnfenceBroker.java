@@ -1,0 +1,70 @@
+package io.flotilla.quorum.command.broker;
+
+import io.flotilla.model.delta.MetadataRecord.BrokerSet;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.Replica;
+import io.flotilla.proto.internal.v1.UnfenceBrokerCommand;
+import io.flotilla.quorum.command.decision.Decision;
+import io.flotilla.quorum.command.decision.Draft;
+import io.flotilla.quorum.command.decision.PartitionChange;
+import java.util.Optional;
+
+/** Unfences a broker and runs elections for its leaderless partitions. */
+public final class UnfenceBroker {
+    private UnfenceBroker() {}
+
+    public static Decision decide(MetadataImage image, UnfenceBrokerCommand command) {
+        int id = command.getBrokerId();
+        Optional<FlotillaError> stale = BrokerEpochs.validate(image.brokers(), id, command.getBrokerEpoch());
+        if (stale.isPresent()) {
+            return Decision.reject(stale.get());
+        }
+        BrokerRegistration broker = image.brokers().broker(id).orElseThrow();
+        if (broker.shuttingDown()) {
+            return Decision.reject(
+                    ErrorCode.INVALID_REQUEST, "broker " + id + " is shutting down and must register again to serve");
+        }
+        if (!broker.fenced()) {
+            return Decision.nothing();
+        }
+        Draft draft = new Draft(image);
+        draft.add(new BrokerSet(broker.withFenced(false)));
+        draft.changePartitions((settings, state) -> {
+            if (state.hasLeader() || !state.replicaIds().contains(id)) {
+                return Optional.empty();
+            }
+            PartitionChange change = draft.changeOf(settings, state);
+            return Optional.of(
+                    lastResort(image, state, broker).map(change::allowLostLog).orElse(change));
+        });
+        return draft.accept();
+    }
+
+    /**
+     * Returns the replica that an unclean election may choose when every replica's log was lost.
+     *
+     * <p>If the broker's log was lost before this registration and not reported since, this startup found it intact, so
+     * the broker is chosen. If this startup found no log, a replica in service is chosen, since it may have fetched
+     * some records; the broker itself only if it is the sole replica, since another may return with more. If the log
+     * was lost after this registration, none is chosen, since a restart may find it intact.
+     */
+    private static Optional<Integer> lastResort(
+            MetadataImage image, PartitionState state, BrokerRegistration unfenced) {
+        int id = unfenced.brokerId();
+        Replica own = state.replica(id).orElseThrow();
+        boolean lostSinceRegistration = own.logRevision() > unfenced.epoch() && !unfenced.directoryMissing();
+        if (!own.lost() || lostSinceRegistration || !state.replicas().stream().allMatch(Replica::lost)) {
+            return Optional.empty();
+        }
+        if (own.logRevision() < unfenced.epoch()) {
+            return Optional.of(id);
+        }
+        return state.replicas().size() == 1
+                ? Optional.of(id)
+                : state.replicaIds().stream().filter(image.brokers()::eligible).findFirst();
+    }
+}

@@ -1,0 +1,62 @@
+package io.flotilla.quorum.raft.network;
+
+import io.flotilla.quorum.raft.config.Voter;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Replaces the connections to a voter once it is reachable again. Ratis has no keepalive, so after packet loss it would
+ * wait out TCP's retransmission backoff, up to two minutes. Silence alone is no reason to reconnect: on a voter with a
+ * hung disk, each new stream would block another thread.
+ */
+public final class PeerReconnects {
+    private static final int CONNECT_TIMEOUT_MS = 1_000;
+
+    private final Executor pool;
+    private final Predicate<Voter> reachable;
+    private final Consumer<Voter> reconnect;
+    private final Set<Voter> probing = ConcurrentHashMap.newKeySet();
+    private final Set<Voter> unreachable = ConcurrentHashMap.newKeySet();
+
+    /** Both callbacks may block; they run in the pool. */
+    public PeerReconnects(Executor pool, Predicate<Voter> reachable, Consumer<Voter> reconnect) {
+        this.pool = pool;
+        this.reachable = reachable;
+        this.reconnect = reconnect;
+    }
+
+    /** Probes the voter if it is silent or was last found unreachable. */
+    public void check(Voter voter, boolean silent) {
+        if ((silent || unreachable.contains(voter)) && probing.add(voter)) {
+            pool.execute(() -> {
+                try {
+                    if (!reachable.test(voter)) {
+                        unreachable.add(voter);
+                    } else if (unreachable.remove(voter)) {
+                        reconnect.accept(voter);
+                    }
+                } finally {
+                    probing.remove(voter);
+                }
+            });
+        }
+    }
+
+    /** Whether packets reach the voter's Raft port; a refused connection shows that they do. */
+    @SuppressWarnings("AddressSelection") // only a hint, so the first address will do
+    public static boolean isReachable(Voter voter) {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(voter.host(), voter.port()), CONNECT_TIMEOUT_MS);
+            return true;
+        } catch (IOException e) {
+            return e instanceof ConnectException;
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package io.flotilla.quorum.raft.network;
+
+import java.net.SocketAddress;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.thirdparty.io.grpc.Grpc;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
+import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
+import org.apache.ratis.thirdparty.io.netty.channel.MaxMessagesRecvByteBufAllocator;
+import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.Epoll;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollEventLoopGroup;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollServerSocketChannel;
+import org.apache.ratis.thirdparty.io.netty.channel.nio.NioEventLoopGroup;
+import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioServerSocketChannel;
+import org.apache.ratis.thirdparty.io.netty.util.concurrent.DefaultThreadFactory;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The connection limits and event loops of the Raft listener, as for the internal listener but on Ratis's own copies of
+ * gRPC and Netty. The loops end with the server socket; Ratis would wait two seconds for loops of its own.
+ */
+public final class RaftListenerWiring extends ChannelInboundHandlerAdapter implements ServerInterceptor {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftListenerWiring.class);
+
+    /** A voter opens two connections to each other voter. */
+    private static final int CONNECTIONS_MAX = 128;
+
+    private static final int THREADS = 2;
+
+    private final PeerConnections connections = new PeerConnections("Raft", CONNECTIONS_MAX, LOG::warn);
+    private final EventLoopGroup loops;
+    private volatile @Nullable Channel socket;
+
+    private RaftListenerWiring() {
+        var threads = new DefaultThreadFactory("raft-network", true);
+        this.loops = Epoll.isAvailable()
+                ? new EpollEventLoopGroup(THREADS, threads)
+                : new NioEventLoopGroup(THREADS, threads);
+    }
+
+    /** Adds the limits to whatever the parameters already customize. */
+    public static Parameters addTo(Parameters parameters) {
+        GrpcServices.Customizer earlier = Objects.requireNonNullElse(
+                GrpcConfigKeys.Server.servicesCustomizer(parameters), GrpcServices.Customizer.getDefaultInstance());
+        GrpcConfigKeys.Server.setServicesCustomizer(
+                parameters,
+                (builder, services) -> new RaftListenerWiring().configure(earlier.customize(builder, services)));
+        return parameters;
+    }
+
+    private NettyServerBuilder configure(NettyServerBuilder builder) {
+        return builder.bossEventLoopGroup(loops)
+                .workerEventLoopGroup(loops)
+                .channelFactory(this::openSocket)
+                .handshakeTimeout(PeerConnections.HANDSHAKE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .keepAliveTime(PeerConnections.KEEPALIVE_TIME.toMillis(), TimeUnit.MILLISECONDS)
+                .intercept(this);
+    }
+
+    private ServerChannel openSocket() {
+        ServerChannel opened = Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+        // The transport would accept a batch of connections before this handler sees the first.
+        opened.config()
+                .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
+                .maxMessagesPerRead(1);
+        opened.pipeline().addLast(this);
+        var unusedSocket = opened.closeFuture().addListener(closed -> {
+            var unused = loops.shutdownGracefully(); // its quiet period lets gRPC end the calls
+        });
+        socket = opened;
+        return opened;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object accepted) {
+        Channel connection = (Channel) accepted;
+        SocketAddress remote = connection.remoteAddress();
+        // Bypasses gRPC's graceful close, which would wait for the peer.
+        Runnable close = () -> connection.unsafe().close(connection.voidPromise());
+        connections.onAccepted(remote, () -> connection.eventLoop().execute(close));
+        context.channel().config().setAutoRead(connections.hasRoom());
+        var unused = connection.closeFuture().addListener(closed -> {
+            connections.onClosed(remote);
+            resumeAccepting();
+        });
+        context.fireChannelRead(connection);
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        SocketAddress remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        if (remote != null && connections.onCall(remote)) {
+            resumeAccepting();
+        }
+        return next.startCall(call, headers);
+    }
+
+    private void resumeAccepting() {
+        Channel listening = socket;
+        if (listening != null && listening.isOpen()) {
+            listening.eventLoop().execute(() -> listening.config().setAutoRead(connections.hasRoom()));
+        }
+    }
+}

@@ -1,0 +1,213 @@
+package io.flotilla.quorum.raft.storage;
+
+import io.flotilla.quorum.log.CapturedState;
+import io.flotilla.quorum.log.ReplicatedCore;
+import io.flotilla.quorum.raft.config.NodeIdentity;
+import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.config.Voter;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recovers from the loss of a majority by making a stopped, surviving voter the only voter of a new quorum. The new
+ * quorum has its own id, so that the lost voters are ignored if they return; otherwise they would treat this node as a
+ * lagging follower and overwrite its log.
+ *
+ * <p>Holds the directory's lock from {@link #open} to {@link #close}.
+ */
+public final class LostMajorityRecovery implements AutoCloseable {
+
+    private static final String STAGED = "raft.recovered";
+    private static final String RAFT = "raft";
+
+    private final Path directory;
+    private final DirectoryLock lock;
+    private MetaProperties meta;
+    private @Nullable StoredLog log;
+
+    private LostMajorityRecovery(Path directory, DirectoryLock lock, MetaProperties meta) {
+        this.directory = directory;
+        this.lock = lock;
+        this.meta = meta;
+    }
+
+    /**
+     * The state found in the surviving voter's directory.
+     *
+     * @param voters from the last configuration in its log
+     * @param term of the last entry
+     * @param index of the last entry
+     * @param writtenAtMs time of the last write, milliseconds since the Unix epoch
+     */
+    public record Survivor(NodeIdentity identity, List<Voter> voters, long term, long index, long writtenAtMs) {
+        public Survivor {
+            voters = List.copyOf(voters);
+        }
+
+        /** Whether this node is the only voter. */
+        public boolean isAlone() {
+            return voters.size() == 1 && voters.get(0).id() == identity.nodeId();
+        }
+    }
+
+    /**
+     * Locks the directory.
+     *
+     * @throws StorageRefusedException if it is in use or does not belong to a voter
+     */
+    public static LostMajorityRecovery open(Path directory) throws IOException {
+        Path identity = directory.resolve(RaftConfig.IDENTITY_FILE);
+        Optional<MetaProperties> meta;
+        try {
+            meta = MetaProperties.read(identity);
+        } catch (StorageRefusedException corrupt) { // its message advises wiping the directory
+            throw new StorageRefusedException(identity + " cannot be read. " + StoredLog.BACKUP_ADVICE);
+        }
+        if (meta.isEmpty() || !meta.get().formatted()) {
+            throw new StorageRefusedException("There is no metadata log in " + directory + ": " + identity
+                    + (meta.isEmpty() ? " does not exist" : " shows that this node never voted")
+                    + ". Specify the node's metadata.log.dir, or __metadata in the first of its log.dirs.");
+        }
+        return new LostMajorityRecovery(directory, DirectoryLock.take(directory), meta.get());
+    }
+
+    /**
+     * Finishes a recovery that was interrupted.
+     *
+     * @return the backup of the old storage; empty if no recovery was in progress
+     */
+    public Optional<Path> finishInterrupted() throws IOException {
+        Optional<RecoveryMarker> marker = RecoveryMarker.read(directory);
+        return marker.isPresent() ? Optional.of(finish(marker.get())) : Optional.empty();
+    }
+
+    /** Replays the whole log into the core, including entries that may not have been committed. */
+    public Survivor replay(ReplicatedCore core) throws IOException {
+        RecoveryMarker.refuseUnfinished(directory);
+        Path group = directory.resolve(RAFT).resolve(meta.identity().quorumId().toString());
+        long writtenAtMs = lastWrittenMs(group.resolve("current"));
+        StorageSync.undoInterruptedInstall(group);
+        StoredLog read = StoredLog.replay(group, core);
+        if (read.isEmpty()) {
+            throw new StorageRefusedException("The metadata log in " + directory
+                    + " is empty, so nothing can be recovered from this node. Choose another voter.");
+        }
+        log = read;
+        return new Survivor(
+                meta.identity(),
+                read.voters().stream().map(LostMajorityRecovery::voter).toList(),
+                read.term(),
+                read.index(),
+                writtenAtMs);
+    }
+
+    private static long lastWrittenMs(Path current) throws IOException {
+        long latestMs = 0;
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(current)) {
+            for (Path file : files) {
+                latestMs = Math.max(latestMs, Files.getLastModifiedTime(file).toMillis());
+            }
+        } catch (NoSuchFileException e) {
+            throw new StorageRefusedException("There is no Raft log in " + current
+                    + ", though this node had one: its disk was lost or is not mounted. Choose another voter.");
+        }
+        return latestMs;
+    }
+
+    private static Voter voter(RaftPeerProto peer) {
+        return Voter.parse(peer.getId().toStringUtf8() + "@" + peer.getAddress());
+    }
+
+    /**
+     * Creates a quorum with the survivor as its only voter. Call it after {@link #replay}.
+     *
+     * @param state the initial state, captured from the replayed core
+     * @return the backup of the old storage
+     */
+    public Path createQuorum(UUID quorumId, CapturedState state) throws IOException {
+        StoredLog read = Objects.requireNonNull(log, "the log must be replayed first");
+        Path staged = directory.resolve(STAGED);
+        StoragePreflight.deleteRecursively(staged);
+        Path group = staged.resolve(quorumId.toString());
+        Path current = Files.createDirectories(group.resolve("current"));
+        Path machine = Files.createDirectories(group.resolve("sm"));
+        Path snapshot = machine.resolve("snapshot." + read.term() + "_" + read.index());
+        Path temporary = SnapshotFiles.temporary(snapshot);
+        SnapshotFiles.publish(temporary, snapshot, SnapshotFiles.write(temporary, state));
+        DurableFiles.replace(
+                current.resolve("raft-meta.conf"),
+                singleVoterConfiguration(read).toByteArray());
+        DurableFiles.replace(current.resolve("raft-meta"), "term=" + (read.termMax() + 1) + "\nvotedFor=\n");
+        DurableFiles.syncDirectory(group);
+        DurableFiles.syncDirectory(staged);
+        RecoveryMarker marker = new RecoveryMarker(quorumId, freeName());
+        marker.write(directory);
+        return finish(marker);
+    }
+
+    /** Returns a configuration with only this node, at its previous endpoint. */
+    private LogEntryProto singleVoterConfiguration(StoredLog read) throws StorageRefusedException {
+        String self = Integer.toString(meta.identity().nodeId());
+        RaftPeerProto peer = read.voters().stream()
+                .filter(voter -> voter.getId().toStringUtf8().equals(self))
+                .findFirst()
+                .orElseThrow(() -> new StorageRefusedException("Node " + self
+                        + " is not among the voters in its own log, so it may lack committed entries. Choose one"
+                        + " of the voters."));
+        return LogEntryProto.newBuilder()
+                .setTerm(read.term())
+                .setIndex(read.index())
+                .setConfigurationEntry(RaftConfigurationProto.newBuilder().addPeers(peer))
+                .build();
+    }
+
+    /** Every step is idempotent, so an interrupted recovery can run this again. */
+    private Path finish(RecoveryMarker marker) throws IOException {
+        Path raft = directory.resolve(RAFT);
+        Path staged = directory.resolve(STAGED);
+        Path backup = directory.resolve(marker.backup());
+        if (Files.exists(staged)) {
+            if (Files.exists(raft)) {
+                Files.move(raft, backup);
+                DurableFiles.syncDirectory(directory);
+            }
+            DurableFiles.replace(
+                    backup.resolve(RaftConfig.IDENTITY_FILE),
+                    Files.readAllBytes(directory.resolve(RaftConfig.IDENTITY_FILE)));
+            Files.move(staged, raft);
+            DurableFiles.syncDirectory(directory);
+        }
+        meta = meta.recoveredIn(marker.quorumId());
+        meta.write(directory.resolve(RaftConfig.IDENTITY_FILE));
+        RecoveryMarker.delete(directory);
+        return backup;
+    }
+
+    private String freeName() {
+        int number = 1;
+        while (Files.exists(directory.resolve(backupName(number)))) {
+            number++;
+        }
+        return backupName(number);
+    }
+
+    private static String backupName(int number) {
+        return "raft.before-recovery-" + number;
+    }
+
+    @Override
+    public void close() throws IOException {
+        lock.close();
+    }
+}

@@ -1,0 +1,123 @@
+package io.flotilla.quorum.command.admin;
+
+import static io.flotilla.model.security.AclOperation.READ;
+import static io.flotilla.model.security.QuotaKey.Type.MAX_CONNECTIONS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.AclFilter;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.QuotaKey;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.model.security.SecurityImage;
+import io.flotilla.model.wire.SecurityMessages;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
+import io.flotilla.proto.internal.v1.Command;
+import io.flotilla.proto.internal.v1.ScramCredentialRecord;
+import io.flotilla.proto.internal.v1.SecurityOperation;
+import io.flotilla.proto.v1.ClientQuota;
+import io.flotilla.quorum.command.Operations;
+import io.flotilla.quorum.command.TestCluster;
+import io.flotilla.quorum.command.decision.Draft;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+/** ACL, credential and quota changes are atomic, idempotent and bounded. */
+class AlterSecurityTest {
+    private final TestCluster cluster = TestCluster.atLevel(7, 1);
+
+    @Test
+    void itNeedsFeatureLevelSeven() {
+        TestCluster.atLevel(6, 1).refused(ErrorCode.UNSUPPORTED_VERSION, command(Operations.createAcls(0, 1)));
+    }
+
+    @Test
+    void entriesThatOlderVotersRejectNeedTheirFeatureLevel() {
+        var transactional =
+                new Acl(new ResourcePattern(Resource.Type.TRANSACTIONAL_ID, false, "tx"), "User:a", "*", READ, true);
+        var user = new Acl(new ResourcePattern(Resource.Type.USER, false, "User:b"), "User:a", "*", READ, true);
+        var twoPhase = new Acl(
+                new ResourcePattern(Resource.Type.TOPIC, false, "t"),
+                "User:a",
+                "*",
+                AclOperation.TWO_PHASE_COMMIT,
+                true);
+        var colon = ScramCredentialRecord.newBuilder().setUser("team:a").setMechanism("SCRAM-SHA-256");
+
+        for (var operation : List.of(
+                SecurityOperation.newBuilder().addCreateAcls(SecurityMessages.toMessage(transactional)),
+                SecurityOperation.newBuilder().addDeleteFilters(SecurityMessages.toMessage(transactional)),
+                SecurityOperation.newBuilder().addCreateAcls(SecurityMessages.toMessage(user)),
+                SecurityOperation.newBuilder().addCreateAcls(SecurityMessages.toMessage(twoPhase)),
+                SecurityOperation.newBuilder().addDeleteFilters(SecurityMessages.toMessage(twoPhase)),
+                SecurityOperation.newBuilder().addCredentials(colon))) {
+            cluster.refused(ErrorCode.INVALID_REQUEST, command(operation));
+            TestCluster.atLevel(FeatureRange.KAFKA_PARITY, 1).accepted(command(operation));
+        }
+    }
+
+    @Test
+    void anInvalidEntryRejectsTheValidOnes() {
+        var zero = ClientQuota.newBuilder()
+                .setUser("alice")
+                .setKey("max_connections")
+                .setValue(0);
+
+        cluster.refused(
+                ErrorCode.INVALID_REQUEST, command(Operations.createAcls(0, 1).addQuotas(zero)));
+
+        assertThat(cluster.image().security()).isEqualTo(SecurityImage.EMPTY);
+    }
+
+    @Test
+    void aRetryReturnsTheFirstResultAndDeletesNothingNew() {
+        cluster.accepted(command(Operations.createAcls(0, 1)));
+        var deletion = AdministrativeOperation.newBuilder()
+                .setRequestId(TestCluster.requestId(77))
+                .setAlterSecurity(deletingAll());
+        var first = Operations.run(cluster, deletion);
+        cluster.accepted(command(Operations.createAcls(1, 2)));
+
+        assertThat(cluster.accepted(Operations.command(deletion)).getAdminister())
+                .isEqualTo(first);
+        assertThat(first.getAlterSecurity().getDeletedAclsList())
+                .containsExactly(SecurityMessages.toMessage(Operations.acl(0)));
+        assertThat(cluster.image().security().acls().stream()).containsExactly(Operations.acl(1));
+    }
+
+    @Test
+    void aRequestHasAtMostAThousandEntries() {
+        cluster.refused(ErrorCode.INVALID_REQUEST, command(Operations.createAcls(0, 1_001)));
+        cluster.accepted(command(Operations.createAcls(0, 1_000)));
+    }
+
+    @Test
+    void aClusterAtItsLimitAcceptsNoFurtherQuota() {
+        SecurityImage full = SecurityImage.EMPTY;
+        for (int user = 0; user < AlterSecurity.QUOTAS_MAX; user++) {
+            full = full.withQuota(new QuotaKey("u" + user, "", MAX_CONNECTIONS), OptionalLong.of(1));
+        }
+        var draft = new Draft(cluster.image().withSecurity(full));
+        var quota = ClientQuota.newBuilder()
+                .setUser("alice")
+                .setKey("max_connections")
+                .setValue(1);
+
+        assertThatThrownBy(() -> AlterSecurity.decide(
+                        draft, SecurityOperation.newBuilder().addQuotas(quota).build()))
+                .hasMessageContaining("30001 quotas, over the limit");
+    }
+
+    private static SecurityOperation.Builder deletingAll() {
+        return SecurityOperation.newBuilder().addDeleteFilters(SecurityMessages.toMessage(AclFilter.ANY));
+    }
+
+    private static Command.Builder command(SecurityOperation.Builder operation) {
+        return Operations.command(AdministrativeOperation.newBuilder().setAlterSecurity(operation));
+    }
+}

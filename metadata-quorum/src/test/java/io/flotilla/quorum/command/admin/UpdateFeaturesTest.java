@@ -1,0 +1,62 @@
+package io.flotilla.quorum.command.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
+import io.flotilla.proto.internal.v1.Command;
+import io.flotilla.proto.v1.UpdateFeaturesRequest;
+import io.flotilla.proto.v1.UpdateFeaturesResponse;
+import io.flotilla.quorum.command.Decisions;
+import io.flotilla.quorum.command.Operations;
+import io.flotilla.quorum.command.TestCluster;
+import io.flotilla.quorum.command.decision.Decision;
+import org.junit.jupiter.api.Test;
+
+/** The feature level can be raised to one that all brokers support, and never lowered. */
+class UpdateFeaturesTest {
+    private final TestCluster cluster = TestCluster.of(4);
+
+    @Test
+    void theLevelIsNeverLowered() {
+        assertThat(update(1).getError().getMessage()).contains("downgrades are not supported");
+        assertThat(update(1).getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
+        assertThat(cluster.image().featureLevel()).isEqualTo(9);
+    }
+
+    @Test
+    void upgradePicksTheHighestLevelThatAllBrokersSupport() {
+        MetadataImage low = cluster.image().withFeatureLevel(1);
+        Command.Builder grow = Operations.command(Operations.partitions("orders", 2));
+        assertThat(Decisions.decide(low, grow.build(), 1))
+                .isInstanceOfSatisfying(
+                        Decision.Rejected.class,
+                        refused -> assertThat(refused.error().code()).isEqualTo(ErrorCode.UNSUPPORTED_VERSION));
+
+        Command.Builder raise = Operations.command(
+                AdministrativeOperation.newBuilder().setUpdateFeatures(UpdateFeaturesRequest.getDefaultInstance()));
+        assertThat(Decisions.decide(low, raise.build(), 1))
+                .isInstanceOfSatisfying(
+                        Decision.Accepted.class,
+                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(9)));
+    }
+
+    @Test
+    void levelThatABrokerDoesNotSupportIsRejected() {
+        UpdateFeaturesResponse refused = update(10);
+
+        assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
+        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 9, not 10");
+    }
+
+    private UpdateFeaturesResponse update(int level) {
+        return Operations.run(
+                        cluster,
+                        AdministrativeOperation.newBuilder()
+                                .setUpdateFeatures(
+                                        UpdateFeaturesRequest.newBuilder().setLevel(level)))
+                .getUpdateFeatures();
+    }
+}
