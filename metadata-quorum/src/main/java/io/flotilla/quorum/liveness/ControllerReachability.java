@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 public final class ControllerReachability {
     private static final int RETRY_SESSIONS = 10;
 
-    /** What the controller does about silent brokers. */
+    /** The controller's action on silent brokers. */
     public enum Verdict {
         FENCE,
         WAIT,

@@ -12,7 +12,7 @@ public final class DiskFailover {
 
     private static final long NONE = -1;
 
-    /** What the leader does next. */
+    /** The leader's next step. */
     public enum Action {
         WAIT,
         APPEND_NO_OP,

@@ -1,6 +1,6 @@
 package io.flotilla.quorum.liveness;
 
-/** What a probe of a broker's endpoint found. */
+/** The result of probing a broker's endpoint. */
 public enum ProbeResult {
     /** The connection was refused: the registered process is dead. */
     REFUSED(true, "its endpoint refuses connections"),

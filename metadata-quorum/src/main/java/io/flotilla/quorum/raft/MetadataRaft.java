@@ -57,7 +57,7 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
         return start(config, core, runtime, JoinGate.OPEN);
     }
 
-    /** As above, but waits for the clearance between checking the storage and joining. */
+    /** As above, but waits for the gate between checking the storage and joining. */
     public static MetadataRaft start(RaftConfig config, ReplicatedCore core, RaftRuntime runtime, JoinGate joinGate)
             throws IOException {
         Submissions submissions = new Submissions(runtime.pool());

@@ -18,7 +18,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.util.ExitUtils;
 
-/** Starts a node in the only safe order: lock, preflight, clearance, open storage, mark it formatted, bind the port. */
+/** Starts a node in the only safe order: lock, preflight, join gate, open storage, mark it formatted, bind the port. */
 final class RaftStart {
 
     private final RaftConfig config;

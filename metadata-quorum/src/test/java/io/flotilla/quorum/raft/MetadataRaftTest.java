@@ -80,7 +80,7 @@ class MetadataRaftTest {
 
     /** A node that the cluster cannot reach must not become its leader. */
     @Test
-    void nodeWithoutClearanceNeitherListensNorVotes() throws Exception {
+    void nodeHeldAtTheJoinGateNeitherListensNorVotes() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory);
                 TestRuntime runtime = new TestRuntime()) {
             quorum.leader().apply("a");

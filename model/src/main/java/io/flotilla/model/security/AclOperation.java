@@ -1,6 +1,6 @@
 package io.flotilla.model.security;
 
-/** What a principal may do with a resource, as in Kafka. */
+/** The operations that an ACL allows or denies, as in Kafka. */
 public enum AclOperation {
     ALL,
     READ,

@@ -20,7 +20,7 @@ public record QuotaKey(String user, String clientId, Type type) implements Compa
             .thenComparing(QuotaKey::clientId)
             .thenComparing(QuotaKey::type);
 
-    /** What a quota limits on each broker. */
+    /** The quantity that a quota limits on each broker. */
     public enum Type {
         PRODUCER_BYTE_RATE,
         CONSUMER_BYTE_RATE,

@@ -12,7 +12,7 @@ import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.jspecify.annotations.Nullable;
 
-/** What one read of a Raft log segment found, up to its end or to the first corrupt record. */
+/** The result of reading a Raft log segment up to its end or to the first corrupt record. */
 final class SegmentScan {
     private final Path file;
     private final long firstIndex;
