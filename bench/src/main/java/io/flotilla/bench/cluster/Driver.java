@@ -56,6 +56,12 @@ public final class Driver implements AutoCloseable {
         throw new IOException("the load generator '" + name + "' exited without printing '" + word + "'; see " + log);
     }
 
+    /** Sends a one-word request, and returns the rest of the line that echoes it. */
+    public String request(String word) throws IOException {
+        tell(word);
+        return await(word);
+    }
+
     public long pid() {
         return process.pid();
     }

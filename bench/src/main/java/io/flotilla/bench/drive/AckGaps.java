@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /** Tracks the gaps between acknowledgements. Written by the client's thread and read by the driver's. */
 final class AckGaps {
     private final Clock clock;
-    private final Failures failures = new Failures();
+    private long failed;
     private long acks;
     private long lastNanos;
     private long longestNanos;
@@ -17,8 +17,9 @@ final class AckGaps {
     }
 
     synchronized void ended(@Nullable Throwable failure) {
-        failures.ended(failure);
-        if (failure == null) {
+        if (failure != null) {
+            failed++;
+        } else {
             acks++;
             long now = clock.nanos();
             longestNanos = Math.max(longestNanos, now - lastNanos);
@@ -32,8 +33,8 @@ final class AckGaps {
     }
 
     /** The number of failed records. */
-    long failed() {
-        return failures.count();
+    synchronized long failed() {
+        return failed;
     }
 
     synchronized long acks() {
@@ -48,10 +49,5 @@ final class AckGaps {
     /** The longest gap since {@link #watch}, including the one in progress. */
     synchronized long longestNanos() {
         return Math.max(longestNanos, clock.nanos() - lastNanos);
-    }
-
-    /** @throws IllegalStateException when a record was not acknowledged */
-    void throwFirst() {
-        failures.throwFirst();
     }
 }

@@ -4,47 +4,76 @@ import io.flotilla.bench.load.LoadConsumer;
 import io.flotilla.bench.rpc.StubConsumer;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import java.io.IOException;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
-/** Reads a topic twice: once to warm up, once against the clock. */
-@Command(name = "consume", description = "Print the seconds that the second reading took.")
+/** Reads a topic repeatedly for a fixed time or, without --duration, once to warm up and once timed. */
+@Command(name = "consume", description = "Print consumer throughput, or the time of the second pass.")
 final class ConsumeCommand implements Callable<Integer> {
-    private static final double NANOS = 1e9;
+    private final Clock clock = new SystemClock();
 
     @Mixin
     private DriveOptions options = new DriveOptions();
 
-    @Option(names = "--records", required = true, description = "how many the topic holds")
+    @Mixin
+    private Phases phases = new Phases();
+
+    @Option(names = "--records", required = true, description = "number of records in the topic")
     private long records;
 
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
+    @Option(names = "--once", description = "read the topic once, without a warm-up")
+    private boolean once;
 
     @Override
-    public Integer call() {
-        Clock clock = new SystemClock();
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
+        if (once) {
+            phases.skipWarmUp();
+        }
         try (LoadConsumer consumer = options.stub
                 ? new StubConsumer(options.firstBroker(), options.topic)
                 : options.system.client().consumer(options.bootstrap, options.topic, options.partitions, value -> {})) {
-            read(consumer);
-            consumer.toBeginning();
-            long beganNanos = clock.nanos();
-            read(consumer);
-            double seconds = (clock.nanos() - beganNanos) / NANOS;
-            spec.commandLine().getOut().println("seconds " + seconds);
+            if (phases.isTimed()) {
+                phases.run(seconds -> read(consumer, seconds));
+            } else {
+                readAll(consumer);
+                consumer.toBeginning();
+                Phases.time(clock, () -> readAll(consumer));
+            }
         }
         return 0;
     }
 
-    private void read(LoadConsumer consumer) {
-        long read = 0;
-        while (read < records) {
-            read += consumer.awaitRecords().records();
+    private void readAll(LoadConsumer consumer) {
+        long remaining = records;
+        while (remaining > 0) {
+            remaining -= consumer.awaitRecords().records();
         }
+    }
+
+    private Map<String, Double> read(LoadConsumer consumer, int seconds) {
+        long count = 0;
+        long bytes = 0;
+        long nanos = 0;
+        long deadline = clock.nanos() + TimeUnit.SECONDS.toNanos(seconds);
+        do {
+            consumer.toBeginning();
+            // Not timed: after a seek, the first fetch may queue behind a long poll at the end of the log.
+            long remaining = records - consumer.awaitRecords().records();
+            long start = clock.nanos();
+            while (remaining > 0) {
+                LoadConsumer.Polled polled = consumer.awaitRecords();
+                remaining -= polled.records();
+                count += polled.records();
+                bytes += polled.valueBytes();
+            }
+            nanos += clock.nanos() - start;
+        } while (!once && clock.nanos() < deadline);
+        return Phases.throughput(count, bytes, nanos);
     }
 }

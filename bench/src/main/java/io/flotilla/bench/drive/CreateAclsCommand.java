@@ -4,9 +4,7 @@ import io.flotilla.bench.load.KafkaAcls;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Creates the ACLs of a secure round, with Kafka's admin client against either system. */
 @Command(name = "create-acls", description = "Allow the load generator its topics and groups, and add unrelated ACLs.")
@@ -20,13 +18,10 @@ final class CreateAclsCommand implements Callable<Integer> {
     @Option(names = "--others", required = true, description = "ACLs of other principals")
     private int others;
 
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
     @Override
     public Integer call() {
         KafkaAcls.create(options.bootstrap, principal, options.topic, others);
-        spec.commandLine().getOut().println("created");
+        System.out.println("created");
         return 0;
     }
 }

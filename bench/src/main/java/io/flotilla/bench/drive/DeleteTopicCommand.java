@@ -13,7 +13,7 @@ final class DeleteTopicCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        try (LoadAdmin admin = options.system.client().admin(options.bootstrap)) {
+        try (LoadAdmin admin = options.admin()) {
             admin.deleteTopic(options.topic);
         } catch (RuntimeException e) {
             // Heavy writeback can delay the response past the timeout. The parent checks the files and retries.

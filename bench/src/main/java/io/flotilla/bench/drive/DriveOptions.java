@@ -1,5 +1,6 @@
 package io.flotilla.bench.drive;
 
+import io.flotilla.bench.load.LoadAdmin;
 import io.flotilla.bench.load.LoadClients;
 import picocli.CommandLine.Option;
 
@@ -22,6 +23,10 @@ final class DriveOptions {
 
     @Option(names = "--synced", description = "create Flotilla topics with durability=synced")
     boolean synced;
+
+    LoadAdmin admin() {
+        return system.client().admin(bootstrap);
+    }
 
     String firstBroker() {
         return bootstrap.split(",", 2)[0];

@@ -6,12 +6,10 @@ import io.flotilla.bench.load.LoadProducer;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Creates a topic as soon as the cluster can, and writes one record to it. */
-@Command(name = "first-ack", description = "Say acknowledged as soon as a record is.")
+@Command(name = "first-ack", description = "Create a topic, produce one record, and print acknowledged.")
 final class FirstAckCommand implements Callable<Integer> {
     @Mixin
     private DriveOptions options = new DriveOptions();
@@ -19,13 +17,10 @@ final class FirstAckCommand implements Callable<Integer> {
     @Option(names = "--replication-factor", required = true)
     private int replicationFactor;
 
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
     @Override
     public Integer call() {
         LoadClient client = options.system.client();
-        try (LoadAdmin admin = client.admin(options.bootstrap)) {
+        try (LoadAdmin admin = options.admin()) {
             Creation.create(
                     admin, new LoadAdmin.Topic(options.topic, options.partitions, replicationFactor, options.synced));
         }
@@ -34,7 +29,7 @@ final class FirstAckCommand implements Callable<Integer> {
             producer.send(0, new byte[] {1}, failures::ended);
             producer.flush();
             failures.throwFirst();
-            spec.commandLine().getOut().println("acknowledged");
+            System.out.println("acknowledged");
         }
         return 0;
     }

@@ -1,5 +1,6 @@
 package io.flotilla.bench.drive;
 
+import io.flotilla.model.time.Clock;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -14,10 +15,10 @@ final class Phases {
         Map<String, Double> run(int seconds) throws InterruptedException, ExecutionException;
     }
 
-    @Option(names = "--warm-up", required = true)
+    @Option(names = "--warm-up")
     private int warmUpSeconds;
 
-    @Option(names = "--duration", required = true)
+    @Option(names = "--duration")
     private int durationSeconds;
 
     void run(Load load) throws IOException, InterruptedException, ExecutionException {
@@ -29,6 +30,19 @@ final class Phases {
                 + load.run(durationSeconds).entrySet().stream()
                         .map(metric -> metric.getKey() + "=" + metric.getValue())
                         .collect(Collectors.joining(" ")));
+    }
+
+    /** Without --duration, a load generator handles a fixed number of records instead. */
+    boolean isTimed() {
+        return durationSeconds > 0;
+    }
+
+    /** Runs a fixed amount of work and prints its duration. */
+    static void time(Clock clock, Runnable work) {
+        long start = clock.nanos();
+        work.run();
+        double seconds = (clock.nanos() - start) / 1e9;
+        System.out.println("seconds " + seconds);
     }
 
     void skipWarmUp() {

@@ -2,66 +2,193 @@ package io.flotilla.bench.drive;
 
 import io.flotilla.bench.load.LoadAdmin;
 import io.flotilla.bench.load.LoadClient;
+import io.flotilla.bench.load.LoadConsumer;
 import io.flotilla.bench.load.LoadProducer;
 import io.flotilla.bench.rpc.StubPublisher;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
-/** Sends as fast as the client takes it; what it sent first to warm up does not count. */
-@Command(name = "produce", description = "Print the seconds that sending took, acknowledgements included.")
+/**
+ * Produces a fixed number of records, or for a fixed time: unthrottled to measure throughput, or at a fixed rate to
+ * measure latency.
+ */
+@Command(name = "produce", description = "Print producer throughput and latency, or the time to send --records.")
 final class ProduceCommand implements Callable<Integer> {
-    private static final double NANOS = 1e9;
+    private static final int BUFFER_BYTES = 64 << 20;
+    private static final int RECORDS_PER_CLOCK_READ = 256;
+
+    private final List<LoadProducer> producers = new ArrayList<>();
+    private final List<LoadConsumer> consumers = new ArrayList<>();
+    private final Failures failures = new Failures();
+    private final Clock clock = new SystemClock();
 
     @Mixin
     private DriveOptions options = new DriveOptions();
 
     @Mixin
+    private Phases phases = new Phases();
+
+    @Mixin
     private RecordOptions recordOptions = new RecordOptions();
 
-    @Option(names = "--records", required = true)
-    private long records;
+    @Option(names = "--batch-bytes", defaultValue = "131072")
+    private int batchBytes;
 
-    @Option(names = "--warm-up-records", defaultValue = "0")
+    @Option(names = "--linger-ms", defaultValue = "5")
+    private int lingerMs;
+
+    @Option(names = "--connections", defaultValue = "1")
+    private int connections;
+
+    @Option(names = "--rate", description = "records per second; unthrottled by default")
+    private int rate;
+
+    @Option(names = "--consumers", description = "with --rate, consumers that each read every record")
+    private int consumerCount;
+
+    @Option(names = "--records", description = "without --duration, the records to send after --warm-up-records")
+    private long recordCount;
+
+    @Option(names = "--warm-up-records")
     private long warmUpRecords;
 
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
+    private Latencies deliveries = new Latencies();
 
     @Override
-    public Integer call() {
-        Clock clock = new SystemClock();
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
+        LoadClient client = options.system.client();
         Payload payload = recordOptions.payload();
-        Map<String, String> settings = new HashMap<>(LoadClient.BULK);
+        Map<String, String> settings = new HashMap<>();
+        settings.put("linger.ms", Integer.toString(lingerMs));
+        settings.put("batch.size", Integer.toString(batchBytes));
+        settings.put("buffer.memory", Integer.toString(Math.max(BUFFER_BYTES / connections, 2 * batchBytes)));
         settings.put("compression.type", recordOptions.compression);
-        Failures failures = new Failures();
-        try (LoadAdmin admin = options.system.client().admin(options.bootstrap)) {
+        // Kafka's producer stalls until delivery.timeout.ms if a partition appears between its first two batches.
+        try (LoadAdmin admin = options.admin()) {
             Creation.awaitServed(admin, options.topic, options.partitions);
         }
-        try (LoadProducer producer = options.stub
-                ? new StubPublisher(options.firstBroker(), options.topic)
-                : options.system.client().producer(options.bootstrap, options.topic, settings)) {
-            send(producer, payload, warmUpRecords, failures);
-            long beganNanos = clock.nanos();
-            send(producer, payload, records, failures);
-            double seconds = (clock.nanos() - beganNanos) / NANOS;
-            failures.throwFirst();
-            spec.commandLine().getOut().println("seconds " + seconds);
+        try {
+            for (int i = 0; i < connections; i++) {
+                producers.add(
+                        options.stub
+                                ? new StubPublisher(options.firstBroker(), options.topic)
+                                : client.producer(options.bootstrap, options.topic, settings));
+            }
+            for (int i = 0; i < consumerCount; i++) {
+                consumers.add(client.consumer(options.bootstrap, options.topic, options.partitions, this::onDelivery));
+                consumers.get(i).awaitRecords(); // the record written by first-ack
+            }
+            if (!phases.isTimed()) {
+                sendCount(payload, warmUpRecords);
+                Phases.time(clock, () -> sendCount(payload, recordCount));
+            } else if (consumerCount > 0) {
+                phases.run(seconds -> sendAndConsume(payload, seconds));
+            } else {
+                phases.run(seconds -> rate == 0 ? sendUnthrottled(payload, seconds) : sendAtRate(payload, seconds));
+            }
+        } finally {
+            producers.forEach(LoadProducer::close);
+            consumers.forEach(LoadConsumer::close);
         }
         return 0;
     }
 
-    private void send(LoadProducer producer, Payload payload, long count, Failures failures) {
+    private void sendCount(Payload payload, long count) {
+        LoadProducer.Done done = failures::ended;
         for (long i = 0; i < count; i++) {
-            producer.send((int) (i % options.partitions), payload.value(i), failures::ended);
+            send(i, payload.value(i), done);
         }
-        producer.flush();
+        producers.forEach(LoadProducer::flush);
+        failures.throwFirst();
+    }
+
+    private Map<String, Double> sendUnthrottled(Payload payload, int seconds) {
+        LoadProducer.Done done = failures::ended;
+        long start = clock.nanos();
+        long sent = 0;
+        while (sent % RECORDS_PER_CLOCK_READ != 0 || clock.nanos() - start < TimeUnit.SECONDS.toNanos(seconds)) {
+            send(sent, payload.value(sent), done);
+            sent++;
+        }
+        return flush(sent, start);
+    }
+
+    /** Measures from the intended send time, so that a stall counts against every record that it delays. */
+    private Map<String, Double> sendAtRate(Payload payload, int seconds) {
+        Latencies acks = new Latencies();
+        long records = (long) rate * seconds;
+        long start = clock.nanos();
+        for (long i = 0; i < records; i++) {
+            long intended = start + TimeUnit.SECONDS.toNanos(i) / rate;
+            byte[] value = payload.value(i).clone();
+            ByteBuffer.wrap(value).putLong(intended);
+            while (clock.nanos() < intended) {
+                LockSupport.parkNanos(intended - clock.nanos());
+            }
+            send(i, value, failure -> {
+                acks.record(clock.nanos() - intended);
+                failures.ended(failure);
+            });
+        }
+        Map<String, Double> metrics = new HashMap<>(flush(records, start));
+        metrics.putAll(acks.percentiles("ack"));
+        return metrics;
+    }
+
+    private Map<String, Double> sendAndConsume(Payload payload, int seconds)
+            throws InterruptedException, ExecutionException {
+        deliveries = new Latencies();
+        List<FutureTask<Void>> readers = new ArrayList<>();
+        for (LoadConsumer consumer : consumers) {
+            FutureTask<Void> reader = new FutureTask<>(() -> read(consumer, (long) rate * seconds), null);
+            new Thread(reader, "bench-consumer-" + readers.size()).start();
+            readers.add(reader);
+        }
+        Map<String, Double> metrics = new HashMap<>(sendAtRate(payload, seconds));
+        for (FutureTask<Void> reader : readers) {
+            reader.get();
+        }
+        metrics.putAll(deliveries.percentiles("e2e"));
+        return metrics;
+    }
+
+    private void read(LoadConsumer consumer, long records) {
+        long remaining = records;
+        while (remaining > 0) {
+            failures.throwFirst();
+            remaining -= consumer.awaitRecords().records();
+        }
+    }
+
+    private void onDelivery(byte[] value) {
+        if (value.length == recordOptions.bytes) {
+            deliveries.record(clock.nanos() - ByteBuffer.wrap(value).getLong());
+        }
+    }
+
+    /** Gives each producer a fixed subset of the partitions, so that open batches do not multiply. */
+    private void send(long index, byte[] value, LoadProducer.Done done) {
+        int slot = (int) (index % Math.max(connections, options.partitions));
+        producers.get(slot % connections).send(slot % options.partitions, value, done);
+    }
+
+    private Map<String, Double> flush(long records, long start) {
+        producers.forEach(LoadProducer::flush);
+        failures.throwFirst();
+        return Phases.throughput(records, records * recordOptions.bytes, clock.nanos() - start);
     }
 }

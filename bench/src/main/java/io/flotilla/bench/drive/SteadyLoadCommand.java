@@ -8,26 +8,26 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
- * Sends at an even pace until its input ends, and obeys one command a line: {@code partition N} sends there and says
- * {@code sending} once acknowledgements flow; {@code watch} begins a watch and says {@code watching}; {@code tell} says
- * {@code told GAP OPEN FAILED}: the longest gap between acks of this watch and the present one, milliseconds, and the
- * records that were not acknowledged.
+ * Produces at a fixed rate until it is killed, and runs one request per line of standard input.
+ *
+ * <ul>
+ *   <li>{@code partition N ACKS} switches to partition N, and prints {@code sending} after ACKS acknowledgements.
+ *   <li>{@code watch} resets the longest gap between acknowledgements.
+ *   <li>{@code gaps} prints the longest and the current gap in milliseconds, and the number of failed records.
+ * </ul>
  */
-@Command(name = "steady-load", description = "Send at an even pace and tell the gaps between acknowledgements.")
+@Command(name = "steady-load", description = "Produce at a fixed rate and report the gaps between acknowledgements.")
 final class SteadyLoadCommand implements Callable<Integer> {
     private static final long SECOND_NANOS = 1_000_000_000;
     private static final double NANOS_PER_MS = 1e6;
-    private static final int ACKS_FIRST = 500;
+    private static final long NEVER = Long.MAX_VALUE;
 
     @Mixin
     private DriveOptions options = new DriveOptions();
@@ -38,13 +38,10 @@ final class SteadyLoadCommand implements Callable<Integer> {
     @Option(names = "--rate", defaultValue = "500", description = "records per second")
     private int rate;
 
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
     private final Clock clock = new SystemClock();
     private AckGaps gaps = new AckGaps(clock);
     private int partition;
-    private boolean asked;
+    private long awaitedAcks = NEVER;
 
     @Override
     public Integer call() throws IOException {
@@ -59,42 +56,36 @@ final class SteadyLoadCommand implements Callable<Integer> {
                     LockSupport.parkNanos(dueNanos - clock.nanos());
                 }
                 producer.send(partition, payload.value(i), gaps::ended);
-                if (asked && gaps.acks() >= ACKS_FIRST) {
-                    asked = false;
-                    say("sending");
+                if (awaitedAcks != NEVER && gaps.acks() >= awaitedAcks) {
+                    awaitedAcks = NEVER;
+                    System.out.println("sending");
                 }
                 if (commands.ready()) {
                     String command = commands.readLine();
                     if (command == null) {
                         return 0;
                     }
-                    obey(command);
+                    execute(command.split(" ", -1));
                 }
             }
         }
     }
 
-    private void obey(String command) {
-        if (command.startsWith("partition ")) {
-            partition = Integer.parseInt(command.substring(command.indexOf(' ') + 1));
-            gaps = new AckGaps(clock);
-            asked = true;
-        } else if (command.equals("watch")) {
-            gaps.watch();
-            say("watching");
-        } else if (command.equals("tell")) {
-            say(String.format(
-                    Locale.ROOT,
-                    "told %.1f %.1f %d",
-                    gaps.longestNanos() / NANOS_PER_MS,
-                    gaps.openNanos() / NANOS_PER_MS,
-                    gaps.failed()));
-        } else {
-            throw new IllegalArgumentException("no such command: " + command);
+    private void execute(String[] request) {
+        switch (request[0]) {
+            case "partition" -> {
+                partition = Integer.parseInt(request[1]);
+                awaitedAcks = Long.parseLong(request[2]);
+                gaps = new AckGaps(clock);
+            }
+            case "watch" -> {
+                gaps.watch();
+                System.out.println("watch");
+            }
+            case "gaps" ->
+                System.out.println("gaps " + gaps.longestNanos() / NANOS_PER_MS + " " + gaps.openNanos() / NANOS_PER_MS
+                        + " " + gaps.failed());
+            default -> throw new IllegalArgumentException("unknown request: " + request[0]);
         }
-    }
-
-    private void say(String line) {
-        spec.commandLine().getOut().println(line);
     }
 }

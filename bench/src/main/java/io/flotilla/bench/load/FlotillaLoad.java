@@ -8,17 +8,14 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetSpec;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
-import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicResult;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Adapts Flotilla's Java client. */
@@ -82,36 +79,21 @@ public final class FlotillaLoad implements LoadClient {
     }
 
     @Override
-    public LoadMember member(
-            String bootstrap, String group, String topic, Map<String, String> settings, LoadMember.Holdings holdings) {
-        Map<String, String> config = ClientConfig.of(bootstrap, settings);
-        config.put("group.id", group);
-        Consumer consumer = new Consumer(config);
-        Set<TopicPartition> held = new HashSet<>();
+    public Runnable subscribe(
+            String bootstrap, String topic, Map<String, String> settings, RebalanceListener listener) {
+        Consumer consumer = new Consumer(ClientConfig.of(bootstrap, settings));
         consumer.subscribe(List.of(topic), new ConsumerRebalanceListener() {
             @Override
             public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-                held.removeAll(partitions);
-                holdings.holds(held.size());
+                listener.rebalanced(partitions, List.of());
             }
 
             @Override
             public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-                held.addAll(partitions);
-                holdings.holds(held.size());
+                listener.rebalanced(List.of(), partitions);
             }
         });
-        return new LoadMember() {
-            @Override
-            public void poll() {
-                consumer.poll(GROUP_POLL);
-            }
-
-            @Override
-            public void close() {
-                consumer.close();
-            }
-        };
+        return () -> consumer.poll(GROUP_POLL);
     }
 
     private static NewTopic newTopic(LoadAdmin.Topic topic) {
@@ -120,7 +102,7 @@ public final class FlotillaLoad implements LoadClient {
                         "durability",
                         topic.synced() ? "synced" : "replicated",
                         "min.insync.replicas",
-                        Integer.toString(Math.min(2, topic.replicationFactor()))));
+                        topic.minInsyncReplicas()));
     }
 
     @Override
@@ -139,23 +121,15 @@ public final class FlotillaLoad implements LoadClient {
             }
 
             @Override
-            public List<Integer> leaders(String topic) {
-                return partitions(topic).stream()
-                        .map(PartitionDescription::leader)
-                        .toList();
-            }
-
-            @Override
-            public boolean isWhole(String topic) {
-                return partitions(topic).stream()
-                        .allMatch(partition ->
-                                partition.isr().size() == partition.replicas().size());
-            }
-
-            private List<PartitionDescription> partitions(String topic) {
+            public List<Partition> partitions(String topic) {
                 return Objects.requireNonNull(
                                 admin.describeTopics(List.of(topic)).get(topic))
-                        .partitions();
+                        .partitions()
+                        .stream()
+                        .map(each -> new Partition(
+                                each.leader(),
+                                each.isr().size() == each.replicas().size()))
+                        .toList();
             }
 
             @Override

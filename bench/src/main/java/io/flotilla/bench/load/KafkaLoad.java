@@ -3,11 +3,9 @@ package io.flotilla.bench.load;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +23,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -61,10 +58,7 @@ public final class KafkaLoad implements LoadClient {
 
     @Override
     public LoadConsumer consumer(String bootstrap, String topic, int partitions, LoadConsumer.Listener listener) {
-        KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(
-                new HashMap<>(ClientConfig.of(bootstrap, Map.of())),
-                new ByteArrayDeserializer(),
-                new ByteArrayDeserializer());
+        KafkaConsumer<byte[], byte[]> consumer = newConsumer(bootstrap, Map.of());
         List<TopicPartition> all = IntStream.range(0, partitions)
                 .mapToObj(partition -> new TopicPartition(topic, partition))
                 .toList();
@@ -95,42 +89,31 @@ public final class KafkaLoad implements LoadClient {
     }
 
     @Override
-    public LoadMember member(
-            String bootstrap, String group, String topic, Map<String, String> settings, LoadMember.Holdings holdings) {
-        Map<String, Object> config = new HashMap<>(ClientConfig.of(bootstrap, settings));
-        config.put("group.id", group);
-        KafkaConsumer<byte[], byte[]> consumer =
-                new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
-        Set<TopicPartition> held = new HashSet<>();
+    public Runnable subscribe(
+            String bootstrap, String topic, Map<String, String> settings, RebalanceListener listener) {
+        KafkaConsumer<byte[], byte[]> consumer = newConsumer(bootstrap, settings);
         consumer.subscribe(List.of(topic), new ConsumerRebalanceListener() {
             @Override
             public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-                held.removeAll(partitions);
-                holdings.holds(held.size());
+                listener.rebalanced(partitions, List.of());
             }
 
             @Override
             public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-                held.addAll(partitions);
-                holdings.holds(held.size());
+                listener.rebalanced(List.of(), partitions);
             }
         });
-        return new LoadMember() {
-            @Override
-            public void poll() {
-                consumer.poll(GROUP_POLL);
-            }
+        return () -> consumer.poll(GROUP_POLL);
+    }
 
-            @Override
-            public void close() {
-                consumer.close();
-            }
-        };
+    private static KafkaConsumer<byte[], byte[]> newConsumer(String bootstrap, Map<String, String> settings) {
+        Map<String, Object> config = new HashMap<>(ClientConfig.of(bootstrap, settings));
+        return new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
     }
 
     private static NewTopic newTopic(LoadAdmin.Topic topic) {
         return new NewTopic(topic.name(), topic.partitions(), (short) topic.replicationFactor())
-                .configs(Map.of("min.insync.replicas", Integer.toString(Math.min(2, topic.replicationFactor()))));
+                .configs(Map.of("min.insync.replicas", topic.minInsyncReplicas()));
     }
 
     @Override
@@ -155,24 +138,14 @@ public final class KafkaLoad implements LoadClient {
         }
 
         @Override
-        public List<Integer> leaders(String topic) {
-            return partitions(topic).stream()
-                    .map(TopicPartitionInfo::leader)
-                    .map(leader -> leader == null ? -1 : leader.id())
-                    .toList();
-        }
-
-        @Override
-        public boolean isWhole(String topic) {
-            return partitions(topic).stream()
-                    .allMatch(partition ->
-                            partition.isr().size() == partition.replicas().size());
-        }
-
-        private List<TopicPartitionInfo> partitions(String topic) {
+        public List<Partition> partitions(String topic) {
             Map<String, TopicDescription> described =
                     await(admin.describeTopics(List.of(topic)).allTopicNames());
-            return Objects.requireNonNull(described.get(topic)).partitions();
+            return Objects.requireNonNull(described.get(topic)).partitions().stream()
+                    .map(each -> new Partition(
+                            each.leader() == null ? -1 : each.leader().id(),
+                            each.isr().size() == each.replicas().size()))
+                    .toList();
         }
 
         @Override

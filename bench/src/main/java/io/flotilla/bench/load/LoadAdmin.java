@@ -5,11 +5,18 @@ import java.util.List;
 /** The admin operations that benchmarks need. Each call times out after a few seconds. */
 public interface LoadAdmin extends AutoCloseable {
     /**
-     * A topic to create. Its min.insync.replicas is 2, or 1 for a single replica.
+     * A topic to create.
      *
      * @param synced whether Flotilla fsyncs before it acknowledges, as it does by default; ignored by Kafka
      */
-    record Topic(String name, int partitions, int replicationFactor, boolean synced) {}
+    record Topic(String name, int partitions, int replicationFactor, boolean synced) {
+        String minInsyncReplicas() {
+            return Integer.toString(Math.min(2, replicationFactor));
+        }
+    }
+
+    /** A partition's leader, -1 if it has none, and whether all its replicas are in sync. */
+    record Partition(int leader, boolean inSync) {}
 
     /**
      * Creates topics with as few requests as the system allows.
@@ -20,11 +27,7 @@ public interface LoadAdmin extends AutoCloseable {
 
     void deleteTopic(String topic);
 
-    /** The leader of each partition; -1 if it has none. */
-    List<Integer> leaders(String topic);
-
-    /** Whether every replica of a topic is in sync. */
-    boolean isWhole(String topic);
+    List<Partition> partitions(String topic);
 
     /** Requests the end offsets of a topic's partitions, and returns how many were found. */
     int servedPartitions(String topic, int partitions);

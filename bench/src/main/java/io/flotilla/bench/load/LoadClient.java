@@ -1,5 +1,6 @@
 package io.flotilla.bench.load;
 
+import java.util.Collection;
 import java.util.Map;
 
 /** An adapter over Flotilla's or Kafka's Java client, so that each load generator is written once. */
@@ -13,13 +14,17 @@ public interface LoadClient {
     /** The settings of latency runs. */
     Map<String, String> PROMPT = Map.of("linger.ms", "0");
 
+    /** Receives a group member's rebalance callbacks, during a poll. */
+    interface RebalanceListener {
+        void rebalanced(Collection<?> revoked, Collection<?> assigned);
+    }
+
     LoadProducer producer(String bootstrap, String topic, Map<String, String> settings);
 
     LoadConsumer consumer(String bootstrap, String topic, int partitions, LoadConsumer.Listener listener);
 
-    /** A member that has not joined yet. */
-    LoadMember member(
-            String bootstrap, String group, String topic, Map<String, String> settings, LoadMember.Holdings holdings);
+    /** Subscribes a consumer that lives until the process ends. Returns its poll, which waits up to 100 ms. */
+    Runnable subscribe(String bootstrap, String topic, Map<String, String> settings, RebalanceListener listener);
 
     LoadAdmin admin(String bootstrap);
 }

@@ -25,11 +25,6 @@ record Consume(String name, int nodes, Client client, Records records, long coun
     }
 
     @Override
-    public boolean higherIsBetter() {
-        return true;
-    }
-
-    @Override
     public void prepare(Cluster cluster, Round round) throws IOException {
         int partitions = round.partitions(PARTITIONS);
         Topics.create(cluster, round.topic(), partitions);
@@ -55,7 +50,7 @@ record Consume(String name, int nodes, Client client, Records records, long coun
         return round.measure(
                 cluster,
                 "mb_per_s",
-                "timed-consume",
+                "consume",
                 "--partitions=" + round.partitions(PARTITIONS),
                 "--records=" + count,
                 "--once=" + once);

@@ -35,17 +35,15 @@ record CreateMany(String name, int topics, int partitions, boolean afterOne) imp
         Clock clock = new SystemClock();
         cluster.start();
         try (Driver driver = cluster.drive(
-                "create-many",
+                "admin",
                 Topics.NAME,
                 "--partitions=" + partitions,
                 "--topics=" + topics,
-                "--replication-factor=" + NODES,
-                "--after-one=" + afterOne)) {
-            driver.await("ready");
+                "--replication-factor=" + NODES)) {
+            driver.request(afterOne ? "create" : "create-small");
             double cpuBefore = cluster.cpuSeconds();
             long beganNanos = clock.nanos();
-            driver.signal();
-            driver.await("served");
+            driver.request("create-many");
             return new Figure((clock.nanos() - beganNanos) / NANOS, cluster.cpuSeconds() - cpuBefore);
         }
     }

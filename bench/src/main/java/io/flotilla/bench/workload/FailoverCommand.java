@@ -86,10 +86,10 @@ public final class FailoverCommand implements Callable<Integer> {
         Series gaps = new Series();
         long failed = 0;
         for (int round = 1; round <= rounds; round++) {
-            IncidentStage.Outcome outcome = stage.suffer(incident);
-            gaps.add(new Workload.Figure(outcome.gapMs(), 0));
+            SteadyLoad.Gaps outcome = stage.suffer(incident);
+            gaps.add(new Workload.Figure(outcome.longestMs(), 0));
             failed += outcome.failedRecords();
-            say("  %s %d: %.0f ms, %d failed", incident.label(), round, outcome.gapMs(), outcome.failedRecords());
+            say("  %s %d: %.0f ms, %d failed", incident.label(), round, outcome.longestMs(), outcome.failedRecords());
         }
         boolean within = gaps.median() <= incident.goalMedianMs && gaps.max() <= incident.goalMaxMs && failed == 0;
         say(

@@ -25,11 +25,6 @@ record FirstRead(String name, Consume consume) implements SharedWorkload {
     }
 
     @Override
-    public boolean higherIsBetter() {
-        return true;
-    }
-
-    @Override
     public boolean readsOnly() {
         return true;
     }

@@ -55,11 +55,6 @@ record GroupChange(String name, Kind kind, KafkaProtocol protocol) implements Wo
     }
 
     @Override
-    public boolean higherIsBetter() {
-        return false;
-    }
-
-    @Override
     public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
         Topics.create(cluster, Topics.NAME, PARTITIONS);

@@ -6,7 +6,6 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
@@ -23,72 +22,53 @@ final class IncidentStage implements AutoCloseable {
     /** A shorter time since the last acknowledgement means that they have resumed. */
     private static final double OPEN_MS_MAX = 500;
 
+    private static final int WARM_UP_ACKS = 500;
+
     private final Clock clock = new SystemClock();
     private final Cluster cluster;
-    private final Driver knower;
-    private final Driver load;
-
-    /** The longest gap between acknowledgements, and the failed records, of one incident. */
-    record Outcome(double gapMs, long failedRecords) {}
+    private final Driver admin;
+    private final SteadyLoad load;
 
     IncidentStage(Cluster cluster) throws IOException {
         this.cluster = cluster;
         cluster.start();
-        this.knower = cluster.drive("ask", Topics.NAME, "--partitions", Integer.toString(PARTITIONS));
-        knower.await("created");
-        this.load = cluster.drive("steady-load", Topics.NAME, "--partitions", Integer.toString(PARTITIONS));
+        cluster.useSyncedTopics(true);
+        this.admin = cluster.drive("admin", Topics.NAME, "--partitions=" + PARTITIONS, "--replication-factor=" + NODES);
+        admin.request("create");
+        this.load = new SteadyLoad(cluster.drive("steady-load", Topics.NAME));
         awaitWhole();
     }
 
     /** Injects the incident once, then waits until all replicas are in sync again. */
-    Outcome suffer(Incident incident) throws IOException {
+    SteadyLoad.Gaps suffer(Incident incident) throws IOException {
         return incident.victim == Incident.Victim.EACH_IN_TURN ? roll(incident) : strike(incident);
     }
 
-    private Outcome roll(Incident incident) throws IOException {
-        send(0);
+    private SteadyLoad.Gaps roll(Incident incident) throws IOException {
+        load.warmUp(0, WARM_UP_ACKS);
+        load.watch();
         for (int node = 1; node <= NODES; node++) {
             incident.deed.strike(cluster, node);
             incident.deed.undo(cluster, node);
             awaitWhole();
         }
-        return told();
+        return load.gaps();
     }
 
-    private Outcome strike(Incident incident) throws IOException {
+    private SteadyLoad.Gaps strike(Incident incident) throws IOException {
         int partition = chosen(incident.victim);
-        send(partition);
+        load.warmUp(partition, WARM_UP_ACKS);
+        load.watch();
         int victim = victim(incident.victim, partition);
         incident.deed.strike(cluster, victim);
         long struckNanos = clock.nanos();
-        while (clock.nanos() - struckNanos < WATCH_NANOS || openMs() > OPEN_MS_MAX) {
+        while (clock.nanos() - struckNanos < WATCH_NANOS || load.gaps().openMs() > OPEN_MS_MAX) {
             pause(struckNanos, "acknowledgements resume");
         }
-        Outcome outcome = told();
+        SteadyLoad.Gaps gaps = load.gaps();
         incident.deed.undo(cluster, victim);
         awaitWhole();
-        return outcome;
-    }
-
-    private void send(int partition) throws IOException {
-        load.tell("partition " + partition);
-        load.await("sending");
-        load.tell("watch");
-        load.await("watching");
-    }
-
-    private Outcome told() throws IOException {
-        String[] told = tell();
-        return new Outcome(Double.parseDouble(told[0]), Long.parseLong(told[2]));
-    }
-
-    private double openMs() throws IOException {
-        return Double.parseDouble(tell()[1]);
-    }
-
-    private String[] tell() throws IOException {
-        load.tell("tell");
-        return load.await("told").split(" ");
+        return gaps;
     }
 
     /** Picks a partition that the active controller leads or does not lead, as the victim requires. */
@@ -115,32 +95,19 @@ final class IncidentStage implements AutoCloseable {
     }
 
     private int[] leaders() throws IOException {
-        return Arrays.stream(ask("leaders").split(" "))
+        return Arrays.stream(admin.request("leaders").split(" "))
                 .mapToInt(Integer::parseInt)
                 .toArray();
     }
 
     private int controller() throws IOException {
-        return Integer.parseInt(ask("controller"));
+        return Integer.parseInt(admin.request("controller"));
     }
 
     private void awaitWhole() throws IOException {
         long beganNanos = clock.nanos();
-        while (!ask("whole").equals("true")) {
+        while (!admin.request("in-sync").equals("true")) {
             pause(beganNanos, "every replica is in sync");
-        }
-    }
-
-    /** The answer to a question, as soon as the cluster can say. */
-    private String ask(String question) throws IOException {
-        long beganNanos = clock.nanos();
-        while (true) {
-            knower.tell(question);
-            String answer = knower.await(question);
-            if (!List.of("?", "").contains(answer)) {
-                return answer;
-            }
-            pause(beganNanos, "a response to " + question);
         }
     }
 
@@ -154,6 +121,6 @@ final class IncidentStage implements AutoCloseable {
     @Override
     public void close() {
         load.close();
-        knower.close();
+        admin.close();
     }
 }

@@ -22,11 +22,6 @@ record KafkaPerfTest(String name, int nodes, boolean consume) implements Workloa
     }
 
     @Override
-    public boolean higherIsBetter() {
-        return true;
-    }
-
-    @Override
     public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
         int partitions = round.partitions(PARTITIONS);

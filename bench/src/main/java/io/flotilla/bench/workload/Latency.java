@@ -3,24 +3,44 @@ package io.flotilla.bench.workload;
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Variant;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
-/** Latency of 1 KiB records sent at a fixed rate with acks=all and no linger. */
-record Latency(String name, int nodes, int partitions, int rate, boolean endToEnd) implements SharedWorkload {
-    @Override
-    public String description() {
-        return "median %s latency at %d records/s, RF %d, %d partitions"
+/**
+ * The latency of records produced at a fixed rate with acks=all, to their acknowledgement or their delivery.
+ *
+ * @param consumers how many consumers each read every record; with 0, acknowledgements are measured
+ */
+record Latency(
+        String name,
+        String description,
+        int nodes,
+        Client client,
+        int partitions,
+        int rate,
+        int consumers,
+        List<String> producerArguments)
+        implements SharedWorkload {
+    /** Records of 1 KiB without linger. */
+    static Latency unbatched(String name, int nodes, int partitions, int rate, boolean endToEnd) {
+        String description = "median %s latency at %d records/s, RF %d, %d partitions"
                 .formatted(endToEnd ? "end-to-end" : "acknowledgement", rate, nodes, partitions);
+        List<String> arguments = List.of(Records.KIB.arguments("--batch-bytes=16384", "--linger-ms=0"));
+        return new Latency(name, description, nodes, Client.OWN, partitions, rate, endToEnd ? 1 : 0, arguments);
+    }
+
+    /** Batched JSON events in six partitions, which several consumers tail. */
+    static Latency tail(String name, int nodes, Client client, int consumers, int rate) {
+        String description =
+                "median end-to-end latency of %d consumers that tail %,d JSON events/s, compression zstd, RF %d%s"
+                        .formatted(consumers, rate, nodes, client.note);
+        List<String> arguments = List.of(Records.JSON.arguments("--batch-bytes=131072", "--linger-ms=5"));
+        return new Latency(name, description, nodes, client, 6, rate, consumers, arguments);
     }
 
     @Override
     public String unit() {
         return "ms";
-    }
-
-    @Override
-    public boolean higherIsBetter() {
-        return false;
     }
 
     @Override
@@ -35,15 +55,13 @@ record Latency(String name, int nodes, int partitions, int rate, boolean endToEn
 
     @Override
     public Figure run(Cluster cluster, Round round) throws IOException {
-        cluster.useKafkaClient(false);
+        cluster.useKafkaClient(client == Client.KAFKA);
+        List<String> arguments = new ArrayList<>(producerArguments);
+        arguments.add("--partitions=" + round.partitions(partitions));
+        arguments.add("--connections=" + round.options().connections);
+        arguments.add("--rate=" + round.rate(rate));
+        arguments.add("--consumers=" + consumers);
         return round.measure(
-                cluster,
-                endToEnd ? "e2e_p50_ms" : "ack_p50_ms",
-                "timed-produce",
-                "--partitions=" + round.partitions(partitions),
-                "--connections=" + round.options().connections,
-                "--record-bytes=1024",
-                "--rate=" + round.rate(rate),
-                "--consumers=" + (endToEnd ? 1 : 0));
+                cluster, consumers > 0 ? "e2e_p50_ms" : "ack_p50_ms", "produce", arguments.toArray(String[]::new));
     }
 }

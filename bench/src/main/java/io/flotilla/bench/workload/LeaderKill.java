@@ -2,12 +2,20 @@ package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Driver;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
+import java.time.Duration;
 
 /** The longest gap between acknowledgements after killing a partition leader that is not the active controller. */
 record LeaderKill(String name, boolean kafkaClient) implements Workload {
     private static final int NODES = 3;
     private static final int TOPICS_MAX = 20;
+    private static final int WARM_UP_ACKS = 2_500;
+    /** The gaps are watched for this long plus the longest gap, and at most {@link #WATCH_MS_MAX}. */
+    private static final long RESUMED_MS = 4_000;
+
+    private static final long WATCH_MS_MAX = 20_000;
 
     @Override
     public String description() {
@@ -26,23 +34,27 @@ record LeaderKill(String name, boolean kafkaClient) implements Workload {
     }
 
     @Override
-    public boolean higherIsBetter() {
-        return false;
-    }
-
-    @Override
     public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
         String topic = ledByAnotherThanTheController(cluster);
         cluster.useKafkaClient(kafkaClient);
         double cpuBefore = cluster.cpuSeconds();
-        try (Driver load = cluster.drive("ack-gap", topic)) {
-            load.await("running");
+        try (SteadyLoad load = new SteadyLoad(cluster.drive("steady-load", topic))) {
+            load.warmUp(0, WARM_UP_ACKS);
             cluster.useKafkaClient(false);
             int leader = leaders(cluster, topic)[0];
-            load.signal();
+            Clock clock = new SystemClock();
+            load.watch();
+            long watchedNanos = clock.nanos();
             cluster.kill(leader);
-            double gapMs = Double.parseDouble(load.await("gap-ms"));
+            double gapMs = 0;
+            Duration left = Duration.ofMillis(RESUMED_MS);
+            while (!left.isNegative()) {
+                Cluster.pause(left);
+                gapMs = load.gaps().longestMs();
+                left = Duration.ofMillis(Math.min(WATCH_MS_MAX, (long) gapMs + RESUMED_MS))
+                        .minusNanos(clock.nanos() - watchedNanos);
+            }
             return new Figure(gapMs, cluster.cpuSeconds() - cpuBefore);
         }
     }
@@ -64,8 +76,10 @@ record LeaderKill(String name, boolean kafkaClient) implements Workload {
 
     /** The partition's leader and the active controller. */
     private static int[] leaders(Cluster cluster, String topic) throws IOException {
-        try (Driver driver = cluster.drive("leader", topic)) {
-            return new int[] {Integer.parseInt(driver.await("leader")), Integer.parseInt(driver.await("controller"))};
+        try (Driver driver = cluster.drive("admin", topic)) {
+            return new int[] {
+                Integer.parseInt(driver.request("leaders")), Integer.parseInt(driver.request("controller"))
+            };
         }
     }
 }

@@ -27,11 +27,6 @@ record Produce(String name, int nodes, Client client, Records records, int parti
     }
 
     @Override
-    public boolean higherIsBetter() {
-        return true;
-    }
-
-    @Override
     public List<Variant> variants() {
         return List.of(Variant.values());
     }
@@ -47,7 +42,7 @@ record Produce(String name, int nodes, Client client, Records records, int parti
         return round.measure(
                 cluster,
                 "mb_per_s",
-                "timed-produce",
+                "produce",
                 records.arguments(
                         "--partitions=" + round.partitions(partitions),
                         "--connections=" + round.options().connections,

@@ -29,13 +29,10 @@ record Restart(String name, int partitionsPerTopic, boolean clean) implements Ti
     public Figure measure(Cluster cluster, Round round) throws IOException {
         Clock clock = new SystemClock();
         cluster.start();
-        try (Driver driver = cluster.drive(
-                "many",
-                Topics.NAME,
-                "--partitions=" + partitionsPerTopic,
-                "--topics=" + TOPICS,
-                "--replication-factor=1")) {
-            driver.await("filled");
+        try (Driver driver =
+                cluster.drive("admin", Topics.NAME, "--partitions=" + partitionsPerTopic, "--topics=" + TOPICS)) {
+            driver.request("create-many");
+            driver.request("fill-many");
             if (clean) {
                 cluster.stop(1);
             } else {
@@ -44,8 +41,7 @@ record Restart(String name, int partitionsPerTopic, boolean clean) implements Ti
             double cpuBefore = cluster.cpuSeconds();
             long beganNanos = clock.nanos();
             cluster.start(1);
-            driver.signal();
-            driver.await("served");
+            driver.request("await-many");
             return new Figure((clock.nanos() - beganNanos) / NANOS, cluster.cpuSeconds() - cpuBefore);
         }
     }

@@ -6,9 +6,4 @@ interface TimedWorkload extends Workload {
     default String unit() {
         return "s";
     }
-
-    @Override
-    default boolean higherIsBetter() {
-        return false;
-    }
 }

@@ -29,7 +29,10 @@ interface Workload {
 
     String unit();
 
-    boolean higherIsBetter();
+    /** True for throughputs, false for durations. */
+    default boolean higherIsBetter() {
+        return unit().equals("MB/s");
+    }
 
     /** The variants measured unless the user selects others. */
     default List<Variant> variants() {

@@ -1,7 +1,6 @@
 package io.flotilla.bench.drive;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.model.time.Clock;
 import org.junit.jupiter.api.Test;
@@ -58,6 +57,6 @@ class AckGapsTest {
         ackAt(1_010);
         gaps.ended(new IllegalStateException("gone"));
         assertThat(gaps.acks()).isEqualTo(1);
-        assertThatThrownBy(gaps::throwFirst).hasRootCauseMessage("gone");
+        assertThat(gaps.failed()).isEqualTo(1);
     }
 }

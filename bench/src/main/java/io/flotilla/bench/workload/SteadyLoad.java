@@ -1,0 +1,34 @@
+package io.flotilla.bench.workload;
+
+import io.flotilla.bench.cluster.Driver;
+import java.io.IOException;
+
+/** Controls a {@code steady-load} driver, which produces 500 records/s and tracks the gaps between acks. */
+record SteadyLoad(Driver driver) implements AutoCloseable {
+    /**
+     * The gaps since {@link #watch}.
+     *
+     * @param openMs the time since the last acknowledgement
+     */
+    record Gaps(double longestMs, double openMs, long failedRecords) {}
+
+    /** Directs the load to a partition, and waits for that many acknowledgements from it. */
+    void warmUp(int partition, int acks) throws IOException {
+        driver.tell("partition " + partition + " " + acks);
+        driver.await("sending");
+    }
+
+    void watch() throws IOException {
+        driver.request("watch");
+    }
+
+    Gaps gaps() throws IOException {
+        String[] fields = driver.request("gaps").split(" ", -1);
+        return new Gaps(Double.parseDouble(fields[0]), Double.parseDouble(fields[1]), Long.parseLong(fields[2]));
+    }
+
+    @Override
+    public void close() {
+        driver.close();
+    }
+}
