@@ -90,7 +90,7 @@ public final class Main {
         CommandLine commandLine = commandLine();
         int code = commandLine.execute(args);
         try {
-            OutputOptions.refuseLost(commandLine.getOut());
+            OutputOptions.failIfOutputLost(commandLine.getOut());
         } catch (CommandFailure e) {
             if (code == 0) {
                 commandLine.getErr().println("flotilla: " + e.getMessage());

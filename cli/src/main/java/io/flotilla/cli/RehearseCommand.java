@@ -48,7 +48,7 @@ final class RehearseCommand implements Callable<Integer> {
         }
         System.setIn(new ByteArrayInputStream("a line\n".repeat(100).getBytes(StandardCharsets.UTF_8)));
         String cluster = each(node -> "127.0.0.1:" + port(ports, node, 0));
-        List<List<String>> play = List.of(
+        List<List<String>> commands = List.of(
                 List.of("cluster", "ready", "--brokers", "" + NODES, "--first-write"),
                 List.of("cluster", "describe"),
                 List.of("topics", "--create", "--topic", TOPIC, "--partitions", "6"),
@@ -57,8 +57,8 @@ final class RehearseCommand implements Callable<Integer> {
                 List.of("topics", "--describe", "--output", "json"),
                 List.of("topics", "--verify-replicas", "--topic", TOPIC),
                 List.of("metadata-quorum", "describe", "--status"));
-        for (List<String> act : play) {
-            List<String> arguments = new ArrayList<>(act);
+        for (List<String> command : commands) {
+            List<String> arguments = new ArrayList<>(command);
             arguments.addAll(List.of("--bootstrap-server", cluster));
             int code = Main.run(arguments.toArray(String[]::new));
             if (code != 0) {

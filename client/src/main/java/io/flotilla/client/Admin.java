@@ -75,7 +75,7 @@ public final class Admin implements AutoCloseable {
         this.calls = new AdminCalls(
                 engine.channels(),
                 client.bootstrap(),
-                new AdminCalls.Patience(config.apiTimeoutMs(), client.requestTimeoutMs(), client.retries()),
+                new AdminCalls.Timeouts(config.apiTimeoutMs(), client.requestTimeoutMs(), client.retries()),
                 ClientWiring.clock(),
                 ClientWiring.random());
         this.quorum = new QuorumAdmin(new QuorumCalls(calls), ClientWiring.clock());
@@ -96,10 +96,10 @@ public final class Admin implements AutoCloseable {
         public long advance(long nowNanos) {
             long wait = Math.min(metadata.advance(nowNanos), lookup.advance(nowNanos));
             if (lookup.isStuck()) {
-                metadata.doubt(nowNanos);
+                metadata.suspectStale(nowNanos);
                 return Math.min(wait, STUCK_NANOS);
             }
-            metadata.trust();
+            metadata.clearSuspicion();
             return wait;
         }
 
@@ -125,27 +125,27 @@ public final class Admin implements AutoCloseable {
     }
 
     private List<TopicResult> createTopics(Collection<NewTopic> topics, boolean validateOnly) {
-        CreateTopicsResponse answer = calls.createTopics(CreateTopicsRequest.newBuilder()
+        CreateTopicsResponse response = calls.createTopics(CreateTopicsRequest.newBuilder()
                 .addAllTopics(topics.stream().map(AdminMessages::message).toList())
                 .setValidateOnly(validateOnly)
                 .setRequestId(requestId())
                 .build());
-        saw(answer.getRevision());
-        return answer.getResultsList().stream().map(AdminMessages::result).toList();
+        observeRevision(response.getRevision());
+        return response.getResultsList().stream().map(AdminMessages::result).toList();
     }
 
     /**
      * Permanently deletes topics and their records. Each succeeds or fails independently; results are in request order.
      */
     public List<TopicResult> deleteTopics(Collection<String> topics) {
-        DeleteTopicsResponse answer = calls.deleteTopics(DeleteTopicsRequest.newBuilder()
+        DeleteTopicsResponse response = calls.deleteTopics(DeleteTopicsRequest.newBuilder()
                 .addAllTopics(topics.stream()
                         .map(name -> TopicToDelete.newBuilder().setName(name).build())
                         .toList())
                 .setRequestId(requestId())
                 .build());
-        saw(answer.getRevision());
-        return answer.getResultsList().stream().map(AdminMessages::result).toList();
+        observeRevision(response.getRevision());
+        return response.getResultsList().stream().map(AdminMessages::result).toList();
     }
 
     /**
@@ -173,10 +173,12 @@ public final class Admin implements AutoCloseable {
     }
 
     private List<ElectionOutcome> elect(ElectLeadersRequest.Builder request) {
-        ElectLeadersResponse answer =
+        ElectLeadersResponse response =
                 calls.electLeaders(request.setRequestId(requestId()).build());
-        saw(answer.getRevision());
-        return answer.getResultsList().stream().map(OperationMessages::outcome).toList();
+        observeRevision(response.getRevision());
+        return response.getResultsList().stream()
+                .map(OperationMessages::outcome)
+                .toList();
     }
 
     /** Alters configs, atomically per resource. Other keys are unchanged. */
@@ -196,10 +198,11 @@ public final class Admin implements AutoCloseable {
         AlterConfigsRequest.Builder request =
                 AlterConfigsRequest.newBuilder().setValidateOnly(validateOnly).setRequestId(requestId());
         new TreeMap<>(changes)
-                .forEach((resource, wanted) -> request.addAlterations(OperationMessages.message(resource, wanted)));
-        AlterConfigsResponse answer = calls.alterConfigs(request.build());
-        saw(answer.getRevision());
-        return answer.getResultsList().stream().map(OperationMessages::result).toList();
+                .forEach((resource, resourceChanges) ->
+                        request.addAlterations(OperationMessages.message(resource, resourceChanges)));
+        AlterConfigsResponse response = calls.alterConfigs(request.build());
+        observeRevision(response.getRevision());
+        return response.getResultsList().stream().map(OperationMessages::result).toList();
     }
 
     /**
@@ -226,12 +229,12 @@ public final class Admin implements AutoCloseable {
 
     /** Adds partitions to at most 1,000 topics. Each succeeds or fails independently; results are in request order. */
     public List<OperationResult<String>> createPartitions(Collection<NewPartitions> topics) {
-        CreatePartitionsResponse answer = calls.createPartitions(CreatePartitionsRequest.newBuilder()
+        CreatePartitionsResponse response = calls.createPartitions(CreatePartitionsRequest.newBuilder()
                 .addAllTopics(topics.stream().map(OperationMessages::message).toList())
                 .setRequestId(requestId())
                 .build());
-        saw(answer.getRevision());
-        return answer.getResultsList().stream().map(OperationMessages::result).toList();
+        observeRevision(response.getRevision());
+        return response.getResultsList().stream().map(OperationMessages::result).toList();
     }
 
     /**
@@ -241,13 +244,13 @@ public final class Admin implements AutoCloseable {
      */
     public List<OperationResult<TopicPartition>> alterPartitionReassignments(
             Map<TopicPartition, List<Integer>> targets) {
-        AlterPartitionReassignmentsResponse answer =
+        AlterPartitionReassignmentsResponse response =
                 calls.alterReassignments(AlterPartitionReassignmentsRequest.newBuilder()
                         .addAllReassignments(OperationMessages.message(targets))
                         .setRequestId(requestId())
                         .build());
-        saw(answer.getRevision());
-        return answer.getResultsList().stream().map(OperationMessages::result).toList();
+        observeRevision(response.getRevision());
+        return response.getResultsList().stream().map(OperationMessages::result).toList();
     }
 
     /** Returns all ongoing reassignments, sorted by topic and partition. */
@@ -289,23 +292,23 @@ public final class Admin implements AutoCloseable {
      * @throws FlotillaException FEATURE_UPDATE_FAILED if a broker does not support the level
      */
     public int upgradeFeatures(int level) {
-        UpdateFeaturesResponse answer = calls.updateFeatures(UpdateFeaturesRequest.newBuilder()
+        UpdateFeaturesResponse response = calls.updateFeatures(UpdateFeaturesRequest.newBuilder()
                 .setLevel(level)
                 .setRequestId(requestId())
                 .build());
-        saw(answer.getRevision());
-        if (answer.hasError()) {
-            throw Errors.ofMessage(answer.getError()).exception();
+        observeRevision(response.getRevision());
+        if (response.hasError()) {
+            throw Errors.ofMessage(response.getError()).exception();
         }
-        return answer.getLevel();
+        return response.getLevel();
     }
 
     private static ByteString requestId() {
         return AdminMessages.bytes(ClientWiring.requestId());
     }
 
-    private void saw(long newer) {
-        revision.accumulateAndGet(newer, Math::max);
+    private void observeRevision(long observed) {
+        revision.accumulateAndGet(observed, Math::max);
     }
 
     /** Returns all topic names, sorted. */
@@ -328,11 +331,11 @@ public final class Admin implements AutoCloseable {
         if (topics.isEmpty()) {
             return Map.of();
         }
-        MetadataServiceDescribeResponse answer = describe(topics);
-        if (answer.getUnknownTopicsCount() > 0) {
-            throw AdminMessages.unknown(answer.getUnknownTopicsList()).exception();
+        MetadataServiceDescribeResponse response = describe(topics);
+        if (response.getUnknownTopicsCount() > 0) {
+            throw AdminMessages.unknown(response.getUnknownTopicsList()).exception();
         }
-        return AdminMessages.topics(answer);
+        return AdminMessages.topics(response);
     }
 
     /** Returns the brokers, the active controller and the cluster id. */
@@ -375,10 +378,10 @@ public final class Admin implements AutoCloseable {
 
     /** Looks up an offset for each partition; -1 if no record matches. */
     public Map<TopicPartition, Long> listOffsets(Map<TopicPartition, OffsetSpec> specs) {
-        Map<TopicPartition, OffsetQuestion> questions = new TreeMap<>();
-        specs.forEach((partition, spec) -> questions.put(partition, OffsetSpec.question(spec)));
+        Map<TopicPartition, OffsetQuestion> queriesByPartition = new TreeMap<>();
+        specs.forEach((partition, spec) -> queriesByPartition.put(partition, OffsetSpec.question(spec)));
         Map<TopicPartition, Long> offsets = new TreeMap<>();
-        queries.ask(questions).forEach((partition, found) -> offsets.put(partition, found.offset()));
+        queries.ask(queriesByPartition).forEach((partition, found) -> offsets.put(partition, found.offset()));
         return offsets;
     }
 
@@ -388,13 +391,13 @@ public final class Admin implements AutoCloseable {
      * @param partitions the partitions to verify; empty means all
      */
     public List<ReplicaDigest> verifyReplicas(String topic, Collection<Integer> partitions) {
-        Collection<Integer> asked = partitions.isEmpty()
+        Collection<Integer> requested = partitions.isEmpty()
                 ? describeTopics(List.of(topic)).values().stream()
                         .flatMap(found -> found.partitions().stream())
                         .map(PartitionDescription::partition)
                         .toList()
                 : partitions;
-        return new ReplicaDigests(calls).of(topic, asked);
+        return new ReplicaDigests(calls).of(topic, requested);
     }
 
     /** The same as {@link LogDirAdmin#describe}. */

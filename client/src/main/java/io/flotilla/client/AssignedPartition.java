@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The application thread's state of one assigned partition: its position and the fetched region being read. */
 final class AssignedPartition {
-    static final long NOWHERE = -1;
+    static final long NO_OFFSET = -1;
 
     /** The leader epoch of the record before the position is unknown. */
     static final int NO_EPOCH = -1;
@@ -29,12 +29,12 @@ final class AssignedPartition {
     private final boolean checkCrcs;
     private long position;
     private int lastEpoch = NO_EPOCH;
-    /** The last offset submitted to a commit that has not failed; {@link #NOWHERE} if none. */
-    private long submitted = NOWHERE;
+    /** The last offset submitted to a commit that has not failed; {@link #NO_OFFSET} if none. */
+    private long submitted = NO_OFFSET;
 
     private boolean paused;
     /** The partition is being revoked, so poll returns no more of its records. */
-    private boolean leaving;
+    private boolean revoking;
     /** Regions fetched while the partition was paused, and the events that followed them, oldest first. */
     private final Deque<FetchEvent> held = new ArrayDeque<>();
 
@@ -45,8 +45,8 @@ final class AssignedPartition {
     /** Why the partition cannot be read from its position. A seek replaces this object, which clears the failure. */
     private FetchEvent.@Nullable Failure failure;
 
-    /** The offset after the corrupt batch at the position, {@link #NOWHERE} if unknown. */
-    private long corruptBatchEnd = NOWHERE;
+    /** The offset after the corrupt batch at the position, {@link #NO_OFFSET} if unknown. */
+    private long corruptBatchEnd = NO_OFFSET;
 
     /** The application was told that the topic was deleted, so its next seek refers to the current topic. */
     private boolean deletionReported;
@@ -92,8 +92,8 @@ final class AssignedPartition {
     }
 
     /** Whether the position has moved since it was last committed. */
-    boolean hasNews() {
-        return position != NOWHERE && position != submitted;
+    boolean hasUncommittedPosition() {
+        return position != NO_OFFSET && position != submitted;
     }
 
     void submitted(long offset) {
@@ -108,12 +108,12 @@ final class AssignedPartition {
         paused = now;
     }
 
-    boolean isLeaving() {
-        return leaving;
+    boolean isRevoking() {
+        return revoking;
     }
 
     void leave() {
-        leaving = true;
+        revoking = true;
     }
 
     /** Holds a region until the partition is resumed. */
@@ -180,7 +180,7 @@ final class AssignedPartition {
             fail(new FetchEvent.Failure(
                     FlotillaError.notApplied(
                             ErrorCode.CORRUPT_MESSAGE, e.defect().toString()),
-                    NOWHERE));
+                    NO_OFFSET));
             corruptBatchEnd = endOfCorruptBatch(current.batches());
             region = null;
             batch = null;
@@ -221,8 +221,8 @@ final class AssignedPartition {
         boolean check = checkCrcs && !Objects.requireNonNull(region).checked();
         BatchDefect defect = check ? BatchCheck.stored(batches, at, batches.limit()) : null;
         at = next.end();
-        long corruptEnd = defect == null ? NOWHERE : endOfCorruptBatch(batches);
-        if (corruptEnd != NOWHERE && corruptEnd <= position) {
+        long corruptEnd = defect == null ? NO_OFFSET : endOfCorruptBatch(batches);
+        if (corruptEnd != NO_OFFSET && corruptEnd <= position) {
             return; // already skipped: the broker sent it because its corrupt last offset covers the position
         }
         require(defect);
@@ -266,16 +266,16 @@ final class AssignedPartition {
     private long endOfCorruptBatch(ByteBuffer batches) {
         BatchView corrupt = batch;
         if (corrupt == null) {
-            return NOWHERE;
+            return NO_OFFSET;
         }
         if (corrupt.headerCrcMatches() && corrupt.crcMatches()) {
             return corrupt.nextOffset();
         }
         if (BatchCheck.prefix(batches, corrupt.end(), batches.limit(), batches.limit() - corrupt.end()) != null) {
-            return NOWHERE;
+            return NO_OFFSET;
         }
         BatchView following = BatchView.at(batches, corrupt.end());
-        return following.headerCrcMatches() ? following.baseOffset() : NOWHERE;
+        return following.headerCrcMatches() ? following.baseOffset() : NO_OFFSET;
     }
 
     void fail(FetchEvent.Failure cause) {
@@ -297,7 +297,7 @@ final class AssignedPartition {
         if (cause.truncatedTo() >= 0) {
             return new LogTruncationException(name, cause.truncatedTo(), error.message());
         }
-        if (error.code() == ErrorCode.CORRUPT_MESSAGE && position != NOWHERE) {
+        if (error.code() == ErrorCode.CORRUPT_MESSAGE && position != NO_OFFSET) {
             return new CorruptRecordException(name, position, Math.max(position + 1, corruptBatchEnd), error.message());
         }
         boolean missing = error.code() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;

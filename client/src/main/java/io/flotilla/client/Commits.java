@@ -1,9 +1,9 @@
 package io.flotilla.client;
 
 import io.flotilla.client.internal.group.GroupPartition;
-import io.flotilla.client.internal.group.GroupTransport.AnswerListener;
 import io.flotilla.client.internal.group.GroupTransport.Committed;
 import io.flotilla.client.internal.group.GroupTransport.Offsets;
+import io.flotilla.client.internal.group.GroupTransport.ResponseListener;
 import io.flotilla.client.internal.group.OffsetCommits;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.FlotillaError;
@@ -30,7 +30,7 @@ final class Commits {
 
     private final ConsumerCore core;
     private final Positions positions;
-    private final IntSupplier life;
+    private final IntSupplier incarnation;
     private final long timeoutMs;
     /** The auto-commit interval; empty if auto-commit is disabled. */
     private final Optional<Long> autoNanos;
@@ -44,11 +44,11 @@ final class Commits {
     /** The latest commit. Commits complete in order. */
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
-    /** @param life the member's incarnation; {@link OffsetCommits#NO_LIFE} without a subscription */
-    Commits(ConsumerCore core, ConsumerConfig config, Positions positions, IntSupplier life) {
+    /** @param incarnation the member's incarnation; {@link OffsetCommits#NO_INCARNATION} without a subscription */
+    Commits(ConsumerCore core, ConsumerConfig config, Positions positions, IntSupplier incarnation) {
         this.core = core;
         this.positions = positions;
-        this.life = life;
+        this.incarnation = incarnation;
         this.timeoutMs = config.apiTimeoutMs();
         this.autoNanos = config.group().flatMap(group -> group.autoCommitMs().map(TimeUnit.MILLISECONDS::toNanos));
         this.nextAutoNanos = core.clock().nanos() + autoNanos.orElse(0L);
@@ -58,7 +58,7 @@ final class Commits {
     Map<TopicPartition, OffsetAndMetadata> consumed() {
         Map<TopicPartition, OffsetAndMetadata> offsets = new TreeMap<>();
         for (AssignedPartition partition : positions.all()) {
-            if (partition.position() != AssignedPartition.NOWHERE) {
+            if (partition.position() != AssignedPartition.NO_OFFSET) {
                 offsets.put(partition.name(), consumed(partition));
             }
         }
@@ -76,8 +76,8 @@ final class Commits {
      * Queues a commit behind earlier ones. The future fails with the exception that commitSync throws. The loop
      * completes it and then signals the application thread.
      */
-    CompletableFuture<Void> submit(Map<TopicPartition, OffsetAndMetadata> offsets, long patienceMs) {
-        core.groupOrRefuse();
+    CompletableFuture<Void> submit(Map<TopicPartition, OffsetAndMetadata> offsets, long waitMs) {
+        core.requireGroup();
         CompletableFuture<Void> done = new CompletableFuture<>();
         if (offsets.isEmpty()) {
             done.complete(null);
@@ -87,19 +87,19 @@ final class Commits {
         offsets.forEach((partition, offset) -> messages.put(
                 identity(partition), new Committed(offset.offset(), offset.leaderEpoch(), offset.metadata())));
         last = done;
-        int author = life.getAsInt();
+        int committer = incarnation.getAsInt();
         pending.incrementAndGet();
         core.loop()
-                .execute(() -> core.groupOrRefuse()
+                .execute(() -> core.requireGroup()
                         .commits()
-                        .commit(author, withTopicIds(messages), patienceMs, failures -> {
+                        .commit(committer, withTopicIds(messages), waitMs, failures -> {
                             if (failures.isEmpty()) {
                                 done.complete(null);
                             } else {
                                 done.completeExceptionally(exception(failures));
                             }
                             pending.decrementAndGet();
-                            core.buffer().nudge();
+                            core.buffer().signal();
                         }));
         return done;
     }
@@ -164,7 +164,7 @@ final class Commits {
     }
 
     /** Commits these partitions' positions now, if auto-commit is enabled. */
-    CompletableFuture<Void> autoCommit(Collection<TopicPartition> partitions, long patienceMs) {
+    CompletableFuture<Void> autoCommit(Collection<TopicPartition> partitions, long waitMs) {
         Map<TopicPartition, OffsetAndMetadata> offsets = new TreeMap<>();
         for (TopicPartition name : partitions) {
             AssignedPartition partition = positions.find(name);
@@ -173,7 +173,7 @@ final class Commits {
                 partition.submitted(partition.position());
             }
         }
-        auto = submit(offsets, patienceMs);
+        auto = submit(offsets, waitMs);
         auto.whenComplete((nothing, failure) -> {
             if (failure != null) {
                 LOG.warn("Auto-commit of offsets {} failed: {}", offsets.keySet(), failure.getMessage());
@@ -185,14 +185,14 @@ final class Commits {
 
     /** Offsets do not expire while the group has members, so only a member may leave out an unchanged position. */
     private boolean needsCommit(AssignedPartition partition) {
-        return life.getAsInt() == OffsetCommits.NO_LIFE
-                ? partition.position() != AssignedPartition.NOWHERE
-                : partition.hasNews();
+        return incarnation.getAsInt() == OffsetCommits.NO_INCARNATION
+                ? partition.position() != AssignedPartition.NO_OFFSET
+                : partition.hasUncommittedPosition();
     }
 
     /** Like {@link #autoCommit(Collection, long)}, but completes after all earlier commits, including manual ones. */
-    CompletableFuture<Void> settle(Collection<TopicPartition> partitions, long patienceMs) {
-        autoCommit(partitions, patienceMs);
+    CompletableFuture<Void> settle(Collection<TopicPartition> partitions, long waitMs) {
+        autoCommit(partitions, waitMs);
         return last;
     }
 
@@ -208,9 +208,9 @@ final class Commits {
         if (core.group().isEmpty()) {
             return;
         }
-        long patienceMs = Math.max(1, Math.min(timeoutMs, TimeUnit.NANOSECONDS.toMillis(waits.left(deadline))));
-        autoCommit(positions.names(), patienceMs);
-        waits.forEnd(() -> pending.get() == 0, deadline);
+        long waitMs = Math.max(1, Math.min(timeoutMs, TimeUnit.NANOSECONDS.toMillis(waits.left(deadline))));
+        autoCommit(positions.names(), waitMs);
+        waits.forCondition(() -> pending.get() == 0, deadline);
         runCallbacks();
     }
 
@@ -218,37 +218,37 @@ final class Commits {
         for (TopicPartition name : partitions) {
             AssignedPartition partition = positions.find(name);
             if (partition != null) {
-                partition.submitted(AssignedPartition.NOWHERE);
+                partition.submitted(AssignedPartition.NO_OFFSET);
             }
         }
     }
 
     /** Fetches the group's committed offsets; null for a partition that has none. */
     CompletableFuture<Map<TopicPartition, @Nullable OffsetAndMetadata>> committed(
-            Collection<TopicPartition> partitions, long patienceMs) {
-        core.groupOrRefuse();
-        Map<GroupPartition, TopicPartition> asked = new TreeMap<>();
-        partitions.forEach(partition -> asked.put(identity(partition), partition));
+            Collection<TopicPartition> partitions, long waitMs) {
+        core.requireGroup();
+        Map<GroupPartition, TopicPartition> requested = new TreeMap<>();
+        partitions.forEach(partition -> requested.put(identity(partition), partition));
         CompletableFuture<Map<TopicPartition, @Nullable OffsetAndMetadata>> done = new CompletableFuture<>();
-        if (asked.isEmpty()) {
+        if (requested.isEmpty()) {
             done.complete(new TreeMap<>());
             return done;
         }
         core.loop()
-                .execute(() -> core.groupOrRefuse().offsets().ask(asked.keySet(), patienceMs, new AnswerListener<>() {
+                .execute(() -> core.requireGroup().offsets().ask(requested.keySet(), waitMs, new ResponseListener<>() {
                     @Override
-                    public void answered(Offsets answer) {
+                    public void onResponse(Offsets response) {
                         Map<TopicPartition, @Nullable OffsetAndMetadata> found = new TreeMap<>();
-                        asked.forEach((identity, partition) ->
-                                found.put(partition, offset(answer.committed().get(identity))));
+                        requested.forEach((identity, partition) ->
+                                found.put(partition, offset(response.committed().get(identity))));
                         done.complete(found);
-                        core.buffer().nudge();
+                        core.buffer().signal();
                     }
 
                     @Override
                     public void failed(FlotillaError error) {
                         done.completeExceptionally(error.exception());
-                        core.buffer().nudge();
+                        core.buffer().signal();
                     }
                 }));
         return done;

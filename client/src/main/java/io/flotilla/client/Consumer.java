@@ -63,7 +63,7 @@ public final class Consumer implements AutoCloseable {
         this.source = new RecordSource(core, config, positions);
         this.queries = new OffsetQueries(core.loop(), core.lookup(), config.apiTimeoutMs());
         this.member = new GroupMember(core, config, positions);
-        this.commits = new Commits(core, config, positions, member::life);
+        this.commits = new Commits(core, config, positions, member::incarnation);
         this.renewal = new OffsetRenewal(core, positions);
         core.start();
     }
@@ -87,8 +87,8 @@ public final class Consumer implements AutoCloseable {
             unsubscribe();
             return;
         }
-        core.groupOrRefuse();
-        subscription.become(Subscription.Mode.TOPICS, topics);
+        core.requireGroup();
+        subscription.set(Subscription.Mode.TOPICS, topics);
         member.subscribe(new GroupSubscription(subscription.topics(), Optional.empty()), listener);
     }
 
@@ -99,8 +99,8 @@ public final class Consumer implements AutoCloseable {
 
     /** Like {@link #subscribe(Collection, ConsumerRebalanceListener)}. An invalid pattern makes poll fail. */
     public void subscribe(SubscriptionPattern pattern, @Nullable ConsumerRebalanceListener listener) {
-        core.groupOrRefuse();
-        subscription.become(Subscription.Mode.PATTERN, List.of());
+        core.requireGroup();
+        subscription.set(Subscription.Mode.PATTERN, List.of());
         member.subscribe(new GroupSubscription(List.of(), Optional.of(pattern.pattern())), listener);
     }
 
@@ -108,7 +108,7 @@ public final class Consumer implements AutoCloseable {
     public void unsubscribe() {
         long deadline = waits.deadline(apiTimeout);
         try {
-            if (!subscription.isGroups()) {
+            if (!subscription.isGroupManaged()) {
                 commits.autoCommitOf(positions.names());
             }
             member.leave(commits, waits, deadline);
@@ -141,7 +141,7 @@ public final class Consumer implements AutoCloseable {
             unsubscribe();
             return;
         }
-        subscription.become(Subscription.Mode.PARTITIONS, List.of());
+        subscription.set(Subscription.Mode.PARTITIONS, List.of());
         Set<TopicPartition> wanted = new TreeSet<>(partitions);
         Set<TopicPartition> gone = positions.names();
         gone.removeAll(wanted);
@@ -221,12 +221,12 @@ public final class Consumer implements AutoCloseable {
         lastPoll = records;
         core.polls().entered();
         try {
-            waits.heedWakeup();
+            waits.throwIfWokenUp();
             while (true) {
                 commits.runCallbacks();
                 member.reconcile(commits);
                 long untilCommit = commits.autoCommit();
-                long untilRenewal = subscription.isGroups() ? Long.MAX_VALUE : renewal.maybeRenew();
+                long untilRenewal = subscription.isGroupManaged() ? Long.MAX_VALUE : renewal.maybeRenew();
                 source.collect(records);
                 long left = waits.left(deadline);
                 if (!records.isEmpty() || left <= 0) {
@@ -281,7 +281,7 @@ public final class Consumer implements AutoCloseable {
     public void commitSync(Map<TopicPartition, OffsetAndMetadata> offsets, Duration timeout) {
         long deadline = waits.deadline(timeout);
         try {
-            waits.forAnswer(commits.submit(offsets, Math.max(1, timeout.toMillis())), deadline, "a commit");
+            waits.forResult(commits.submit(offsets, Math.max(1, timeout.toMillis())), deadline, "a commit");
         } finally {
             commits.runCallbacks();
         }
@@ -312,7 +312,7 @@ public final class Consumer implements AutoCloseable {
     public Map<TopicPartition, @Nullable OffsetAndMetadata> committed(
             Set<TopicPartition> partitions, Duration timeout) {
         long deadline = waits.deadline(timeout);
-        return waits.forAnswer(
+        return waits.forResult(
                 commits.committed(partitions, Math.max(1, timeout.toMillis())), deadline, "fetching committed offsets");
     }
 

@@ -53,7 +53,7 @@ final class ConsumerCore {
                 .map(settings -> new GroupCore(
                         settings,
                         ClientWiring.memberId(),
-                        new GroupCore.Ports(engine.groups(), () -> brokers(metadata), polls, this::announce, random)))
+                        new GroupCore.Ports(engine.groups(), () -> brokers(metadata), polls, this::publish, random)))
                 .orElse(null);
     }
 
@@ -68,9 +68,9 @@ final class ConsumerCore {
         return all;
     }
 
-    private void announce(GroupSnapshot snapshot) {
+    private void publish(GroupSnapshot snapshot) {
         membership = snapshot;
-        buffer.nudge();
+        buffer.signal();
     }
 
     /** Drives the fetcher and the group on the loop. */
@@ -85,11 +85,11 @@ final class ConsumerCore {
         public void crashed(Throwable cause) {
             crash = cause;
             buffer.wakeup();
-            shut();
+            closeOnLoop();
         }
     }
 
-    private void shut() {
+    private void closeOnLoop() {
         fetcher.close();
         if (group != null) {
             group.close();
@@ -128,7 +128,7 @@ final class ConsumerCore {
      *
      * @throws io.flotilla.model.error.FlotillaException INVALID_GROUP_ID without group.id
      */
-    GroupCore groupOrRefuse() {
+    GroupCore requireGroup() {
         GroupCore core = group;
         if (core == null) {
             throw FlotillaError.notApplied(
@@ -149,7 +149,7 @@ final class ConsumerCore {
     }
 
     /** Throws IllegalStateException once the loop has failed. */
-    void refuseAfterCrash() {
+    void throwIfCrashed() {
         Throwable cause = crash;
         if (cause != null) {
             throw new IllegalStateException("the consumer failed and is unusable", cause);
@@ -161,6 +161,6 @@ final class ConsumerCore {
     }
 
     void close() {
-        engine.close(this::shut);
+        engine.close(this::closeOnLoop);
     }
 }

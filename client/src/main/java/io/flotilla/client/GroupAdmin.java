@@ -57,9 +57,9 @@ public final class GroupAdmin {
 
     private List<ConsumerGroupDescription> describe(Collection<String> groups, boolean withLag) {
         List<ConsumerGroupDescription> described = new ArrayList<>();
-        for (List<String> some : portions(groups)) {
+        for (List<String> chunk : chunks(groups)) {
             DescribeGroupsRequest request = DescribeGroupsRequest.newBuilder()
-                    .addAllGroups(some)
+                    .addAllGroups(chunk)
                     .setWithLag(withLag)
                     .build();
             calls.describe(request).getGroupsList().stream()
@@ -75,8 +75,8 @@ public final class GroupAdmin {
      */
     public List<OperationResult<String>> deleteConsumerGroups(Collection<String> groups) {
         List<OperationResult<String>> results = new ArrayList<>();
-        for (List<String> some : portions(groups)) {
-            calls.delete(DeleteGroupsRequest.newBuilder().addAllGroups(some).build()).getResultsList().stream()
+        for (List<String> chunk : chunks(groups)) {
+            calls.delete(DeleteGroupsRequest.newBuilder().addAllGroups(chunk).build()).getResultsList().stream()
                     .map(GroupAdminMessages::result)
                     .forEach(results::add);
         }
@@ -103,8 +103,8 @@ public final class GroupAdmin {
             String group, Map<TopicPartition, Long> offsets) {
         ResetOffsetsRequest.Builder request = ResetOffsetsRequest.newBuilder().setGroup(group);
         new TreeMap<>(offsets)
-                .forEach((partition, offset) ->
-                        request.addOffsets(GroupAdminMessages.place(partition).setOffset(offset)));
+                .forEach((partition, offset) -> request.addOffsets(
+                        GroupAdminMessages.offsetToReset(partition).setOffset(offset)));
         return reset(request);
     }
 
@@ -115,11 +115,12 @@ public final class GroupAdmin {
      */
     public List<OperationResult<TopicPartition>> deleteConsumerGroupOffsets(
             String group, Collection<TopicPartition> partitions) {
-        List<OffsetToReset> places = new TreeSet<>(partitions)
+        List<OffsetToReset> offsets = new TreeSet<>(partitions)
                 .stream()
-                        .map(partition -> GroupAdminMessages.place(partition).build())
+                        .map(partition ->
+                                GroupAdminMessages.offsetToReset(partition).build())
                         .toList();
-        return reset(ResetOffsetsRequest.newBuilder().setGroup(group).addAllOffsets(places));
+        return reset(ResetOffsetsRequest.newBuilder().setGroup(group).addAllOffsets(offsets));
     }
 
     private List<OperationResult<TopicPartition>> reset(ResetOffsetsRequest.Builder request) {
@@ -128,12 +129,12 @@ public final class GroupAdmin {
                 .toList();
     }
 
-    private static List<List<String>> portions(Collection<String> groups) {
+    private static List<List<String>> chunks(Collection<String> groups) {
         List<String> all = List.copyOf(groups);
-        List<List<String>> portions = new ArrayList<>();
+        List<List<String>> chunks = new ArrayList<>();
         for (int from = 0; from < all.size(); from += GROUPS_PER_CALL) {
-            portions.add(all.subList(from, Math.min(all.size(), from + GROUPS_PER_CALL)));
+            chunks.add(all.subList(from, Math.min(all.size(), from + GROUPS_PER_CALL)));
         }
-        return portions;
+        return chunks;
     }
 }

@@ -100,7 +100,7 @@ final class GroupAdminMessages {
                 message.hasError() ? error(message.getError()) : Optional.empty());
     }
 
-    static OffsetToReset.Builder place(TopicPartition partition) {
+    static OffsetToReset.Builder offsetToReset(TopicPartition partition) {
         return OffsetToReset.newBuilder()
                 .setTopic(TopicRef.newBuilder().setName(partition.topic()))
                 .setPartition(partition.partition());

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * auto-commit, and before new ones are assigned.
  */
 final class GroupMember {
-    private static final ConsumerRebalanceListener NOBODY = new ConsumerRebalanceListener() {
+    private static final ConsumerRebalanceListener NO_LISTENER = new ConsumerRebalanceListener() {
         @Override
         public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
 
@@ -34,14 +34,14 @@ final class GroupMember {
     private final ConsumerCore core;
     private final Positions positions;
     private final long timeoutMs;
-    private ConsumerRebalanceListener listener = NOBODY;
+    private ConsumerRebalanceListener listener = NO_LISTENER;
     private boolean subscribed;
-    private int life;
+    private int incarnation;
     /** The snapshot revision at the time of subscribing. Failures up to it belong to an earlier subscription. */
-    private long since;
+    private long subscribedAtRevision;
 
     /** The revision of the last reconciled snapshot. */
-    private long followed = -1;
+    private long reconciledRevision = -1;
 
     private final Map<TopicPartition, GroupPartition> owned = new TreeMap<>();
     private @Nullable Revocation revocation;
@@ -50,7 +50,7 @@ final class GroupMember {
     private boolean rebalancing;
 
     /** Partitions to revoke once their positions are committed. */
-    private record Revocation(Set<TopicPartition> going, CompletableFuture<Void> commit) {}
+    private record Revocation(Set<TopicPartition> revoked, CompletableFuture<Void> commit) {}
 
     GroupMember(ConsumerCore core, ConsumerConfig config, Positions positions) {
         this.core = core;
@@ -59,22 +59,22 @@ final class GroupMember {
     }
 
     /** The member incarnation to which commits belong. */
-    int life() {
-        return subscribed ? life : OffsetCommits.NO_LIFE;
+    int incarnation() {
+        return subscribed ? incarnation : OffsetCommits.NO_INCARNATION;
     }
 
-    void subscribe(GroupSubscription wanted, @Nullable ConsumerRebalanceListener heard) {
-        core.groupOrRefuse();
-        listener = heard == null ? NOBODY : heard;
-        since = core.membership().revision();
+    void subscribe(GroupSubscription wanted, @Nullable ConsumerRebalanceListener newListener) {
+        core.requireGroup();
+        listener = newListener == null ? NO_LISTENER : newListener;
+        subscribedAtRevision = core.membership().revision();
         rebalancing |= !subscribed;
         subscribed = true;
         core.polls().left(core.clock().nanos());
-        tell(membership -> membership.subscribe(wanted));
+        onLoop(membership -> membership.subscribe(wanted));
     }
 
-    private void tell(Consumer<Membership> task) {
-        core.loop().execute(() -> task.accept(core.groupOrRefuse().membership()));
+    private void onLoop(Consumer<Membership> task) {
+        core.loop().execute(() -> task.accept(core.requireGroup().membership()));
     }
 
     /**
@@ -92,38 +92,38 @@ final class GroupMember {
             }
             if (pending != null) {
                 finish(pending);
-            } else if (latest.revision() == followed) {
+            } else if (latest.revision() == reconciledRevision) {
                 return;
             } else if (!revoke(target, commits)) {
-                followed = latest.revision();
-                take(target, latest.pending());
+                reconciledRevision = latest.revision();
+                assign(target, latest.pending());
             }
         }
     }
 
     /** Handles a lost or failed membership. Returns false if the member must rejoin before it has a target. */
     private boolean catchUp(GroupSnapshot latest) {
-        if (latest.life() != life) {
+        if (latest.incarnation() != incarnation) {
             try {
-                lose();
+                loseAll();
             } finally {
-                life = latest.life();
+                incarnation = latest.incarnation();
                 rebalancing = true;
                 revocation = null;
             }
         }
         FlotillaError failure = latest.failure();
-        if (failure != null && latest.revision() > since) {
+        if (failure != null && latest.revision() > subscribedAtRevision) {
             throw failure.exception();
         }
         if (latest.idle()) {
-            tell(Membership::comeBack);
+            onLoop(Membership::rejoin);
             return false;
         }
         return true;
     }
 
-    private void lose() {
+    private void loseAll() {
         if (owned.isEmpty()) {
             return;
         }
@@ -137,17 +137,17 @@ final class GroupMember {
 
     /** Starts revoking the partitions that are not in the target. Returns false if there are none. */
     private boolean revoke(NavigableSet<GroupPartition> target, Commits commits) {
-        Set<TopicPartition> going = new TreeSet<>();
+        Set<TopicPartition> revoked = new TreeSet<>();
         owned.forEach((name, partition) -> {
             if (!target.contains(partition)) {
-                going.add(name);
+                revoked.add(name);
             }
         });
-        if (going.isEmpty()) {
+        if (revoked.isEmpty()) {
             return false;
         }
-        going.forEach(name -> positions.get(name).leave());
-        revocation = new Revocation(going, commits.settle(going, timeoutMs));
+        revoked.forEach(name -> positions.get(name).leave());
+        revocation = new Revocation(revoked, commits.settle(revoked, timeoutMs));
         return true;
     }
 
@@ -155,14 +155,14 @@ final class GroupMember {
         rebalancing = true;
         revocation = null;
         try {
-            listener.onPartitionsRevoked(new TreeSet<>(pending.going()));
+            listener.onPartitionsRevoked(new TreeSet<>(pending.revoked()));
         } finally {
-            drop(pending.going());
-            tellOwned();
+            drop(pending.revoked());
+            reportOwned();
         }
     }
 
-    private void take(NavigableSet<GroupPartition> target, boolean pending) {
+    private void assign(NavigableSet<GroupPartition> target, boolean pending) {
         Map<TopicPartition, GroupPartition> added = new TreeMap<>();
         for (GroupPartition partition : target) {
             TopicPartition name = new TopicPartition(
@@ -173,7 +173,7 @@ final class GroupMember {
         }
         owned.putAll(added);
         positions.begin(added.values());
-        tellOwned();
+        reportOwned();
         // Not if it keeps partitions: a listener that passes its argument to seekToEnd would skip their records.
         if (!added.isEmpty() || (rebalancing && !pending && owned.isEmpty())) {
             rebalancing = false;
@@ -186,11 +186,11 @@ final class GroupMember {
         List.copyOf(partitions).forEach(owned::remove);
     }
 
-    private void tellOwned() {
-        int told = life;
-        long seen = followed;
-        Set<GroupPartition> holds = new TreeSet<>(owned.values());
-        tell(membership -> membership.own(told, seen, holds));
+    private void reportOwned() {
+        int ownerIncarnation = incarnation;
+        long seen = reconciledRevision;
+        Set<GroupPartition> ownedNow = new TreeSet<>(owned.values());
+        onLoop(membership -> membership.own(ownerIncarnation, seen, ownedNow));
     }
 
     /** Revokes all partitions and leaves the group, waiting for the coordinator's response until the deadline. */
@@ -199,34 +199,34 @@ final class GroupMember {
             return;
         }
         try {
-            giveUp(commits, waits, deadline);
+            revokeAll(commits, waits, deadline);
         } finally {
             subscribed = false;
             revocation = null;
             drop(new TreeSet<>(owned.keySet()));
-            listener = NOBODY;
-            CompletableFuture<Void> gone = new CompletableFuture<>();
-            tell(membership -> membership.leave(() -> {
-                gone.complete(null);
-                core.buffer().nudge();
+            listener = NO_LISTENER;
+            CompletableFuture<Void> left = new CompletableFuture<>();
+            onLoop(membership -> membership.leave(() -> {
+                left.complete(null);
+                core.buffer().signal();
             }));
-            waits.forEnd(gone::isDone, deadline);
-            life = core.membership().life();
-            followed = core.membership().revision();
+            waits.forCondition(left::isDone, deadline);
+            incarnation = core.membership().incarnation();
+            reconciledRevision = core.membership().revision();
         }
     }
 
-    private void giveUp(Commits commits, Waits waits, long deadline) {
-        if (core.membership().life() != life) {
-            lose();
+    private void revokeAll(Commits commits, Waits waits, long deadline) {
+        if (core.membership().incarnation() != incarnation) {
+            loseAll();
             return;
         }
-        Set<TopicPartition> going = new TreeSet<>(owned.keySet());
+        Set<TopicPartition> revoked = new TreeSet<>(owned.keySet());
         CompletableFuture<Void> commit =
-                commits.settle(going, Math.max(1, Math.min(timeoutMs, waits.left(deadline) / 1_000_000)));
-        waits.forEnd(commit::isDone, deadline);
-        if (!going.isEmpty()) {
-            listener.onPartitionsRevoked(going);
+                commits.settle(revoked, Math.max(1, Math.min(timeoutMs, waits.left(deadline) / 1_000_000)));
+        waits.forCondition(commit::isDone, deadline);
+        if (!revoked.isEmpty()) {
+            listener.onPartitionsRevoked(revoked);
         }
     }
 }

@@ -45,8 +45,8 @@ public final class LogDirAdmin {
                         .setPartition(replica.partition().partition())
                         .setBrokerId(replica.brokerId())
                         .setPath(path)));
-        AlterReplicaLogDirsResponse answer = calls.alterReplicaLogDirs(request.build());
-        return answer.getResultsList().stream().map(LogDirAdmin::result).toList();
+        AlterReplicaLogDirsResponse response = calls.alterReplicaLogDirs(request.build());
+        return response.getResultsList().stream().map(LogDirAdmin::result).toList();
     }
 
     private static OperationResult<TopicPartitionReplica> result(ReplicaLogDirResult message) {

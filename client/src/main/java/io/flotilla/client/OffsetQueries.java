@@ -33,19 +33,19 @@ final class OffsetQueries {
     }
 
     Map<TopicPartition, Long> offsets(Collection<TopicPartition> partitions, OffsetSpec spec) {
-        Map<TopicPartition, OffsetQuestion> questions = new TreeMap<>();
-        partitions.forEach(partition -> questions.put(partition, new OffsetQuestion(spec, 0)));
+        Map<TopicPartition, OffsetQuestion> queries = new TreeMap<>();
+        partitions.forEach(partition -> queries.put(partition, new OffsetQuestion(spec, 0)));
         Map<TopicPartition, Long> offsets = new TreeMap<>();
-        ask(questions).forEach((partition, found) -> offsets.put(partition, found.offset()));
+        ask(queries).forEach((partition, found) -> offsets.put(partition, found.offset()));
         return offsets;
     }
 
     Map<TopicPartition, OffsetAndTimestamp> atTimes(Map<TopicPartition, Long> timestampsMs) {
-        Map<TopicPartition, OffsetQuestion> questions = new TreeMap<>();
+        Map<TopicPartition, OffsetQuestion> queries = new TreeMap<>();
         timestampsMs.forEach((partition, timestampMs) ->
-                questions.put(partition, new OffsetQuestion(OffsetSpec.TIMESTAMP, timestampMs)));
+                queries.put(partition, new OffsetQuestion(OffsetSpec.TIMESTAMP, timestampMs)));
         Map<TopicPartition, OffsetAndTimestamp> offsets = new TreeMap<>();
-        ask(questions).forEach((partition, found) -> {
+        ask(queries).forEach((partition, found) -> {
             if (found.offset() >= 0) {
                 offsets.put(
                         partition, new OffsetAndTimestamp(found.offset(), found.timestampMs(), found.leaderEpoch()));
@@ -55,34 +55,34 @@ final class OffsetQueries {
     }
 
     /** Looks up all partitions concurrently; throws the first failure. */
-    Map<TopicPartition, FoundOffset> ask(Map<TopicPartition, OffsetQuestion> questions) {
-        Map<TopicPartition, CompletableFuture<FoundOffset>> answers = new TreeMap<>();
-        questions.forEach((partition, question) -> answers.put(partition, ask(partition, question)));
+    Map<TopicPartition, FoundOffset> ask(Map<TopicPartition, OffsetQuestion> queries) {
+        Map<TopicPartition, CompletableFuture<FoundOffset>> futures = new TreeMap<>();
+        queries.forEach((partition, query) -> futures.put(partition, ask(partition, query)));
         Map<TopicPartition, FoundOffset> found = new TreeMap<>();
-        answers.forEach((partition, answer) -> found.put(partition, await(partition, answer)));
+        futures.forEach((partition, future) -> found.put(partition, await(partition, future)));
         return found;
     }
 
-    private CompletableFuture<FoundOffset> ask(TopicPartition partition, OffsetQuestion question) {
-        CompletableFuture<FoundOffset> answer = new CompletableFuture<>();
+    private CompletableFuture<FoundOffset> ask(TopicPartition partition, OffsetQuestion query) {
+        CompletableFuture<FoundOffset> future = new CompletableFuture<>();
         PartitionName name = new PartitionName(partition.topic(), partition.partition());
-        loop.execute(() -> lookup.ask(name, question, timeoutMs, new FetchTransport.OffsetListener() {
+        loop.execute(() -> lookup.ask(name, query, timeoutMs, new FetchTransport.OffsetListener() {
             @Override
             public void found(FoundOffset offset) {
-                answer.complete(offset);
+                future.complete(offset);
             }
 
             @Override
             public void failed(FlotillaError error) {
-                answer.completeExceptionally(error.exception());
+                future.completeExceptionally(error.exception());
             }
         }));
-        return answer;
+        return future;
     }
 
-    private FoundOffset await(TopicPartition partition, CompletableFuture<FoundOffset> answer) {
+    private FoundOffset await(TopicPartition partition, CompletableFuture<FoundOffset> future) {
         try {
-            return answer.get(timeoutMs + GRACE_MS, TimeUnit.MILLISECONDS);
+            return future.get(timeoutMs + GRACE_MS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof FlotillaException known) {
                 throw new FlotillaException(known.error(), known);

@@ -1,8 +1,8 @@
 package io.flotilla.client;
 
 import io.flotilla.client.internal.group.GroupPartition;
-import io.flotilla.client.internal.group.GroupTransport.AnswerListener;
 import io.flotilla.client.internal.group.GroupTransport.Offsets;
+import io.flotilla.client.internal.group.GroupTransport.ResponseListener;
 import io.flotilla.model.error.FlotillaError;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * consumer is not a member, so the coordinator has no other sign that the offsets are in use. Committing them again
  * instead could overwrite a newer commit. For the application's thread.
  */
-final class OffsetRenewal implements AnswerListener<Offsets> {
+final class OffsetRenewal implements ResponseListener<Offsets> {
     private static final Logger LOG = LoggerFactory.getLogger(OffsetRenewal.class);
 
     /** A quarter of the lowest offsets.retention.minutes. */
@@ -40,13 +40,13 @@ final class OffsetRenewal implements AnswerListener<Offsets> {
             nextNanos = now + TimeUnit.MILLISECONDS.toNanos(INTERVAL_MS);
             List<GroupPartition> partitions =
                     positions.all().stream().map(AssignedPartition::identity).toList();
-            core.loop().execute(() -> core.groupOrRefuse().offsets().renew(partitions, INTERVAL_MS, this));
+            core.loop().execute(() -> core.requireGroup().offsets().renew(partitions, INTERVAL_MS, this));
         }
         return nextNanos - now;
     }
 
     @Override
-    public void answered(Offsets offsets) {
+    public void onResponse(Offsets offsets) {
         LOG.trace("Renewed {} committed offsets", offsets.committed().size());
     }
 

@@ -98,11 +98,11 @@ final class OperationMessages {
         return new ConfigEntry(message.getKey(), message.getValue(), source, message.getReadOnly());
     }
 
-    static io.flotilla.proto.v1.NewPartitions message(NewPartitions wish) {
+    static io.flotilla.proto.v1.NewPartitions message(NewPartitions request) {
         io.flotilla.proto.v1.NewPartitions.Builder message = io.flotilla.proto.v1.NewPartitions.newBuilder()
-                .setTopic(wish.topic())
-                .setCount(wish.count());
-        wish.assignments()
+                .setTopic(request.topic())
+                .setCount(request.count());
+        request.assignments()
                 .forEach((partition, brokers) -> message.addAssignments(
                         AddedPartition.newBuilder().setPartition(partition).addAllBrokerIds(brokers)));
         return message.build();

@@ -1,7 +1,7 @@
 package io.flotilla.client;
 
 import io.flotilla.client.internal.batch.PendingRecord;
-import io.flotilla.client.internal.batch.ProduceAnswer;
+import io.flotilla.client.internal.batch.ProduceResult;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import java.util.concurrent.CompletableFuture;
@@ -22,14 +22,14 @@ final class PendingSend extends CompletableFuture<RecordMetadata> implements Pen
     }
 
     @Override
-    public void acknowledged(PendingRecord.Acknowledgement told) {
-        ProduceAnswer answer = told.answer();
+    public void acknowledged(PendingRecord.Acknowledgement ack) {
+        ProduceResult response = ack.response();
         RecordMetadata metadata = new RecordMetadata(
-                new TopicPartition(topic, told.partition()),
-                told.offset(),
-                told.timestampMs(),
-                answer == null ? -1 : answer.leaderEpoch(),
-                answer == null ? null : answer.durability());
+                new TopicPartition(topic, ack.partition()),
+                ack.offset(),
+                ack.timestampMs(),
+                response == null ? -1 : response.leaderEpoch(),
+                response == null ? null : response.durability());
         call(metadata, null);
         complete(metadata);
     }

@@ -3,9 +3,9 @@ package io.flotilla.client;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetSpec;
 import io.flotilla.client.internal.fetch.Fetcher;
 import io.flotilla.client.internal.group.GroupPartition;
-import io.flotilla.client.internal.group.GroupTransport.AnswerListener;
 import io.flotilla.client.internal.group.GroupTransport.Committed;
 import io.flotilla.client.internal.group.GroupTransport.Offsets;
+import io.flotilla.client.internal.group.GroupTransport.ResponseListener;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
@@ -60,7 +60,7 @@ final class Positions {
         }
         Map<GroupPartition, Long> fresh = new TreeMap<>();
         partitions.forEach(partition ->
-                fresh.put(partition, put(partition, AssignedPartition.NOWHERE).generation()));
+                fresh.put(partition, put(partition, AssignedPartition.NO_OFFSET).generation()));
         Fetcher fetcher = core.fetcher();
         core.loop().execute(() -> {
             fresh.forEach((partition, started) ->
@@ -68,26 +68,27 @@ final class Positions {
             core.group()
                     .ifPresentOrElse(
                             group -> group.offsets().ask(fresh.keySet(), SEARCH_MS, new Placement(fetcher, fresh)),
-                            () -> new Placement(fetcher, fresh).answered(new Offsets(Map.of(), Map.of())));
+                            () -> new Placement(fetcher, fresh).onResponse(new Offsets(Map.of(), Map.of())));
         });
     }
 
     /** Passes committed offsets on to the fetcher. */
     private record Placement(Fetcher fetcher, Map<GroupPartition, Long> generations)
-            implements AnswerListener<Offsets> {
+            implements ResponseListener<Offsets> {
         @Override
-        public void answered(Offsets answer) {
+        public void onResponse(Offsets response) {
             generations.forEach((partition, generation) -> {
-                Committed committed = answer.committed().get(partition);
+                Committed committed = response.committed().get(partition);
                 if (committed == null) {
-                    fetcher.place(partition.name(), generation, AssignedPartition.NOWHERE, AssignedPartition.NO_EPOCH);
+                    fetcher.place(
+                            partition.name(), generation, AssignedPartition.NO_OFFSET, AssignedPartition.NO_EPOCH);
                 } else {
                     fetcher.place(
                             partition.name(),
                             generation,
                             committed.offset(),
                             committed.leaderEpoch().orElse(AssignedPartition.NO_EPOCH),
-                            answer.topicIds().get(partition.name().topic()));
+                            response.topicIds().get(partition.name().topic()));
                 }
             });
         }
@@ -115,7 +116,7 @@ final class Positions {
 
     /** Seeks to the log start offset or the high watermark. */
     void seek(TopicPartition partition, OffsetSpec where) {
-        AssignedPartition fresh = replace(get(partition), AssignedPartition.NOWHERE);
+        AssignedPartition fresh = replace(get(partition), AssignedPartition.NO_OFFSET);
         start(fresh, (fetcher, name) -> {
             fetcher.assign(name, fresh.generation(), where);
             fetcher.pin(name, topic(fresh));

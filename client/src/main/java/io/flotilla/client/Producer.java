@@ -106,38 +106,38 @@ public final class Producer implements AutoCloseable {
      */
     public CompletableFuture<RecordMetadata> send(ProducerRecord record, @Nullable Callback callback) {
         if (plugins.interceptors().isEmpty()) { // interceptors keep the record on the heap until it is acknowledged
-            return handOver(record, callback == null ? NO_CALLBACK : callback);
+            return enqueue(record, callback == null ? NO_CALLBACK : callback);
         }
         ProducerRecord intercepted = interceptors.onSend(record);
         try {
-            return handOver(intercepted, (metadata, failure) -> {
+            return enqueue(intercepted, (metadata, failure) -> {
                 interceptors.onAcknowledgement(intercepted, metadata, failure);
                 if (callback != null) {
                     callback.onCompletion(metadata, failure);
                 }
             });
-        } catch (FlotillaException refused) {
-            interceptors.onAcknowledgement(intercepted, null, refused);
-            throw refused;
+        } catch (FlotillaException rejected) {
+            interceptors.onAcknowledgement(intercepted, null, rejected);
+            throw rejected;
         }
     }
 
-    private CompletableFuture<RecordMetadata> handOver(ProducerRecord record, Callback callback) {
+    private CompletableFuture<RecordMetadata> enqueue(ProducerRecord record, Callback callback) {
         TopicName.validate(record.topic()).ifPresent(defect -> {
             throw FlotillaError.notApplied(ErrorCode.INVALID_TOPIC_EXCEPTION, defect)
                     .exception();
         });
         Integer partition = record.partition();
         Long timestampMs = record.timestampMs();
-        PendingSend answer = new PendingSend(record.topic(), callback);
+        PendingSend future = new PendingSend(record.topic(), callback);
         PendingRecord pending = new PendingRecord(
                 new PendingRecord.Target(
                         record.topic(),
                         partition == null ? PendingRecord.ANY_PARTITION : partition,
                         timestampMs == null ? clock.wallMs() : timestampMs),
                 new PendingRecord.Content(record.key(), record.value(), record.headers()),
-                answer);
-        refuseOversized(pending);
+                future);
+        rejectOversized(pending);
         pending.enqueuedAt(clock.nanos());
         try {
             // A callback may send from the loop thread, which must not block: only that thread frees memory.
@@ -149,10 +149,10 @@ public final class Producer implements AutoCloseable {
             throw FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, "interrupted while waiting for buffer memory")
                     .exception();
         }
-        return answer;
+        return future;
     }
 
-    private void refuseOversized(PendingRecord record) {
+    private void rejectOversized(PendingRecord record) {
         long limit =
                 Math.min(config.maxRequestBytes(), config.settings().batching().bufferBytes());
         if (record.sizeBytes() > limit) {

@@ -20,7 +20,7 @@ final class ProducerMetrics {
         metrics.put("outgoing-byte-total", (double) totals.bytesSent());
         metrics.put("batch-size-avg", mean(totals.batchBytes(), totals.batchesSent()));
         metrics.put("records-per-request-avg", mean(totals.recordsSent(), totals.batchesSent()));
-        metrics.put("request-latency-avg", mean(totals.latencyNanos(), totals.answers()) / MS);
+        metrics.put("request-latency-avg", mean(totals.latencyNanos(), totals.responses()) / MS);
         metrics.put("request-latency-max", totals.latencyNanosMax() / MS);
         metrics.put("buffer-total-bytes", (double) bufferBytes);
         metrics.put("buffer-available-bytes", (double) Math.max(0, bufferBytes - inbox.usedBytes()));

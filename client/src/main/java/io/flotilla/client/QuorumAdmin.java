@@ -59,8 +59,8 @@ public final class QuorumAdmin {
                 .setRequestId(requestId())
                 .build();
         return await(patience, () -> {
-            AddControllerResponse answer = calls.add(request);
-            return step(answer.getState(), answer.getDetail(), answer.getVotersList());
+            AddControllerResponse response = calls.add(request);
+            return step(response.getState(), response.getDetail(), response.getVotersList());
         });
     }
 
@@ -71,8 +71,8 @@ public final class QuorumAdmin {
                 .setRequestId(requestId())
                 .build();
         return await(patience, () -> {
-            RemoveControllerResponse answer = calls.remove(request);
-            return step(answer.getState(), answer.getDetail(), answer.getVotersList());
+            RemoveControllerResponse response = calls.remove(request);
+            return step(response.getState(), response.getDetail(), response.getVotersList());
         });
     }
 
@@ -83,8 +83,8 @@ public final class QuorumAdmin {
                 .setRequestId(requestId())
                 .build();
         return await(patience, () -> {
-            TransferLeadershipResponse answer = calls.transfer(request);
-            return step(answer.getState(), answer.getDetail(), answer.getVotersList());
+            TransferLeadershipResponse response = calls.transfer(request);
+            return step(response.getState(), response.getDetail(), response.getVotersList());
         });
     }
 

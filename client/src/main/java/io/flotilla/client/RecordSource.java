@@ -66,7 +66,7 @@ final class RecordSource {
             AssignedPartition partition = failed.remove();
             if (partition.isFailed() && positions.find(partition.name()) == partition) {
                 failed.add(partition);
-                if (!partition.isPaused() && !partition.isLeaving()) {
+                if (!partition.isPaused() && !partition.isRevoking()) {
                     threwLast = true;
                     throw report(partition);
                 }
@@ -106,7 +106,7 @@ final class RecordSource {
 
     private void readRegion(FetchEvent.Region region, PolledRecords records) {
         AssignedPartition owner = current(region);
-        if (owner == null || owner.isLeaving()) {
+        if (owner == null || owner.isRevoking()) {
             consumed(region);
             return;
         }
@@ -184,7 +184,7 @@ final class RecordSource {
     long position(TopicPartition partition, Waits waits, long deadline) {
         List<FetchEvent> later = new ArrayList<>();
         try {
-            while (positions.get(partition).position() == AssignedPartition.NOWHERE) {
+            while (positions.get(partition).position() == AssignedPartition.NO_OFFSET) {
                 if (positions.get(partition).isFailed()) {
                     throw report(positions.get(partition));
                 }

@@ -30,7 +30,7 @@ final class ReplicaDigests {
     private final AdminCalls calls;
 
     /** Keyed by partition and broker, in response order. */
-    private final Map<List<Integer>, List<ReplicaDigest>> pieces = new LinkedHashMap<>();
+    private final Map<List<Integer>, List<ReplicaDigest>> chunks = new LinkedHashMap<>();
 
     ReplicaDigests(AdminCalls calls) {
         this.calls = calls;
@@ -40,16 +40,16 @@ final class ReplicaDigests {
     List<ReplicaDigest> of(String topic, Collection<Integer> partitions) {
         List<Integer> all = partitions.stream().sorted().distinct().toList();
         for (int from = 0; from < all.size(); from += CALL_PARTITIONS) {
-            List<Integer> some = all.subList(from, Math.min(all.size(), from + CALL_PARTITIONS));
-            Map<Integer, Long> rest = take(question(topic, some));
+            List<Integer> group = all.subList(from, Math.min(all.size(), from + CALL_PARTITIONS));
+            Map<Integer, Long> rest = digestChunk(request(topic, group));
             while (!rest.isEmpty()) {
-                rest = take(question(topic, rest.keySet()).putAllStartOffsets(rest));
+                rest = digestChunk(request(topic, rest.keySet()).putAllStartOffsets(rest));
             }
         }
-        return pieces.values().stream().map(ReplicaDigests::joined).toList();
+        return chunks.values().stream().map(ReplicaDigests::joined).toList();
     }
 
-    private static VerifyReplicasRequest.Builder question(String topic, Collection<Integer> partitions) {
+    private static VerifyReplicasRequest.Builder request(String topic, Collection<Integer> partitions) {
         return VerifyReplicasRequest.newBuilder()
                 .setTopic(topic)
                 .addAllPartitions(partitions)
@@ -57,11 +57,11 @@ final class ReplicaDigests {
     }
 
     /** Digests one chunk. Returns the next start offset of each partition that has more data. */
-    private Map<Integer, Long> take(VerifyReplicasRequest.Builder question) {
+    private Map<Integer, Long> digestChunk(VerifyReplicasRequest.Builder request) {
         Map<Integer, Long> rest = new TreeMap<>();
         for (io.flotilla.proto.v1.ReplicaDigest message :
-                calls.verifyReplicas(question.build()).getDigestsList()) {
-            pieces.computeIfAbsent(List.of(message.getPartition(), message.getBrokerId()), replica -> new ArrayList<>())
+                calls.verifyReplicas(request.build()).getDigestsList()) {
+            chunks.computeIfAbsent(List.of(message.getPartition(), message.getBrokerId()), replica -> new ArrayList<>())
                     .add(AdminMessages.digest(message));
             if (message.getMore() && !message.hasError()) {
                 rest.put(message.getPartition(), message.getEndOffset());
@@ -70,22 +70,22 @@ final class ReplicaDigests {
         return rest;
     }
 
-    private static ReplicaDigest joined(List<ReplicaDigest> pieces) {
-        ReplicaDigest first = pieces.get(0);
-        if (pieces.size() == 1) {
+    private static ReplicaDigest joined(List<ReplicaDigest> chunks) {
+        ReplicaDigest first = chunks.get(0);
+        if (chunks.size() == 1) {
             return first;
         }
         MessageDigest sha256 = sha256();
-        pieces.forEach(piece -> sha256.update(HexFormat.of().parseHex(piece.sha256())));
+        chunks.forEach(chunk -> sha256.update(HexFormat.of().parseHex(chunk.sha256())));
         Optional<FlotillaError> error =
-                pieces.stream().flatMap(piece -> piece.error().stream()).findFirst();
+                chunks.stream().flatMap(chunk -> chunk.error().stream()).findFirst();
         return new ReplicaDigest(
                 first.partition(),
                 first.brokerId(),
                 first.startOffset(),
-                pieces.get(pieces.size() - 1).endOffset(),
-                pieces.stream().mapToLong(ReplicaDigest::batches).sum(),
-                pieces.stream().mapToLong(ReplicaDigest::bytes).sum(),
+                chunks.get(chunks.size() - 1).endOffset(),
+                chunks.stream().mapToLong(ReplicaDigest::batches).sum(),
+                chunks.stream().mapToLong(ReplicaDigest::bytes).sum(),
                 HexFormat.of().formatHex(sha256.digest()),
                 error);
     }

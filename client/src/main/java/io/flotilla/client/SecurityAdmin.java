@@ -47,7 +47,7 @@ public final class SecurityAdmin {
     public void createAcls(Collection<Acl> acls) {
         var request = CreateAclsRequest.newBuilder().setRequestId(requestId());
         acls.forEach(acl -> request.addAcls(SecurityMessages.toMessage(acl)));
-        saw(calls.call(SecurityServiceGrpc.getCreateAclsMethod(), request.build())
+        observeRevision(calls.call(SecurityServiceGrpc.getCreateAclsMethod(), request.build())
                 .getRevision());
     }
 
@@ -65,7 +65,7 @@ public final class SecurityAdmin {
         var request = DeleteAclsRequest.newBuilder().setRequestId(requestId());
         filters.forEach(filter -> request.addFilters(SecurityMessages.toMessage(filter)));
         DeleteAclsResponse response = calls.call(SecurityServiceGrpc.getDeleteAclsMethod(), request.build());
-        saw(response.getRevision());
+        observeRevision(response.getRevision());
         return response.getAclsList().stream().map(SecurityMessages::acl).toList();
     }
 
@@ -103,7 +103,7 @@ public final class SecurityAdmin {
     }
 
     private void alter(AlterUsersRequest.Builder request) {
-        saw(calls.call(
+        observeRevision(calls.call(
                         SecurityServiceGrpc.getAlterUsersMethod(),
                         request.setRequestId(requestId()).build())
                 .getRevision());
@@ -128,7 +128,7 @@ public final class SecurityAdmin {
     public void alterQuotas(Map<QuotaKey, OptionalLong> quotas) {
         var request = AlterClientQuotasRequest.newBuilder().setRequestId(requestId());
         quotas.forEach((key, value) -> request.addQuotas(SecurityMessages.toMessage(key, value)));
-        saw(calls.call(SecurityServiceGrpc.getAlterClientQuotasMethod(), request.build())
+        observeRevision(calls.call(SecurityServiceGrpc.getAlterClientQuotasMethod(), request.build())
                 .getRevision());
     }
 
@@ -144,7 +144,7 @@ public final class SecurityAdmin {
         return quotas;
     }
 
-    private void saw(long changed) {
+    private void observeRevision(long changed) {
         revision.accumulateAndGet(changed, Math::max);
     }
 

@@ -27,7 +27,7 @@ final class Subscription {
      *
      * @throws IllegalStateException if another mode is in use
      */
-    void become(Mode next, Collection<String> names) {
+    void set(Mode next, Collection<String> names) {
         if (mode != Mode.NONE && mode != next) {
             throw new IllegalStateException("the consumer reads " + mode.what + " and cannot read " + next.what
                     + " as well: call unsubscribe first");
@@ -43,7 +43,7 @@ final class Subscription {
     }
 
     /** Whether a group assigns the partitions. */
-    boolean isGroups() {
+    boolean isGroupManaged() {
         return mode == Mode.TOPICS || mode == Mode.PATTERN;
     }
 

@@ -31,7 +31,7 @@ final class Waits {
     }
 
     /** @throws WakeupException if a wakeup is pending */
-    void heedWakeup() {
+    void throwIfWokenUp() {
         if (core.buffer().takeWakeup()) {
             throw new WakeupException();
         }
@@ -43,7 +43,7 @@ final class Waits {
      * @throws WakeupException after wakeup, or on an interrupt, whose flag stays set
      */
     void forEvents(long nanos) {
-        core.refuseAfterCrash();
+        core.throwIfCrashed();
         try {
             if (core.buffer().await(nanos) && !core.isCrashed()) {
                 throw new WakeupException();
@@ -61,14 +61,14 @@ final class Waits {
      * @throws FlotillaException REQUEST_TIMED_OUT at the deadline, or the future's failure
      * @throws CommitFailedException if the future failed with it
      */
-    <T> T forAnswer(CompletableFuture<T> answer, long deadline, String what) {
-        boolean done = await(answer::isDone, deadline, false);
+    <T> T forResult(CompletableFuture<T> future, long deadline, String what) {
+        boolean done = await(future::isDone, deadline, false);
         if (!done) {
             throw FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, what + " timed out")
                     .exception();
         }
         try {
-            return answer.join();
+            return future.join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof FlotillaException known) {
                 throw new FlotillaException(known.error(), known);
@@ -81,25 +81,25 @@ final class Waits {
     }
 
     /** Waits for a condition and returns whether it holds. Neither wakeup nor a crash of the loop makes it throw. */
-    boolean forEnd(BooleanSupplier condition, long deadline) {
+    boolean forCondition(BooleanSupplier condition, long deadline) {
         return await(condition, deadline, true);
     }
 
-    private boolean await(BooleanSupplier condition, long deadline, boolean stubborn) {
+    private boolean await(BooleanSupplier condition, long deadline, boolean ignoreWakeup) {
         try {
             while (!condition.getAsBoolean() && left(deadline) > 0) {
-                if (stubborn && core.isCrashed()) {
+                if (ignoreWakeup && core.isCrashed()) {
                     return false;
                 }
-                core.refuseAfterCrash();
+                core.throwIfCrashed();
                 boolean woken = core.buffer().await(condition, left(deadline));
-                if (woken && !stubborn && !core.isCrashed()) {
+                if (woken && !ignoreWakeup && !core.isCrashed()) {
                     throw new WakeupException();
                 }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            if (!stubborn) {
+            if (!ignoreWakeup) {
                 throw new WakeupException();
             }
         }

@@ -54,7 +54,7 @@ class AdminTest {
 
     @Test
     void createRetriedAfterLostResponsesIsAppliedOnce() {
-        cluster.losingAdminAnswers(2);
+        cluster.dropAdminResponses(2);
         TopicResult result =
                 admin.createTopics(List.of(new NewTopic("songs", 1, 1))).get(0);
         assertThat(result.error()).isEmpty();
@@ -98,9 +98,9 @@ class AdminTest {
     @Test
     void callTimesOutWhenNoBrokerIsReachable() {
         cluster.close();
-        try (Admin hasty =
+        try (Admin shortTimeout =
                 new Admin(Map.of("bootstrap.servers", cluster.bootstrap(), "default.api.timeout.ms", "300"))) {
-            assertThatThrownBy(hasty::listTopics).hasMessageContaining("default.api.timeout.ms 300");
+            assertThatThrownBy(shortTimeout::listTopics).hasMessageContaining("default.api.timeout.ms 300");
         }
     }
 

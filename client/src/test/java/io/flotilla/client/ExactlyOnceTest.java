@@ -29,9 +29,9 @@ class ExactlyOnceTest {
     void everyRecordIsWrittenOnceAndInOrder(long seed) throws Exception {
         Random random = new Random(seed);
         try (FakeCluster cluster = new FakeCluster(3).topic(TOPIC, PARTITIONS)) {
-            List<List<CompletableFuture<RecordMetadata>>> answers = new ArrayList<>();
+            List<List<CompletableFuture<RecordMetadata>>> futures = new ArrayList<>();
             for (int partition = 0; partition < PARTITIONS; partition++) {
-                answers.add(new ArrayList<>());
+                futures.add(new ArrayList<>());
                 for (int i = 0; i < FAULTS; i++) {
                     cluster.fault(TOPIC, partition, drawn(random));
                 }
@@ -44,7 +44,7 @@ class ExactlyOnceTest {
                 for (int i = 0; i < RECORDS; i++) {
                     int partition = i % PARTITIONS;
                     byte[] value = ("value " + i / PARTITIONS).getBytes(java.nio.charset.StandardCharsets.UTF_8);
-                    answers.get(partition)
+                    futures.get(partition)
                             .add(producer.send(new ProducerRecord(TOPIC, partition, null, null, value, List.of())));
                     if (random.nextInt(100) == 0) {
                         cluster.moveLeader(TOPIC, partition, 1 + random.nextInt(3));
@@ -55,7 +55,7 @@ class ExactlyOnceTest {
                 }
                 producer.flush();
             }
-            verify(cluster, answers, seed);
+            verify(cluster, futures, seed);
         }
     }
 
@@ -64,21 +64,21 @@ class ExactlyOnceTest {
             case 0 -> new Fault.DropBefore();
             case 1 -> new Fault.DropAfter();
             case 2 -> new Fault.MoveLeader();
-            case 3 -> new Fault.Refuse(ErrorCode.NOT_ENOUGH_REPLICAS);
-            case 4 -> new Fault.Refuse(ErrorCode.OVERLOADED);
+            case 3 -> new Fault.Reject(ErrorCode.NOT_ENOUGH_REPLICAS);
+            case 4 -> new Fault.Reject(ErrorCode.OVERLOADED);
             case 5 -> new Fault.AppendThenFail(ErrorCode.REQUEST_TIMED_OUT);
             default -> new Fault.Pass();
         };
     }
 
-    private static void verify(FakeCluster cluster, List<List<CompletableFuture<RecordMetadata>>> answers, long seed)
+    private static void verify(FakeCluster cluster, List<List<CompletableFuture<RecordMetadata>>> futures, long seed)
             throws Exception {
         List<String> expected = IntStream.range(0, RECORDS / PARTITIONS)
                 .mapToObj(number -> "value " + number)
                 .toList();
         for (int partition = 0; partition < PARTITIONS; partition++) {
             for (int i = 0; i < expected.size(); i++) {
-                assertThat(answers.get(partition)
+                assertThat(futures.get(partition)
                                 .get(i)
                                 .get(1, TimeUnit.SECONDS)
                                 .offset())

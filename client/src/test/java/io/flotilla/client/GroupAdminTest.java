@@ -78,9 +78,9 @@ class GroupAdminTest {
         private final BlockingQueue<Object> requests = new LinkedBlockingQueue<>();
         private final BlockingQueue<ErrorCode> describeErrors = new LinkedBlockingQueue<>();
 
-        private <A> void answer(Object request, A answer, StreamObserver<A> reply) {
+        private <A> void respond(Object request, A response, StreamObserver<A> reply) {
             requests.add(request);
-            reply.onNext(answer);
+            reply.onNext(response);
             reply.onCompleted();
         }
 
@@ -91,7 +91,7 @@ class GroupAdminTest {
                     .addGroups(ListedGroup.newBuilder().setGroup("billing").setState(GroupState.GROUP_STATE_STABLE))
                     .addErrors(Errors.toMessage(NOT_FOUND))
                     .build();
-            answer(request, all, reply);
+            respond(request, all, reply);
         }
 
         @Override
@@ -102,7 +102,7 @@ class GroupAdminTest {
             if (error != null) {
                 all.getGroupsBuilder(0).setError(Errors.toMessage(FlotillaError.notApplied(error, "failover")));
             }
-            answer(request, all.build(), reply);
+            respond(request, all.build(), reply);
         }
 
         private static GroupDescription described(String group, boolean withLag) {
@@ -154,7 +154,7 @@ class GroupAdminTest {
                     result.setError(Errors.toMessage(NOT_FOUND));
                 }
             });
-            answer(request, all.build(), reply);
+            respond(request, all.build(), reply);
         }
 
         @Override
@@ -169,7 +169,7 @@ class GroupAdminTest {
                     .forEach(offset -> all.addResults(CommitOffsetResult.newBuilder()
                             .setTopic(offset.getTopic())
                             .setPartition(offset.getPartition())));
-            answer(request, all.build(), reply);
+            respond(request, all.build(), reply);
         }
     }
 

@@ -317,15 +317,15 @@ class GroupConsumerTest {
         Consumer consumer = consumer();
         consumer.subscribe(List.of(TOPIC));
         read(consumer, 5);
-        List<Long> heard = new ArrayList<>();
+        List<Long> received = new ArrayList<>();
         for (long offset = 1; offset <= 5; offset++) {
             consumer.commitAsync(Map.of(FIRST, new OffsetAndMetadata(offset)), (offsets, failure) -> {
                 assertThat(failure).isNull();
-                heard.add(offsets.get(FIRST).offset());
+                received.add(offsets.get(FIRST).offset());
             });
         }
         consumer.commitSync(Map.of(FIRST, new OffsetAndMetadata(2)));
-        assertThat(heard).containsExactly(1L, 2L, 3L, 4L, 5L);
+        assertThat(received).containsExactly(1L, 2L, 3L, 4L, 5L);
         assertThat(cluster.committed(GROUP, TOPIC, 0)).isEqualTo(2);
     }
 

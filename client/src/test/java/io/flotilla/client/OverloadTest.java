@@ -88,7 +88,7 @@ class OverloadTest {
                         .setError(Errors.toMessage(OVERLOADED))
                         .build());
         try (FakeCluster cluster = new FakeCluster(1, limit).topic(TOPIC, 1)) {
-            assertRoundTrip(cluster.fault(TOPIC, 0, new Fault.Refuse(ErrorCode.OVERLOADED)));
+            assertRoundTrip(cluster.fault(TOPIC, 0, new Fault.Reject(ErrorCode.OVERLOADED)));
         }
     }
 

@@ -22,13 +22,13 @@ class PositionLogTest {
 
     private final FakeCluster cluster = new FakeCluster(1).topic(SONGS.topic(), 1);
     private final Logger log = (Logger) LoggerFactory.getLogger("io.flotilla.client.internal.fetch");
-    private final ListAppender<ILoggingEvent> told = new ListAppender<>();
+    private final ListAppender<ILoggingEvent> result = new ListAppender<>();
 
     @BeforeEach
     void listen() {
-        told.start();
+        result.start();
         log.setLevel(Level.INFO);
-        log.addAppender(told);
+        log.addAppender(result);
         try (Producer producer = new Producer(Map.of("bootstrap.servers", cluster.bootstrap()))) {
             producer.send(ProducerRecord.of(SONGS.topic(), null, "value")).join();
         }
@@ -36,7 +36,7 @@ class PositionLogTest {
 
     @AfterEach
     void stop() {
-        log.detachAppender(told);
+        log.detachAppender(result);
         cluster.close();
     }
 
@@ -52,7 +52,7 @@ class PositionLogTest {
         try (Consumer consumer = consumerAt(5, "earliest")) {
             assertThat(consumer.poll(Duration.ofSeconds(30))).hasSize(1);
         }
-        assertThat(told.list).singleElement().satisfies(event -> {
+        assertThat(result.list).singleElement().satisfies(event -> {
             assertThat(event.getLevel()).isEqualTo(Level.INFO);
             assertThat(event.getFormattedMessage()).contains("auto.offset.reset is EARLIEST");
         });
@@ -63,6 +63,6 @@ class PositionLogTest {
         try (Consumer consumer = consumerAt(5, "none")) {
             assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(30))).hasMessageContaining("OFFSET_OUT_OF_RANGE");
         }
-        assertThat(told.list).isEmpty();
+        assertThat(result.list).isEmpty();
     }
 }

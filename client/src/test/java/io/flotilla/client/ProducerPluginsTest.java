@@ -43,8 +43,8 @@ class ProducerPluginsTest {
         return new Producer(ProducerConfig.of(config()), plugins);
     }
 
-    private static RecordMetadata get(CompletableFuture<RecordMetadata> answer) throws Exception {
-        return answer.get(30, TimeUnit.SECONDS);
+    private static RecordMetadata get(CompletableFuture<RecordMetadata> future) throws Exception {
+        return future.get(30, TimeUnit.SECONDS);
     }
 
     /** Instantiated by class name. */
@@ -110,7 +110,7 @@ class ProducerPluginsTest {
     @Test
     void partitionerErrorFailsOnlyItsRecord() throws Exception {
         AtomicBoolean closed = new AtomicBoolean();
-        Partitioner erring = new Partitioner() {
+        Partitioner faulty = new Partitioner() {
             @Override
             public int partition(ProducerRecord record, Partitions partitions) {
                 if (record.key() == null) {
@@ -124,7 +124,7 @@ class ProducerPluginsTest {
                 closed.set(true);
             }
         };
-        try (Producer producer = producer(new ProducerPlugins(Optional.of(erring), List.of()))) {
+        try (Producer producer = producer(new ProducerPlugins(Optional.of(faulty), List.of()))) {
             assertFailed(producer.send(ProducerRecord.of(TOPIC, null, "v")), "the partitioner threw");
             assertFailed(
                     producer.send(ProducerRecord.of(TOPIC, "long", "v")),
@@ -138,8 +138,8 @@ class ProducerPluginsTest {
         assertThat(closed).isTrue();
     }
 
-    private static void assertFailed(CompletableFuture<RecordMetadata> answer, String message) {
-        assertThatThrownBy(() -> get(answer)).cause().isInstanceOfSatisfying(FlotillaException.class, failure -> {
+    private static void assertFailed(CompletableFuture<RecordMetadata> future, String message) {
+        assertThatThrownBy(() -> get(future)).cause().isInstanceOfSatisfying(FlotillaException.class, failure -> {
             assertThat(failure.error().code()).isEqualTo(ErrorCode.INVALID_REQUEST);
             assertThat(failure.error().outcome()).isEqualTo(Outcome.NOT_APPLIED);
             assertThat(failure).hasMessageContaining(message);
@@ -148,7 +148,7 @@ class ProducerPluginsTest {
 
     @Test
     void throwingInterceptorIsIgnoredAndStillSeesRejections() throws Exception {
-        List<String> heard = Collections.synchronizedList(new ArrayList<>());
+        List<String> received = Collections.synchronizedList(new ArrayList<>());
         ProducerInterceptor throwing = new ProducerInterceptor() {
             @Override
             public ProducerRecord onSend(ProducerRecord record) {
@@ -158,7 +158,7 @@ class ProducerPluginsTest {
             @Override
             public void onAcknowledgement(
                     ProducerRecord record, @Nullable RecordMetadata metadata, @Nullable FlotillaException failure) {
-                heard.add(failure == null ? "ok" : failure.error().code().name());
+                received.add(failure == null ? "ok" : failure.error().code().name());
                 throw new IllegalStateException("never mind either");
             }
         };
@@ -168,7 +168,7 @@ class ProducerPluginsTest {
             assertThatThrownBy(() -> producer.send(ProducerRecord.of("not a topic", "k", "v")))
                     .isInstanceOf(FlotillaException.class);
         }
-        assertThat(heard).containsExactly("ok", "INVALID_TOPIC_EXCEPTION");
+        assertThat(received).containsExactly("ok", "INVALID_TOPIC_EXCEPTION");
     }
 
     @Test

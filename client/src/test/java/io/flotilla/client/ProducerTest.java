@@ -55,18 +55,18 @@ class ProducerTest {
 
     /** Sends the values without waiting for acknowledgements. */
     private static List<CompletableFuture<RecordMetadata>> sendEach(Producer producer, List<String> values) {
-        List<CompletableFuture<RecordMetadata>> answers = new ArrayList<>();
-        values.forEach(value -> answers.add(producer.send(ProducerRecord.of(TOPIC, null, value))));
-        return answers;
+        List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>();
+        values.forEach(value -> futures.add(producer.send(ProducerRecord.of(TOPIC, null, value))));
+        return futures;
     }
 
-    private static <T> T get(CompletableFuture<T> answer) throws Exception {
-        return answer.get(30, TimeUnit.SECONDS);
+    private static <T> T get(CompletableFuture<T> future) throws Exception {
+        return future.get(30, TimeUnit.SECONDS);
     }
 
-    private static FlotillaError failure(CompletableFuture<?> answer) {
+    private static FlotillaError failure(CompletableFuture<?> future) {
         try {
-            answer.get(30, TimeUnit.SECONDS);
+            future.get(30, TimeUnit.SECONDS);
             throw new AssertionError("the record was acknowledged");
         } catch (ExecutionException e) {
             return ((FlotillaException) e.getCause()).error();
@@ -79,11 +79,11 @@ class ProducerTest {
     void acknowledgedRecordIsStoredUnchanged() throws Exception {
         byte[] key = "k".getBytes(StandardCharsets.UTF_8);
         RecordHeader header = new RecordHeader("h", ByteBuffer.wrap(new byte[] {1, 2}));
-        RecordMetadata told;
+        RecordMetadata result;
         try (Producer producer = producer()) {
-            told = get(producer.send(new ProducerRecord(TOPIC, 0, 1234L, key, null, List.of(header))));
+            result = get(producer.send(new ProducerRecord(TOPIC, 0, 1234L, key, null, List.of(header))));
         }
-        assertThat(told).isEqualTo(new RecordMetadata(new TopicPartition(TOPIC, 0), 0, 1234, 0, Durability.SYNCED));
+        assertThat(result).isEqualTo(new RecordMetadata(new TopicPartition(TOPIC, 0), 0, 1234, 0, Durability.SYNCED));
         RecordBatch stored = cluster.log(TOPIC, 0).get(0);
         assertThat(stored.getProducerId()).isEqualTo(1_000);
         assertThat(stored.getBaseSequence()).isZero();
@@ -98,10 +98,10 @@ class ProducerTest {
     @Test
     void recordsSentTogetherShareABatch() throws Exception {
         try (Producer producer = producer("linger.ms", "1000")) {
-            var answers = sendEach(producer, numbered(100));
+            var futures = sendEach(producer, numbered(100));
             producer.flush();
-            for (int i = 0; i < answers.size(); i++) {
-                assertThat(get(answers.get(i)).offset()).isEqualTo(i);
+            for (int i = 0; i < futures.size(); i++) {
+                assertThat(get(futures.get(i)).offset()).isEqualTo(i);
             }
         }
         assertThat(Logs.values(cluster.log(TOPIC, 0))).isEqualTo(numbered(100));
@@ -139,13 +139,13 @@ class ProducerTest {
         cluster.fault(
                 TOPIC,
                 0,
-                new Fault.Refuse(ErrorCode.NOT_ENOUGH_REPLICAS),
-                new Fault.Refuse(ErrorCode.OVERLOADED),
+                new Fault.Reject(ErrorCode.NOT_ENOUGH_REPLICAS),
+                new Fault.Reject(ErrorCode.OVERLOADED),
                 new Fault.AppendThenFail(ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND),
                 new Fault.DropBefore());
         try (Producer producer = producer("linger.ms", "0", "batch.size", "0")) {
-            for (var answer : sendEach(producer, numbered(20))) {
-                get(answer);
+            for (var future : sendEach(producer, numbered(20))) {
+                get(future);
             }
         }
         assertThat(Logs.values(cluster.log(TOPIC, 0))).isEqualTo(numbered(20));
@@ -169,8 +169,8 @@ class ProducerTest {
             var before = sendEach(producer, numbered(50));
             get(before.get(10));
             cluster.kill(1);
-            for (var answer : before) {
-                get(answer);
+            for (var future : before) {
+                get(future);
             }
             assertThat(get(producer.send(ProducerRecord.of(TOPIC, null, "after")))
                             .leaderEpoch())
@@ -198,8 +198,8 @@ class ProducerTest {
         try (Producer producer = producer("linger.ms", "0", "batch.size", "0")) {
             get(producer.send(ProducerRecord.of(TOPIC, null, "value 0")));
             cluster.forgetProducers(TOPIC, 0);
-            for (var answer : sendEach(producer, numbered(10).subList(1, 10))) {
-                get(answer);
+            for (var future : sendEach(producer, numbered(10).subList(1, 10))) {
+                get(future);
             }
         }
         assertThat(Logs.values(cluster.log(TOPIC, 0))).isEqualTo(numbered(10));
@@ -208,13 +208,13 @@ class ProducerTest {
 
     @Test
     void invalidBatchDoesNotFailLaterBatches() throws Exception {
-        cluster.fault(TOPIC, 0, new Fault.Refuse(ErrorCode.INVALID_RECORD));
+        cluster.fault(TOPIC, 0, new Fault.Reject(ErrorCode.INVALID_RECORD));
         try (Producer producer = producer("linger.ms", "0", "batch.size", "0")) {
-            var answers = sendEach(producer, numbered(10));
-            assertThat(failure(answers.get(0)).code()).isEqualTo(ErrorCode.INVALID_RECORD);
-            assertThat(failure(answers.get(0)).outcome()).isEqualTo(Outcome.NOT_APPLIED);
-            for (var answer : answers.subList(1, 10)) {
-                get(answer);
+            var futures = sendEach(producer, numbered(10));
+            assertThat(failure(futures.get(0)).code()).isEqualTo(ErrorCode.INVALID_RECORD);
+            assertThat(failure(futures.get(0)).outcome()).isEqualTo(Outcome.NOT_APPLIED);
+            for (var future : futures.subList(1, 10)) {
+                get(future);
             }
         }
         assertThat(Logs.values(cluster.log(TOPIC, 0))).isEqualTo(numbered(10).subList(1, 10));
@@ -222,9 +222,9 @@ class ProducerTest {
 
     @Test
     void deliveryTimeoutReportsLastError() {
-        Fault[] refusals = new Fault[1_000];
-        java.util.Arrays.fill(refusals, new Fault.Refuse(ErrorCode.NOT_ENOUGH_REPLICAS));
-        cluster.fault(TOPIC, 0, refusals);
+        Fault[] rejections = new Fault[1_000];
+        java.util.Arrays.fill(rejections, new Fault.Reject(ErrorCode.NOT_ENOUGH_REPLICAS));
+        cluster.fault(TOPIC, 0, rejections);
         try (Producer producer =
                 producer("linger.ms", "0", "delivery.timeout.ms", "300", "request.timeout.ms", "200")) {
             FlotillaError error = failure(producer.send(ProducerRecord.of(TOPIC, null, "late")));
@@ -288,16 +288,16 @@ class ProducerTest {
 
     @Test
     void recordsForADeletedTopicFail() throws Exception {
-        Fault[] refusals = new Fault[1_000];
-        java.util.Arrays.fill(refusals, new Fault.Refuse(ErrorCode.NOT_ENOUGH_REPLICAS));
+        Fault[] rejections = new Fault[1_000];
+        java.util.Arrays.fill(rejections, new Fault.Reject(ErrorCode.NOT_ENOUGH_REPLICAS));
         try (Producer producer = producer("linger.ms", "0")) {
             get(producer.send(ProducerRecord.of(TOPIC, null, "x")));
-            cluster.fault(TOPIC, 0, refusals);
+            cluster.fault(TOPIC, 0, rejections);
             var waiting = producer.send(ProducerRecord.of(TOPIC, null, "y"));
             // A record that is not routed yet would wait for a topic of that name instead.
             Awaitility.await()
                     .atMost(Duration.ofMinutes(1))
-                    .until(() -> cluster.pendingFaults(TOPIC, 0) < refusals.length);
+                    .until(() -> cluster.pendingFaults(TOPIC, 0) < rejections.length);
             cluster.deleteTopic(TOPIC);
             assertThat(failure(waiting).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_ID);
         }
@@ -351,12 +351,12 @@ class ProducerTest {
     void recordsWithoutKeySpreadOverThePartitions() throws Exception {
         cluster.topic("spread", 6);
         try (Producer producer = producer("batch.size", "500")) {
-            List<CompletableFuture<RecordMetadata>> answers = new ArrayList<>();
+            List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>();
             for (int i = 0; i < 1_000; i++) {
-                answers.add(producer.send(new ProducerRecord("spread", null, new byte[50])));
+                futures.add(producer.send(new ProducerRecord("spread", null, new byte[50])));
             }
-            for (var answer : answers) {
-                get(answer);
+            for (var future : futures) {
+                get(future);
             }
         }
         assertThat(IntStream.range(0, 6).mapToLong(partition -> cluster.logEnd("spread", partition)))
@@ -366,9 +366,9 @@ class ProducerTest {
     @Test
     void acksZeroCompletesWithoutOffset() throws Exception {
         try (Producer producer = producer("acks", "0")) {
-            RecordMetadata told = get(producer.send(ProducerRecord.of(TOPIC, null, "x")));
-            assertThat(told.offset()).isEqualTo(-1);
-            assertThat(told.durability()).isNull();
+            RecordMetadata result = get(producer.send(ProducerRecord.of(TOPIC, null, "x")));
+            assertThat(result.offset()).isEqualTo(-1);
+            assertThat(result.durability()).isNull();
         }
     }
 
@@ -393,24 +393,24 @@ class ProducerTest {
 
     @Test
     void theCallbackRunsBeforeTheFutureAndMayThrow() throws Exception {
-        CompletableFuture<RecordMetadata> heard = new CompletableFuture<>();
+        CompletableFuture<RecordMetadata> received = new CompletableFuture<>();
         try (Producer producer = producer()) {
-            RecordMetadata told = get(producer.send(ProducerRecord.of(TOPIC, null, "x"), (metadata, failure) -> {
-                heard.complete(metadata);
+            RecordMetadata result = get(producer.send(ProducerRecord.of(TOPIC, null, "x"), (metadata, failure) -> {
+                received.complete(metadata);
                 throw new IllegalStateException("thrown by the application, on purpose");
             }));
-            assertThat(heard).isCompletedWithValue(told);
+            assertThat(received).isCompletedWithValue(result);
             get(producer.send(ProducerRecord.of(TOPIC, null, "still works")));
         }
     }
 
     @Test
     void closeCompletesAllPendingRecords() {
-        List<CompletableFuture<RecordMetadata>> answers;
+        List<CompletableFuture<RecordMetadata>> futures;
         Producer producer = producer("linger.ms", "60000", "request.timeout.ms", "1000");
-        answers = sendEach(producer, numbered(100));
+        futures = sendEach(producer, numbered(100));
         producer.close();
-        assertThat(answers).allMatch(answer -> answer.isDone() && !answer.isCompletedExceptionally());
+        assertThat(futures).allMatch(future -> future.isDone() && !future.isCompletedExceptionally());
         assertThatThrownBy(() -> producer.send(ProducerRecord.of(TOPIC, null, "x")))
                 .hasMessageContaining("the producer is closed");
     }
@@ -419,12 +419,12 @@ class ProducerTest {
     void closeTimeoutFailsInFlightRecordsAsUnknown() {
         cluster.fault(TOPIC, 0, new Fault.Swallow());
         Producer producer = producer("linger.ms", "0");
-        var answer = producer.send(ProducerRecord.of(TOPIC, null, "x"));
+        var future = producer.send(ProducerRecord.of(TOPIC, null, "x"));
         while (cluster.pendingFaults(TOPIC, 0) > 0) {
             Thread.onSpinWait();
         }
         producer.close(Duration.ofMillis(1));
-        assertThat(failure(answer).outcome()).isEqualTo(Outcome.UNKNOWN);
+        assertThat(failure(future).outcome()).isEqualTo(Outcome.UNKNOWN);
     }
 
     @Test

@@ -97,19 +97,19 @@ public final class ClusterCommand {
         try (Admin admin = new Admin(cluster.config(Map.of("default.api.timeout.ms", "2000")))) {
             await(admin, wait, false, deadlineNanos);
             if (wait.startedAtMs > 0) {
-                tell("%d of %d nodes are serving after %s"
+                print("%d of %d nodes are serving after %s"
                         .formatted(wait.brokers, wait.brokers, since(wait.startedAtMs)));
             }
             if (wait.fullIsr) {
                 await(admin, wait, true, deadlineNanos);
                 if (wait.startedAtMs > 0) {
-                    tell("every replica is in sync after " + since(wait.startedAtMs));
+                    print("every replica is in sync after " + since(wait.startedAtMs));
                 }
             }
             if (wait.firstWrite) {
-                int replicas = new FirstWrite(admin, cluster.producerConfig(Map.of()), CLOCK, this::tell)
+                int replicas = new FirstWrite(admin, cluster.producerConfig(Map.of()), CLOCK, this::print)
                         .await(wait.brokers, deadlineNanos);
-                tell("first write acknowledged"
+                print("first write acknowledged"
                         + (wait.startedAtMs > 0 ? " after " + since(wait.startedAtMs) : "")
                         + " (acks=all, replicas: " + replicas + ")");
             }
@@ -121,7 +121,7 @@ public final class ClusterCommand {
         return String.format(Locale.ROOT, "%.1f s", (CLOCK.wallMs() - startedAtMs) / 1000.0);
     }
 
-    private void tell(String line) {
+    private void print(String line) {
         out().println(line);
         out().flush();
     }
@@ -129,31 +129,31 @@ public final class ClusterCommand {
     private void await(Admin admin, Wait wait, boolean fullIsr, long deadlineNanos)
             throws CommandFailure, InterruptedException {
         long beganNanos = CLOCK.nanos();
-        String lacking = "no broker is reachable";
-        boolean told = false;
+        String unmet = "no broker is reachable";
+        boolean reported = false;
         OfflinePartitions offline = new OfflinePartitions();
         while (CLOCK.nanos() - deadlineNanos < 0) {
             try {
-                lacking = lacking(admin, wait.brokers, fullIsr, offline);
+                unmet = unmet(admin, wait.brokers, fullIsr, offline);
             } catch (FlotillaException e) {
-                lacking = e.error().code() == ErrorCode.REQUEST_TIMED_OUT
+                unmet = e.error().code() == ErrorCode.REQUEST_TIMED_OUT
                         ? "no broker is reachable yet"
                         : e.error().message();
             }
-            if (lacking.isEmpty()) {
+            if (unmet.isEmpty()) {
                 return;
             }
-            if (!told && CLOCK.nanos() - beganNanos > TimeUnit.SECONDS.toNanos(QUIET_SECONDS)) {
-                tell("waiting: " + lacking);
-                told = true;
+            if (!reported && CLOCK.nanos() - beganNanos > TimeUnit.SECONDS.toNanos(QUIET_SECONDS)) {
+                print("waiting: " + unmet);
+                reported = true;
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MS);
         }
-        throw new CommandFailure("not ready after " + wait.timeoutMs + " ms: " + lacking);
+        throw new CommandFailure("not ready after " + wait.timeoutMs + " ms: " + unmet);
     }
 
     /** Describes the first unmet condition; empty if the cluster is ready. */
-    private static String lacking(Admin admin, int brokers, boolean fullIsr, OfflinePartitions offline)
+    private static String unmet(Admin admin, int brokers, boolean fullIsr, OfflinePartitions offline)
             throws CommandFailure {
         ClusterDescription description = admin.describeCluster();
         long serving = description.brokers().stream()

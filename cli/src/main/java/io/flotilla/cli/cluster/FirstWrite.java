@@ -50,7 +50,7 @@ final class FirstWrite {
             create(new NewTopic(topic, 1, replicas), deadlineNanos);
             write(deadlineNanos);
         } finally {
-            forget();
+            deleteTopic();
         }
         return replicas;
     }
@@ -80,7 +80,7 @@ final class FirstWrite {
     }
 
     /** A failure to delete the topic is only a warning: the cluster is ready regardless. */
-    private void forget() {
+    private void deleteTopic() {
         refusal(() -> admin.deleteTopics(List.of(topic)))
                 .filter(error -> error.code() != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
                 .ifPresent(

@@ -64,10 +64,10 @@ public final class LogDirsCommand implements Callable<Integer> {
                     return logs(found);
                 },
                 () -> found.stream().map(LogDirsCommand::json).toList());
-        return found.stream().allMatch(LogDirsCommand::sound) ? 0 : 1;
+        return found.stream().allMatch(LogDirsCommand::isHealthy) ? 0 : 1;
     }
 
-    private static boolean sound(BrokerLogDirs broker) {
+    private static boolean isHealthy(BrokerLogDirs broker) {
         return broker.error().isEmpty()
                 && broker.dirs().stream()
                         .allMatch(dir -> dir.online()

@@ -9,34 +9,34 @@ import java.util.concurrent.TimeUnit;
  * until this is closed or a timeout expires. The tool's thread creates it before its clients and closes it after them.
  */
 public final class Interrupt implements AutoCloseable {
-    private static final long PATIENCE_MS = 5_000;
+    private static final long TIMEOUT_MS = 5_000;
 
-    private final long patienceMs;
+    private final long timeoutMs;
     private final CompletableFuture<Runnable> stop = new CompletableFuture<>();
     private final CountDownLatch closed = new CountDownLatch(1);
-    private final Thread hook = new Thread(this::happen, "interrupted");
+    private final Thread hook = new Thread(this::runHook, "interrupted");
 
     public Interrupt() {
-        this(PATIENCE_MS);
+        this(TIMEOUT_MS);
         Runtime.getRuntime().addShutdownHook(hook);
     }
 
-    /** @param patienceMs how long the tool may take to stop */
-    Interrupt(long patienceMs) {
-        this.patienceMs = patienceMs;
+    /** @param timeoutMs how long the tool may take to stop */
+    Interrupt(long timeoutMs) {
+        this.timeoutMs = timeoutMs;
     }
 
     /** @param action stops the tool; runs on the hook's thread, or immediately if the signal has already arrived */
-    public void stops(Runnable action) {
+    public void onInterrupt(Runnable action) {
         stop.complete(action);
     }
 
     /** The shutdown hook. */
-    void happen() {
+    void runHook() {
         var unused = stop.thenAccept(Runnable::run);
         try {
             // Joining the tool's thread could deadlock: it may be in System.exit, waiting for this hook.
-            closed.await(patienceMs, TimeUnit.MILLISECONDS);
+            closed.await(timeoutMs, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -48,7 +48,7 @@ public final class OutputOptions {
     }
 
     /** Flushes the output and fails if any of it was lost, so that truncated output is not mistaken for complete. */
-    public static void refuseLost(PrintWriter out) throws CommandFailure {
+    public static void failIfOutputLost(PrintWriter out) throws CommandFailure {
         if (out.checkError()) {
             throw new CommandFailure("the output could not be written: the pipe is closed or the disk is full");
         }

@@ -13,7 +13,7 @@ public final class Progress implements AutoCloseable {
     private static final long INTERVAL_MS = 2_000;
 
     private final Consumer<String> out;
-    private final ScheduledExecutorService teller = Executors.newSingleThreadScheduledExecutor(task -> {
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "progress");
         thread.setDaemon(true);
         return thread;
@@ -28,7 +28,7 @@ public final class Progress implements AutoCloseable {
     Progress(Consumer<String> out, String step, long intervalMs) {
         this.out = out;
         this.step = step;
-        var unused = teller.scheduleAtFixedRate(this::tell, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
+        var unused = timer.scheduleAtFixedRate(this::print, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
     }
 
     /** Sets the current step. */
@@ -36,12 +36,12 @@ public final class Progress implements AutoCloseable {
         step = next;
     }
 
-    private void tell() {
+    private void print() {
         out.accept("still " + step + " ...");
     }
 
     @Override
     public void close() {
-        teller.shutdownNow();
+        timer.shutdownNow();
     }
 }

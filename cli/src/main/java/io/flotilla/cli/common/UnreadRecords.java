@@ -12,7 +12,7 @@ public final class UnreadRecords {
     private UnreadRecords() {}
 
     /** Seeks back to these records, so that later commits, including the one on close, do not skip them. */
-    public static void giveBack(Consumer consumer, List<ConsumerRecord> unread) {
+    public static void seekBack(Consumer consumer, List<ConsumerRecord> unread) {
         Map<TopicPartition, Long> first = new TreeMap<>();
         unread.forEach(record -> first.putIfAbsent(record.topicPartition(), record.offset()));
         first.forEach(consumer::seek);

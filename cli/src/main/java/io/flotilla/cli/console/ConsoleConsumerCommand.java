@@ -151,7 +151,7 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
     public Integer call() throws IOException, CommandFailure {
         offset = offset == null ? null : offset.toLowerCase(Locale.ROOT);
         maxMessages = maxMessages == -1 ? Long.MAX_VALUE : maxMessages;
-        refuseWhatDoesNotGoTogether();
+        checkUsage();
         RecordFormat format = RecordFormat.of(ToolProperties.merge(
                 formatterConfig, printing, spec.commandLine().getErr()));
         try (Interrupt interrupt = new Interrupt()) {
@@ -163,7 +163,7 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
     private void print(RecordFormat format, Interrupt interrupt) throws IOException, CommandFailure {
         ConsumerConfig config = ConsumerConfig.of(config());
         try (Consumer consumer = new Consumer(config)) {
-            interrupt.stops(consumer::wakeup);
+            interrupt.onInterrupt(consumer::wakeup);
             start(consumer, config.group().isPresent());
             read(consumer, format);
         } catch (WakeupException e) {
@@ -173,7 +173,7 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
         }
     }
 
-    private void refuseWhatDoesNotGoTogether() {
+    private void checkUsage() {
         require(partition == null || source.topic != null, "--partition requires --topic");
         require(partition == null || group == null, "--partition and --group are mutually exclusive");
         require(offset == null || partition != null, "--offset requires --partition");
@@ -317,9 +317,9 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
                 printed = 0;
             }
             processed += printed;
-            UnreadRecords.giveBack(consumer, records.subList(printed, records.size()));
+            UnreadRecords.seekBack(consumer, records.subList(printed, records.size()));
         }
-        OutputOptions.refuseLost(out);
+        OutputOptions.failIfOutputLost(out);
     }
 
     private void print(ConsumerRecord record, TimestampType timestampType, RecordFormat format) throws CommandFailure {

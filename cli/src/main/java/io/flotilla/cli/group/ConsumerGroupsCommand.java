@@ -103,9 +103,9 @@ public final class ConsumerGroupsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        refuseWhatDoesNotGoTogether();
+        checkUsage();
         try (Admin admin = new Admin(cluster.config(timeout()));
-                Progress progress = new Progress(this::complain, "listing groups")) {
+                Progress progress = new Progress(this::warn, "listing groups")) {
             if (action.list) {
                 return list(admin);
             }
@@ -128,7 +128,7 @@ public final class ConsumerGroupsCommand implements Callable<Integer> {
         return timeoutMs == null ? Map.of() : Map.of("default.api.timeout.ms", timeoutMs.toString());
     }
 
-    private void refuseWhatDoesNotGoTogether() {
+    private void checkUsage() {
         boolean anyGroup = !groups.isEmpty() || allGroups;
         require(action.list || anyGroup, "specify --group or --all-groups");
         require(groups.isEmpty() || !allGroups, "--group and --all-groups are mutually exclusive");
@@ -186,7 +186,7 @@ public final class ConsumerGroupsCommand implements Callable<Integer> {
                         .map(group -> new TreeMap<>(Map.of(
                                 "group", group.group(), "state", group.state().toString())))
                         .toList());
-        listings.errors().forEach(error -> complain("a coordinator request failed: " + text(error)));
+        listings.errors().forEach(error -> warn("a coordinator request failed: " + text(error)));
         return listings.errors().isEmpty() ? 0 : 1;
     }
 
@@ -214,12 +214,12 @@ public final class ConsumerGroupsCommand implements Callable<Integer> {
                 ? admin.groups().describeConsumerGroupsWithLag(chosen)
                 : admin.groups().describeConsumerGroups(chosen)) {
             if (group.error().isPresent()) {
-                complain("group '" + group.group() + "': " + text(group.error().get()));
+                warn("group '" + group.group() + "': " + text(group.error().get()));
                 code = 1;
             } else {
                 found.add(group);
                 if (group.members().isEmpty() && state == null) {
-                    complain("group '" + group.group() + "' has no active members");
+                    warn("group '" + group.group() + "' has no active members");
                 }
             }
         }
@@ -243,7 +243,7 @@ public final class ConsumerGroupsCommand implements Callable<Integer> {
     }
 
     private int reset(Admin admin, List<String> chosen, Progress progress) throws Exception {
-        OffsetReset plan = new OffsetReset(admin, reset, this::complain);
+        OffsetReset plan = new OffsetReset(admin, reset, this::warn);
         Map<String, Map<TopicPartition, Long>> offsets = new LinkedHashMap<>();
         for (String group : chosen) {
             progress.at("computing new offsets: " + offsets.size() + " of " + chosen.size() + " groups are done");
@@ -267,14 +267,14 @@ public final class ConsumerGroupsCommand implements Callable<Integer> {
                 output.print(out(), file::table, file::json);
             }
             if (!reset.execute()) {
-                complain("nothing was changed: use --execute to reset the offsets");
+                warn("nothing was changed: use --execute to reset the offsets");
             }
         }
         return code;
     }
 
     private int failures(List<OperationResult<TopicPartition>> results) {
-        results.forEach(result -> result.error().ifPresent(error -> complain(result.subject() + ": " + text(error))));
+        results.forEach(result -> result.error().ifPresent(error -> warn(result.subject() + ": " + text(error))));
         return results.stream().allMatch(OperationResult::succeeded) ? 0 : 1;
     }
 
@@ -302,7 +302,7 @@ public final class ConsumerGroupsCommand implements Callable<Integer> {
         return error.code() + ": " + error.message();
     }
 
-    private void complain(String message) {
+    private void warn(String message) {
         out().flush();
         spec.commandLine().getErr().println(message);
     }

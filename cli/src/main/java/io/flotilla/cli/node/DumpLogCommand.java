@@ -81,7 +81,7 @@ public final class DumpLogCommand implements Callable<Integer> {
         }
         try {
             for (Path path : all) {
-                look(path.toAbsolutePath().normalize());
+                dump(path.toAbsolutePath().normalize());
             }
         } catch (DiskException | InvalidLogDirectoryException | UncheckedIOException e) {
             throw new CommandFailure(String.valueOf(e.getMessage()));
@@ -95,12 +95,12 @@ public final class DumpLogCommand implements Callable<Integer> {
         return spec.commandLine().getOut();
     }
 
-    private void look(Path path) throws CommandFailure {
+    private void dump(Path path) throws CommandFailure {
         if (!Files.exists(path)) {
             throw new CommandFailure(path + " does not exist");
         }
         if (Files.isDirectory(path)) {
-            lookInto(path);
+            dumpDirectory(path);
         } else if (!LogDump.supports(name(path))) {
             throw new CommandFailure(path + " is not a supported file type; expected " + LogDump.KNOWN_FILES);
         } else if (verify) {
@@ -112,7 +112,7 @@ public final class DumpLogCommand implements Callable<Integer> {
         }
     }
 
-    private void lookInto(Path folder) throws CommandFailure {
+    private void dumpDirectory(Path folder) throws CommandFailure {
         if (LogVerification.isLog(name(folder))) {
             if (verify) {
                 verify(folder);
@@ -131,7 +131,7 @@ public final class DumpLogCommand implements Callable<Integer> {
             filesOf(folder).forEach(this::show);
         }
         for (Path log : logs) {
-            lookInto(log);
+            dumpDirectory(log);
         }
     }
 

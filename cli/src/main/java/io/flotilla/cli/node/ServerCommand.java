@@ -74,7 +74,7 @@ public final class ServerCommand implements Callable<Integer> {
         }
         if (files.isEmpty()) {
             LocalNode.create();
-            say("running one local node from " + file);
+            print("running one local node from " + file);
             spec.commandLine().getOut().flush();
         }
         return daemon ? startDaemon(file) : ServerProcess.run(file, overrides, System.getenv());
@@ -83,26 +83,27 @@ public final class ServerCommand implements Callable<Integer> {
     private int manage(String action, Path file, List<ProcessHandle> nodes)
             throws InterruptedException, CommandFailure {
         if (nodes.isEmpty()) {
-            say("no node runs from " + file);
+            print("no node runs from " + file);
             return action.equals("stop") ? 1 : NOT_RUNNING;
         }
         if (action.equals("stop")) {
             NodeProcesses.stop(nodes);
         }
-        nodes.forEach(node -> say("process " + node.pid() + (action.equals("stop") ? " has stopped" : " is running")));
+        nodes.forEach(
+                node -> print("process " + node.pid() + (action.equals("stop") ? " has stopped" : " is running")));
         return 0;
     }
 
     private int startDaemon(Path file) throws IOException, InterruptedException, CommandFailure {
         try {
-            say(NodeProcesses.start(file, overrides, NodeConfig.load(file, overrides, System.getenv())));
+            print(NodeProcesses.start(file, overrides, NodeConfig.load(file, overrides, System.getenv())));
             return 0;
         } catch (ConfigException e) {
             throw new CommandFailure(String.valueOf(e.getMessage()));
         }
     }
 
-    private void say(String line) {
+    private void print(String line) {
         spec.commandLine().getOut().println(line);
     }
 }

@@ -99,7 +99,7 @@ public final class BrokersCommand implements Callable<Integer> {
         Map<TopicPartition, List<Integer>> present = CurrentReplicas.of(admin.describeTopics());
         Map<TopicPartition, List<Integer>> wanted =
                 CurrentReplicas.afterMoves(present, admin.listPartitionReassignments());
-        Map<TopicPartition, List<Integer>> plan = new ReplicaPlan(racks).empty(broker, wanted);
+        Map<TopicPartition, List<Integer>> plan = new ReplicaPlan(racks).drain(broker, wanted);
         // Reassignments that an earlier drain started are awaited, not submitted again.
         wanted.keySet()
                 .removeIf(partition ->
@@ -110,9 +110,9 @@ public final class BrokersCommand implements Callable<Integer> {
             out().flush();
             return 0;
         }
-        int refused = plan.isEmpty() ? 0 : new ReassignmentRun(admin, plan, out()).execute(throttle);
+        int rejected = plan.isEmpty() ? 0 : new ReassignmentRun(admin, plan, out()).execute(throttle);
         ReassignmentRun all = new ReassignmentRun(admin, wanted, out());
-        return refused != 0 ? refused : Math.max(all.await(), throttle == null ? 0 : all.verify(false));
+        return rejected != 0 ? rejected : Math.max(all.await(), throttle == null ? 0 : all.verify(false));
     }
 
     /** A broker with its replica and leader counts. */

@@ -43,11 +43,11 @@ final class LogDirPlan {
      * @param future the directory that it is moving to; null if it is not moving
      * @param lag the offset lag of the future replica
      */
-    record Place(@Nullable String dir, @Nullable String future, long lag) {
-        static final Place NONE = new Place(null, null, 0);
+    record Location(@Nullable String dir, @Nullable String future, long lag) {
+        static final Location NONE = new Location(null, null, 0);
 
-        private Place with(String path, ReplicaDescription log) {
-            return log.future() ? new Place(dir, path, log.offsetLag()) : new Place(path, future, lag);
+        private Location with(String path, ReplicaDescription log) {
+            return log.future() ? new Location(dir, path, log.offsetLag()) : new Location(path, future, lag);
         }
 
         /** Whether the replica is in this directory and is not moving. */
@@ -67,29 +67,29 @@ final class LogDirPlan {
     }
 
     /** The log directories of all replicas of these brokers and topics. */
-    static Map<TopicPartitionReplica, Place> places(
+    static Map<TopicPartitionReplica, Location> locations(
             Admin admin, Collection<Integer> brokers, Collection<String> topics) {
-        Map<TopicPartitionReplica, Place> places = new TreeMap<>();
+        Map<TopicPartitionReplica, Location> locations = new TreeMap<>();
         for (BrokerLogDirs broker : admin.logDirs().describe(brokers, topics)) {
             for (LogDirDescription dir : broker.dirs()) {
                 for (ReplicaDescription log : dir.replicas()) {
                     if (!log.topic().isEmpty()) {
-                        places.merge(
+                        locations.merge(
                                 new TopicPartitionReplica(
                                         new TopicPartition(log.topic(), log.partition()), broker.brokerId()),
-                                Place.NONE.with(dir.path(), log),
+                                Location.NONE.with(dir.path(), log),
                                 (one, other) -> one.with(dir.path(), log));
                     }
                 }
             }
         }
-        return places;
+        return locations;
     }
 
-    private Map<TopicPartitionReplica, Place> places() {
+    private Map<TopicPartitionReplica, Location> locations() {
         Set<String> topics = new TreeSet<>();
         wanted.keySet().forEach(replica -> topics.add(replica.partition().topic()));
-        return places(admin, brokers(), topics);
+        return locations(admin, brokers(), topics);
     }
 
     private Set<Integer> brokers() {
@@ -103,9 +103,9 @@ final class LogDirPlan {
         if (wanted.isEmpty()) {
             return 0;
         }
-        places().forEach((replica, place) -> {
+        locations().forEach((replica, location) -> {
             if (wanted.containsKey(replica)) {
-                out.println(replica + " is in " + place.dir());
+                out.println(replica + " is in " + location.dir());
             }
         });
         if (throttle != null) {
@@ -113,11 +113,11 @@ final class LogDirPlan {
             out.println("moves between log directories are throttled to " + throttle
                     + " bytes/s on each broker; --verify removes the throttle");
         }
-        int refused = alter(wanted);
-        out.println("started moving " + (wanted.size() - refused) + " of " + wanted.size()
+        int rejected = alter(wanted);
+        out.println("started moving " + (wanted.size() - rejected) + " of " + wanted.size()
                 + " replicas to their target log directories");
         out.flush();
-        return refused == 0 ? 0 : 1;
+        return rejected == 0 ? 0 : 1;
     }
 
     /** Prints each replica's progress. Returns 0 if all are in their target directories. */
@@ -125,12 +125,12 @@ final class LogDirPlan {
         if (wanted.isEmpty()) {
             return 0;
         }
-        Map<TopicPartitionReplica, Place> places = places();
+        Map<TopicPartitionReplica, Location> locations = locations();
         int done = 0;
         for (Map.Entry<TopicPartitionReplica, String> each : wanted.entrySet()) {
-            Place place = places.getOrDefault(each.getKey(), Place.NONE);
-            out.println(each.getKey() + " " + place.state(each.getValue()));
-            done += place.isIn(each.getValue()) ? 1 : 0;
+            Location location = locations.getOrDefault(each.getKey(), Location.NONE);
+            out.println(each.getKey() + " " + location.state(each.getValue()));
+            done += location.isIn(each.getValue()) ? 1 : 0;
         }
         if (done == wanted.size() && !preserveThrottles) {
             limit(ConfigChange.delete(RATE));
@@ -144,36 +144,36 @@ final class LogDirPlan {
     int cancel() {
         Map<TopicPartitionReplica, String> back = new TreeMap<>();
         if (!wanted.isEmpty()) {
-            places().forEach((replica, place) -> {
-                if (wanted.containsKey(replica) && place.future() != null && place.dir() != null) {
-                    back.put(replica, place.dir());
+            locations().forEach((replica, location) -> {
+                if (wanted.containsKey(replica) && location.future() != null && location.dir() != null) {
+                    back.put(replica, location.dir());
                 }
             });
             limit(ConfigChange.delete(RATE));
         }
-        int refused = back.isEmpty() ? 0 : alter(back);
+        int rejected = back.isEmpty() ? 0 : alter(back);
         if (!wanted.isEmpty()) {
-            out.println((back.size() - refused) + " replicas remain in their current log directories");
+            out.println((back.size() - rejected) + " replicas remain in their current log directories");
             out.flush();
         }
-        return refused == 0 ? 0 : 1;
+        return rejected == 0 ? 0 : 1;
     }
 
     private int alter(Map<TopicPartitionReplica, String> paths) {
-        int refused = 0;
+        int rejected = 0;
         List<TopicPartitionReplica> all = new ArrayList<>(paths.keySet());
         for (int from = 0; from < all.size(); from += REPLICAS_AT_ONCE_MAX) {
             Map<TopicPartitionReplica, String> some = new TreeMap<>(paths);
             some.keySet().retainAll(all.subList(from, Math.min(all.size(), from + REPLICAS_AT_ONCE_MAX)));
             for (OperationResult<TopicPartitionReplica> result : admin.logDirs().alterReplicas(some)) {
                 if (result.error().isPresent()) {
-                    refused++;
+                    rejected++;
                     out.println(result.subject() + ": " + result.error().get().code() + ": "
                             + result.error().get().message());
                 }
             }
         }
-        return refused;
+        return rejected;
     }
 
     private void limit(ConfigChange change) {

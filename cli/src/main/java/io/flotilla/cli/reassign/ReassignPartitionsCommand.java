@@ -179,15 +179,15 @@ public final class ReassignPartitionsCommand implements Callable<Integer> {
     /** Table output only. For JSON, use log-dirs --describe. */
     private static Table betweenLogDirs(Admin admin) {
         Table table = new Table("Topic", "Partition", "Broker", "LogDir", "FutureLogDir", "OffsetLag");
-        LogDirPlan.places(admin, List.of(), List.of()).forEach((replica, place) -> {
-            if (place.future() != null) {
+        LogDirPlan.locations(admin, List.of(), List.of()).forEach((replica, location) -> {
+            if (location.future() != null) {
                 table.row(
                         replica.partition().topic(),
                         replica.partition().partition(),
                         replica.brokerId(),
-                        place.dir() == null ? "-" : place.dir(),
-                        place.future(),
-                        place.lag());
+                        location.dir() == null ? "-" : location.dir(),
+                        location.future(),
+                        location.lag());
             }
         });
         return table;

@@ -50,7 +50,7 @@ final class ReassignmentProgress {
      * The partitions that will not reach their target: their reassignment was changed or cancelled, or they were
      * deleted.
      */
-    List<TopicPartition> astray() {
+    List<TopicPartition> offTarget() {
         return targets.entrySet().stream()
                 .filter(target -> !isDone(target.getKey()) && !isMovingTo(target.getKey(), target.getValue()))
                 .map(Map.Entry::getKey)

@@ -52,10 +52,10 @@ final class ReassignmentRun {
             out.println("new replicas fetch at most " + throttle
                     + " bytes/s on each broker; --verify removes the throttle");
         }
-        int refused = alter(targets);
-        out.println("started reassigning " + (targets.size() - refused) + " of " + targets.size() + " partitions");
+        int rejected = alter(targets);
+        out.println("started reassigning " + (targets.size() - rejected) + " of " + targets.size() + " partitions");
         out.flush();
-        return refused == 0 ? 0 : 1;
+        return rejected == 0 ? 0 : 1;
     }
 
     /** Prints the progress and removes throttles that are no longer needed. Returns 0 if all partitions are done. */
@@ -63,7 +63,7 @@ final class ReassignmentRun {
         ReassignmentProgress now = progress();
         targets.keySet().forEach(partition -> out.println(partition + ": " + now.state(partition)));
         if (!preserveThrottles) {
-            lift(now);
+            removeThrottles(now);
         }
         boolean all = now.done() == targets.size();
         out.println(
@@ -91,17 +91,17 @@ final class ReassignmentRun {
             }
             now = progress();
         }
-        List<TopicPartition> astray = now.astray();
-        for (TopicPartition partition : astray) {
+        List<TopicPartition> offTarget = now.offTarget();
+        for (TopicPartition partition : offTarget) {
             out.println(partition + ": " + now.state(partition));
         }
         out.println(
-                astray.isEmpty()
+                offTarget.isEmpty()
                         ? "all " + targets.size() + " partitions have moved"
-                        : astray.size() + " of " + targets.size() + " partitions do not match the target assignment:"
+                        : offTarget.size() + " of " + targets.size() + " partitions do not match the target assignment:"
                                 + " their reassignments were cancelled or changed");
         out.flush();
-        return astray.isEmpty() ? 0 : 1;
+        return offTarget.isEmpty() ? 0 : 1;
     }
 
     /** Cancels the plan's reassignments. Returns 0 if none is still ongoing. */
@@ -112,11 +112,11 @@ final class ReassignmentRun {
                 moving.put(move.partition(), List.of());
             }
         }
-        int refused = moving.isEmpty() ? 0 : alter(moving);
+        int rejected = moving.isEmpty() ? 0 : alter(moving);
         ReassignmentProgress now = progress();
-        lift(now);
+        removeThrottles(now);
         int left = now.underWay();
-        out.println("cancelled " + (moving.size() - refused) + " reassignments: " + (moving.size() - left)
+        out.println("cancelled " + (moving.size() - rejected) + " reassignments: " + (moving.size() - left)
                 + " partitions are rolled back");
         if (left > 0) {
             out.println(left + " keep their new replicas until enough original replicas are in sync; cancel again to"
@@ -127,28 +127,28 @@ final class ReassignmentRun {
     }
 
     private int alter(Map<TopicPartition, List<Integer>> wanted) {
-        int refused = 0;
+        int rejected = 0;
         Map<TopicPartition, List<Integer>> batch = new TreeMap<>();
         for (Map.Entry<TopicPartition, List<Integer>> one : wanted.entrySet()) {
             batch.put(one.getKey(), one.getValue());
             if (batch.size() == PARTITIONS_AT_ONCE_MAX) {
-                refused += send(batch);
+                rejected += send(batch);
                 batch.clear();
             }
         }
-        return batch.isEmpty() ? refused : refused + send(batch);
+        return batch.isEmpty() ? rejected : rejected + send(batch);
     }
 
     private int send(Map<TopicPartition, List<Integer>> batch) {
-        int refused = 0;
+        int rejected = 0;
         for (OperationResult<TopicPartition> result : admin.alterPartitionReassignments(batch)) {
             if (result.error().isPresent() && result.error().get().code() != ErrorCode.NO_REASSIGNMENT_IN_PROGRESS) {
-                refused++;
+                rejected++;
                 out.println(result.subject() + ": " + result.error().get().code() + ": "
                         + result.error().get().message());
             }
         }
-        return refused;
+        return rejected;
     }
 
     /** Lists reassignments before replicas, so that one that completes in between is not mistaken for cancelled. */
@@ -174,7 +174,7 @@ final class ReassignmentRun {
     }
 
     /** Removes the throttles, except on brokers where another reassignment still needs them. */
-    private void lift(ReassignmentProgress now) {
+    private void removeThrottles(ReassignmentProgress now) {
         limit(now.settledBrokers(), ConfigChange.delete(RATE));
     }
 

@@ -135,7 +135,7 @@ final class ReplicaPlan {
      * @param present the replicas of all partitions; those on other brokers stay and count as load
      * @return only the partitions that change
      */
-    Map<TopicPartition, List<Integer>> empty(int broker, Map<TopicPartition, List<Integer>> present)
+    Map<TopicPartition, List<Integer>> drain(int broker, Map<TopicPartition, List<Integer>> present)
             throws CommandFailure {
         present.values().forEach(all -> all.forEach(this::count));
         Map<TopicPartition, List<Integer>> plan = new TreeMap<>();

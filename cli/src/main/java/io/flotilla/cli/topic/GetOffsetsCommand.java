@@ -84,7 +84,7 @@ public final class GetOffsetsCommand implements Callable<Integer> {
             for (TopicPartition partition : chosen) {
                 offsets.put(partition, -1L);
             }
-            ask(admin, wanted, offsets, failures);
+            lookUp(admin, wanted, offsets, failures);
             output.printLines(
                     spec.commandLine().getOut(),
                     () -> offsets.entrySet().stream()
@@ -100,7 +100,7 @@ public final class GetOffsetsCommand implements Callable<Integer> {
     }
 
     /** Looks up all partitions at once. If that fails, retries each one, so that one failure does not hide the rest. */
-    private static void ask(
+    private static void lookUp(
             Admin admin, OffsetSpec wanted, Map<TopicPartition, Long> offsets, Map<TopicPartition, String> failures) {
         Map<TopicPartition, OffsetSpec> specs = new TreeMap<>();
         offsets.keySet().forEach(partition -> specs.put(partition, wanted));

@@ -78,7 +78,7 @@ public final class LeaderElectionCommand implements Callable<Integer> {
                     spec.commandLine().getOut(),
                     () -> table(outcomes),
                     () -> outcomes.stream().map(LeaderElectionCommand::json).toList());
-            return outcomes.stream().allMatch(LeaderElectionCommand::isAsAsked) ? 0 : 1;
+            return outcomes.stream().allMatch(LeaderElectionCommand::succeeded) ? 0 : 1;
         }
     }
 
@@ -100,7 +100,7 @@ public final class LeaderElectionCommand implements Callable<Integer> {
         return List.of(new TopicPartition(which.topic, partition));
     }
 
-    private static boolean isAsAsked(ElectionOutcome outcome) {
+    private static boolean succeeded(ElectionOutcome outcome) {
         return outcome.error().isEmpty() || outcome.error().get().code() == ErrorCode.ELECTION_NOT_NEEDED;
     }
 

@@ -188,14 +188,14 @@ public final class ConsumerPerfTestCommand implements Callable<Integer> {
     private Reading read(Consumer consumer, Reading began, Intervals intervals, Progress progress) {
         Reading reported = began;
         Reading now = began;
-        long heardMs = CLOCK.wallMs();
-        while (now.records() < messages && CLOCK.wallMs() - heardMs < timeoutMs) {
+        long lastRecordMs = CLOCK.wallMs();
+        while (now.records() < messages && CLOCK.wallMs() - lastRecordMs < timeoutMs) {
             List<ConsumerRecord> records = consumer.poll(POLL);
             long bytes =
                     records.stream().mapToLong(ConsumerPerfTestCommand::bytes).sum();
             now = new Reading(CLOCK.wallMs(), now.records() + records.size(), now.bytes() + bytes);
             if (!records.isEmpty()) {
-                heardMs = now.atMs();
+                lastRecordMs = now.atMs();
                 progress.at("reading: " + now.records() + " of " + messages + " records received");
             }
             boolean over = now.atMs() - reported.atMs() >= reportingMs || now.records() >= messages;

@@ -129,7 +129,7 @@ public final class ProducerPerfTestCommand implements Callable<Integer> {
                 "--warmup-records: " + warmupRecords + " must be at least 0 and less than --num-records " + records);
         Values values = values();
         AtomicReference<Throwable> failure = new AtomicReference<>();
-        ProducerStats all = new ProducerStats(CLOCK.nanos(), reportingMs, this::say);
+        ProducerStats all = new ProducerStats(CLOCK.nanos(), reportingMs, this::print);
         ProducerStats warm = all;
         Map<String, Double> metrics;
         try (Producer producer = new Producer(cluster.producerConfig(properties))) {
@@ -238,7 +238,7 @@ public final class ProducerPerfTestCommand implements Callable<Integer> {
         }
     }
 
-    private void say(String line) {
+    private void print(String line) {
         spec.commandLine().getErr().println(line);
     }
 }

@@ -97,9 +97,9 @@ public final class VerifiableConsumerCommand implements Callable<Integer> {
 
     private void read(EventLines events, Interrupt interrupt) throws IOException, CommandFailure {
         try (Consumer consumer = new Consumer(config())) {
-            interrupt.stops(consumer::wakeup);
+            interrupt.onInterrupt(consumer::wakeup);
             events.print("startup_complete");
-            consumer.subscribe(List.of(topic), tellOfPartitions(events));
+            consumer.subscribe(List.of(topic), rebalanceListener(events));
             read(consumer, events);
         } catch (WakeupException e) {
             // Ctrl-C is a normal exit.
@@ -122,7 +122,7 @@ public final class VerifiableConsumerCommand implements Callable<Integer> {
         return cluster.consumerConfig(extra);
     }
 
-    private static ConsumerRebalanceListener tellOfPartitions(EventLines events) {
+    private static ConsumerRebalanceListener rebalanceListener(EventLines events) {
         return new ConsumerRebalanceListener() {
             @Override
             public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
@@ -142,12 +142,12 @@ public final class VerifiableConsumerCommand implements Callable<Integer> {
             List<ConsumerRecord> records = consumer.poll(POLL);
             if (maxMessages >= 0 && records.size() > maxMessages - consumed) {
                 int wanted = (int) (maxMessages - consumed);
-                UnreadRecords.giveBack(consumer, records.subList(wanted, records.size()));
+                UnreadRecords.seekBack(consumer, records.subList(wanted, records.size()));
                 records = records.subList(0, wanted);
             }
             if (!records.isEmpty()) {
                 consumed += records.size();
-                Map<TopicPartition, OffsetAndMetadata> offsets = tellOfRecords(records, events);
+                Map<TopicPartition, OffsetAndMetadata> offsets = printRecords(records, events);
                 if (!autoCommit) {
                     commit(consumer, offsets, events);
                 }
@@ -156,7 +156,7 @@ public final class VerifiableConsumerCommand implements Callable<Integer> {
     }
 
     /** Prints the consumed records, and returns the offsets to commit. */
-    private Map<TopicPartition, OffsetAndMetadata> tellOfRecords(List<ConsumerRecord> records, EventLines events) {
+    private Map<TopicPartition, OffsetAndMetadata> printRecords(List<ConsumerRecord> records, EventLines events) {
         Map<TopicPartition, List<ConsumerRecord>> byPartition = new TreeMap<>();
         for (ConsumerRecord record : records) {
             byPartition

@@ -95,7 +95,7 @@ public final class VerifiableProducerCommand implements Callable<Integer> {
         extra.put("acks", acks);
         EventLines events = new EventLines(spec.commandLine().getOut(), CLOCK);
         try (Interrupt interrupt = new Interrupt()) {
-            interrupt.stops(() -> stopped.set(true));
+            interrupt.onInterrupt(() -> stopped.set(true));
             long sent = send(cluster.producerConfig(extra), events);
             return acknowledged.get() == sent ? 0 : 1;
         }

@@ -13,9 +13,9 @@ class InterruptTest {
     private final Interrupt interrupt = new Interrupt(TimeUnit.DAYS.toMillis(1));
     private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
 
-    private Thread happens() {
+    private Thread startHook() {
         Thread hook = new Thread(() -> {
-            interrupt.happen();
+            interrupt.runHook();
             events.add("ends");
         });
         hook.start();
@@ -24,8 +24,8 @@ class InterruptTest {
 
     @Test
     void shutdownHookWaitsForCloseButNotForToolThread() throws InterruptedException {
-        interrupt.stops(() -> events.add("stop"));
-        Thread hook = happens();
+        interrupt.onInterrupt(() -> events.add("stop"));
+        Thread hook = startHook();
         assertThat(events.take()).isEqualTo("stop");
         events.add("closes");
         interrupt.close();
@@ -35,11 +35,11 @@ class InterruptTest {
 
     @Test
     void stopActionRegisteredAfterSignalRunsImmediately() throws InterruptedException {
-        Thread hook = happens();
+        Thread hook = startHook();
         while (hook.getState() != Thread.State.TIMED_WAITING) {
             Thread.onSpinWait();
         }
-        interrupt.stops(() -> events.add("stop"));
+        interrupt.onInterrupt(() -> events.add("stop"));
         assertThat(events.take()).isEqualTo("stop");
         interrupt.close();
         hook.join();

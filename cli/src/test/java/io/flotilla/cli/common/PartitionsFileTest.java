@@ -45,13 +45,14 @@ class PartitionsFileTest {
 
     @Test
     void invalidReassignmentFileIsRejectedWithCause() {
-        refused("{}", "no list 'partitions'");
-        refused("{\"partitions\":[]}", "lists no partitions");
-        refused("{\"partitions\":[{\"topic\":\"a\"}]}", "does not specify a topic and partition");
-        refused("{\"partitions\":[{\"topic\":\"a\",\"partition\":0}]}", "a-0 has no replicas");
-        refused("{\"partitions\":[{\"topic\":\"a\",\"partition\":0,\"replicas\":[\"x\"]}]}", "is not a broker id");
+        assertRejected("{}", "no list 'partitions'");
+        assertRejected("{\"partitions\":[]}", "lists no partitions");
+        assertRejected("{\"partitions\":[{\"topic\":\"a\"}]}", "does not specify a topic and partition");
+        assertRejected("{\"partitions\":[{\"topic\":\"a\",\"partition\":0}]}", "a-0 has no replicas");
+        assertRejected(
+                "{\"partitions\":[{\"topic\":\"a\",\"partition\":0,\"replicas\":[\"x\"]}]}", "is not a broker id");
         String twice = "{\"topic\":\"a\",\"partition\":0,\"replicas\":[1]}";
-        refused("{\"partitions\":[" + twice + "," + twice + "]}", "a-0 is listed twice");
+        assertRejected("{\"partitions\":[" + twice + "," + twice + "]}", "a-0 is listed twice");
     }
 
     @Test
@@ -67,12 +68,12 @@ class PartitionsFileTest {
     @Test
     void invalidLogDirsAreRejectedWithCause() {
         for (String dirs : List.of("[\"any\"]", "\"any\"", "[\"any\",\"any\",\"any\"]")) {
-            refusedLogDirs(dirs, "foo-1 has 2 replicas");
+            assertLogDirsRejected(dirs, "foo-1 has 2 replicas");
         }
-        refusedLogDirs("[\"any\",\"data/2\"]", "\"data/2\" of foo-1 is not a log directory");
+        assertLogDirsRejected("[\"any\",\"data/2\"]", "\"data/2\" of foo-1 is not a log directory");
     }
 
-    private void refusedLogDirs(String dirs, String why) {
+    private void assertLogDirsRejected(String dirs, String why) {
         String plan =
                 "{\"partitions\":[{\"topic\":\"foo\",\"partition\":1,\"replicas\":[5,6],\"log_dirs\":" + dirs + "}]}";
         assertThatThrownBy(() -> file(plan).logDirs())
@@ -92,24 +93,25 @@ class PartitionsFileTest {
     @Test
     void invalidOffsetsAreRejectedWithCause() {
         String twice = "{\"topic\":\"a\",\"partition\":0,\"offset\":1}";
-        refusedOffsets("{\"partitions\":[" + twice + "," + twice + "]}", "a-0 is listed twice");
-        refusedOffsets("{\"partitions\":[" + twice + "],\"version\":2}", "version 2 is not supported");
+        assertOffsetsRejected("{\"partitions\":[" + twice + "," + twice + "]}", "a-0 is listed twice");
+        assertOffsetsRejected("{\"partitions\":[" + twice + "],\"version\":2}", "version 2 is not supported");
         for (String offset : List.of("-2", "1.5", "\"1\"", "9223372036854775808", "null")) {
-            refusedOffsets(
+            assertOffsetsRejected(
                     "{\"partitions\":[{\"topic\":\"a\",\"partition\":0,\"offset\":" + offset + "}]}", "has no offset");
         }
-        refusedOffsets("{\"partitions\":[{\"topic\":\"a\",\"partition\":0}]}", "has no offset");
-        refusedOffsets("{\"partitions\":[{\"partition\":0,\"offset\":1}]}", "does not specify a topic and partition");
-        refusedOffsets("{\"partitions\":[]}", "lists no partitions");
+        assertOffsetsRejected("{\"partitions\":[{\"topic\":\"a\",\"partition\":0}]}", "has no offset");
+        assertOffsetsRejected(
+                "{\"partitions\":[{\"partition\":0,\"offset\":1}]}", "does not specify a topic and partition");
+        assertOffsetsRejected("{\"partitions\":[]}", "lists no partitions");
     }
 
-    private void refusedOffsets(String text, String why) {
+    private void assertOffsetsRejected(String text, String why) {
         assertThatThrownBy(() -> file(text).offsets())
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining(why);
     }
 
-    private void refused(String text, String why) {
+    private void assertRejected(String text, String why) {
         assertThatThrownBy(() -> file(text).targets())
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining(why);

@@ -9,17 +9,17 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
 class ProgressTest {
-    private final BlockingQueue<String> said = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> printed = new LinkedBlockingQueue<>();
 
     @Test
     void currentStepIsPrintedRepeatedly() throws InterruptedException {
-        try (Progress progress = new Progress(said::add, "listing groups", 1)) {
-            assertThat(said.take()).isEqualTo("still listing groups ...");
-            assertThat(said.take()).isEqualTo("still listing groups ...");
+        try (Progress progress = new Progress(printed::add, "listing groups", 1)) {
+            assertThat(printed.take()).isEqualTo("still listing groups ...");
+            assertThat(printed.take()).isEqualTo("still listing groups ...");
             progress.at("describing 300 groups");
-            String next = said.take();
+            String next = printed.take();
             while (next.equals("still listing groups ...")) {
-                next = said.take();
+                next = printed.take();
             }
             assertThat(next).isEqualTo("still describing 300 groups ...");
         }
@@ -27,9 +27,9 @@ class ProgressTest {
 
     @Test
     void fastCommandPrintsNothing() {
-        try (Progress progress = new Progress(said::add, "listing groups")) {
+        try (Progress progress = new Progress(printed::add, "listing groups")) {
             progress.at("describing 300 groups");
         }
-        assertThat(said).isEmpty();
+        assertThat(printed).isEmpty();
     }
 }

@@ -23,7 +23,7 @@ class CurrentReplicasTest {
         Map<TopicPartition, List<Integer>> wanted = CurrentReplicas.afterMoves(PRESENT, MOVES);
 
         assertThat(wanted).containsEntry(MOVING, List.of(1, 2, 4)).containsEntry(STILL, List.of(2, 1, 3));
-        assertThat(new ReplicaPlan(Map.of(1, "", 2, "", 4, "", 5, "")).empty(3, wanted))
+        assertThat(new ReplicaPlan(Map.of(1, "", 2, "", 4, "", 5, "")).drain(3, wanted))
                 .containsOnlyKeys(STILL)
                 .allSatisfy((partition, replicas) -> assertThat(replicas).hasSize(3));
     }

@@ -26,7 +26,7 @@ class ReassignmentProgressTest {
 
         assertThat(progress().done()).isEqualTo(1);
         assertThat(progress().moving()).isEqualTo(1);
-        assertThat(progress().astray()).isEmpty();
+        assertThat(progress().offTarget()).isEmpty();
         assertThat(progress().state(FIRST)).isEqualTo("moving to [1, 2, 4]; 0 of 1 new replicas are in sync");
         assertThat(progress().state(SECOND)).isEqualTo("done");
     }
@@ -39,7 +39,7 @@ class ReassignmentProgressTest {
 
         assertThat(progress().moving()).isZero();
         assertThat(progress().underWay()).isEqualTo(1);
-        assertThat(progress().astray()).containsExactly(FIRST, SECOND);
+        assertThat(progress().offTarget()).containsExactly(FIRST, SECOND);
         assertThat(progress().state(SECOND)).isEqualTo("not being moved; its replicas are [2, 1, 3]");
     }
 
@@ -48,7 +48,7 @@ class ReassignmentProgressTest {
         present.remove(SECOND);
 
         assertThat(progress().done()).isEqualTo(1);
-        assertThat(progress().astray()).containsExactly(SECOND);
+        assertThat(progress().offTarget()).containsExactly(SECOND);
         assertThat(progress().state(SECOND)).isEqualTo("there is no such partition");
     }
 

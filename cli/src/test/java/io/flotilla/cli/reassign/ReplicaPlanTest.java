@@ -44,7 +44,7 @@ class ReplicaPlanTest {
     void drainMovesAllReplicasOfBrokerAndKeepsOthersInPlace() throws CommandFailure {
         Map<TopicPartition, List<Integer>> present = partitions(List.of(1, 2), List.of(2, 3), List.of(3, 1));
 
-        Map<TopicPartition, List<Integer>> plan = new ReplicaPlan(brokers(2, 3, 4)).empty(1, present);
+        Map<TopicPartition, List<Integer>> plan = new ReplicaPlan(brokers(2, 3, 4)).drain(1, present);
 
         assertThat(plan).containsOnlyKeys(partition(0), partition(2));
         assertThat(plan.get(partition(0))).containsExactly(4, 2);
@@ -56,14 +56,14 @@ class ReplicaPlanTest {
         Map<Integer, String> racks = Map.of(2, "a", 3, "a", 4, "b");
 
         Map<TopicPartition, List<Integer>> plan =
-                new ReplicaPlan(racks).empty(1, partitions(List.of(1, 2), List.of(4, 5), List.of(4, 6)));
+                new ReplicaPlan(racks).drain(1, partitions(List.of(1, 2), List.of(4, 5), List.of(4, 6)));
 
         assertThat(plan.get(partition(0))).containsExactly(4, 2);
     }
 
     @Test
     void tooFewEligibleBrokersIsRejected() {
-        assertThatThrownBy(() -> new ReplicaPlan(brokers(2)).empty(1, partitions(List.of(1, 2))))
+        assertThatThrownBy(() -> new ReplicaPlan(brokers(2)).drain(1, partitions(List.of(1, 2))))
                 .isInstanceOf(CommandFailure.class)
                 .hasMessageContaining("orders-0")
                 .hasMessageContaining("[2]");

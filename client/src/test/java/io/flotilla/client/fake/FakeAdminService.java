@@ -57,24 +57,24 @@ final class FakeAdminService extends AdminServiceGrpc.AdminServiceImplBase {
     }
 
     @Override
-    public void createTopics(CreateTopicsRequest request, StreamObserver<CreateTopicsResponse> answers) {
+    public void createTopics(CreateTopicsRequest request, StreamObserver<CreateTopicsResponse> responses) {
         synchronized (cluster) {
             CreateTopicsResponse known = cluster.createdBefore.get(request.getRequestId());
-            CreateTopicsResponse answer = known == null ? create(request) : known;
-            cluster.createdBefore.put(request.getRequestId(), answer);
+            CreateTopicsResponse response = known == null ? create(request) : known;
+            cluster.createdBefore.put(request.getRequestId(), response);
             if (cluster.adminFailures > 0) {
                 cluster.adminFailures--;
-                answers.onError(StatusErrors.toStatus(
+                responses.onError(StatusErrors.toStatus(
                         FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "injected fault: the response was lost")));
                 return;
             }
-            answers.onNext(answer);
-            answers.onCompleted();
+            responses.onNext(response);
+            responses.onCompleted();
         }
     }
 
     private CreateTopicsResponse create(CreateTopicsRequest request) {
-        CreateTopicsResponse.Builder answer = CreateTopicsResponse.newBuilder();
+        CreateTopicsResponse.Builder response = CreateTopicsResponse.newBuilder();
         for (NewTopic topic : request.getTopicsList()) {
             CreateTopicResult.Builder result = CreateTopicResult.newBuilder().setName(topic.getName());
             if (cluster.topics.containsKey(topic.getName())) {
@@ -87,15 +87,15 @@ final class FakeAdminService extends AdminServiceGrpc.AdminServiceImplBase {
                     result.setTopic(cluster.message(created));
                 }
             }
-            answer.addResults(result);
+            response.addResults(result);
         }
-        return answer.setRevision(cluster.revision()).build();
+        return response.setRevision(cluster.revision()).build();
     }
 
     @Override
-    public void deleteTopics(DeleteTopicsRequest request, StreamObserver<DeleteTopicsResponse> answers) {
+    public void deleteTopics(DeleteTopicsRequest request, StreamObserver<DeleteTopicsResponse> responses) {
         synchronized (cluster) {
-            DeleteTopicsResponse.Builder answer = DeleteTopicsResponse.newBuilder();
+            DeleteTopicsResponse.Builder response = DeleteTopicsResponse.newBuilder();
             for (TopicToDelete topic : request.getTopicsList()) {
                 DeleteTopicResult.Builder result =
                         DeleteTopicResult.newBuilder().setName(topic.getName());
@@ -107,29 +107,29 @@ final class FakeAdminService extends AdminServiceGrpc.AdminServiceImplBase {
                     result.setId(Ids.bytes(found.id()));
                     cluster.deleteTopic(topic.getName());
                 }
-                answer.addResults(result);
+                response.addResults(result);
             }
-            answers.onNext(answer.setRevision(cluster.revision()).build());
-            answers.onCompleted();
+            responses.onNext(response.setRevision(cluster.revision()).build());
+            responses.onCompleted();
         }
     }
 
     /** Three replicas of 30 offsets, in chunks of ten. The third replica differs in its second chunk. */
     @Override
-    public void verifyReplicas(VerifyReplicasRequest request, StreamObserver<VerifyReplicasResponse> answers) {
+    public void verifyReplicas(VerifyReplicasRequest request, StreamObserver<VerifyReplicasResponse> responses) {
         long start = request.getStartOffsetsOrDefault(0, 0);
-        answers.onNext(VerifyReplicasResponse.newBuilder()
+        responses.onNext(VerifyReplicasResponse.newBuilder()
                 .addDigests(digest(1, start, "same"))
                 .addDigests(digest(2, start, "same"))
                 .addDigests(digest(3, start, start == 10 ? "other" : "same"))
                 .build());
-        answers.onCompleted();
+        responses.onCompleted();
     }
 
     /** Elects broker 1 immediately. */
     @Override
-    public void electLeaders(ElectLeadersRequest request, StreamObserver<ElectLeadersResponse> answers) {
-        ElectLeadersResponse.Builder answer = ElectLeadersResponse.newBuilder();
+    public void electLeaders(ElectLeadersRequest request, StreamObserver<ElectLeadersResponse> responses) {
+        ElectLeadersResponse.Builder response = ElectLeadersResponse.newBuilder();
         for (TopicPartitions topic : request.getTopicsList()) {
             for (int partition : topic.getPartitionsList()) {
                 ElectionResult.Builder result = ElectionResult.newBuilder()
@@ -143,19 +143,19 @@ final class FakeAdminService extends AdminServiceGrpc.AdminServiceImplBase {
                     cluster.moveLeader(topic.getTopic(), partition, 1);
                     result.setMoving(true);
                 }
-                answer.addResults(result);
+                response.addResults(result);
             }
         }
-        answers.onNext(answer.setRevision(cluster.revision()).build());
-        answers.onCompleted();
+        responses.onNext(response.setRevision(cluster.revision()).build());
+        responses.onCompleted();
     }
 
     @Override
-    public void alterConfigs(AlterConfigsRequest request, StreamObserver<AlterConfigsResponse> answers) {
+    public void alterConfigs(AlterConfigsRequest request, StreamObserver<AlterConfigsResponse> responses) {
         synchronized (cluster) {
-            AlterConfigsResponse.Builder answer = AlterConfigsResponse.newBuilder();
+            AlterConfigsResponse.Builder response = AlterConfigsResponse.newBuilder();
             for (ConfigAlteration alteration : request.getAlterationsList()) {
-                AlterConfigsResult.Builder result = answer.addResultsBuilder().setResource(alteration.getResource());
+                AlterConfigsResult.Builder result = response.addResultsBuilder().setResource(alteration.getResource());
                 for (ConfigChange change : alteration.getChangesList()) {
                     if (change.getKey().startsWith("wrong")) {
                         result.setError(
@@ -171,19 +171,19 @@ final class FakeAdminService extends AdminServiceGrpc.AdminServiceImplBase {
                     }
                 }
             }
-            answers.onNext(answer.setRevision(cluster.revision()).build());
-            answers.onCompleted();
+            responses.onNext(response.setRevision(cluster.revision()).build());
+            responses.onCompleted();
         }
     }
 
     /** Rejects a request for another broker's configs, as a real broker does. */
     @Override
-    public void describeConfigs(DescribeConfigsRequest request, StreamObserver<DescribeConfigsResponse> answers) {
+    public void describeConfigs(DescribeConfigsRequest request, StreamObserver<DescribeConfigsResponse> responses) {
         synchronized (cluster) {
-            DescribeConfigsResponse.Builder answer = DescribeConfigsResponse.newBuilder();
+            DescribeConfigsResponse.Builder response = DescribeConfigsResponse.newBuilder();
             for (ConfigResource resource : request.getResourcesList()) {
                 DescribeConfigsResult.Builder result =
-                        answer.addResultsBuilder().setResource(resource);
+                        response.addResultsBuilder().setResource(resource);
                 boolean ofBroker = resource.getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER;
                 if (ofBroker && !resource.getName().equals(Integer.toString(brokerId))) {
                     result.setError(Errors.toMessage(
@@ -199,56 +199,57 @@ final class FakeAdminService extends AdminServiceGrpc.AdminServiceImplBase {
                                                 ? ConfigSource.CONFIG_SOURCE_DYNAMIC_BROKER
                                                 : ConfigSource.CONFIG_SOURCE_DYNAMIC_TOPIC));
             }
-            answers.onNext(answer.build());
-            answers.onCompleted();
+            responses.onNext(response.build());
+            responses.onCompleted();
         }
     }
 
     @Override
-    public void createPartitions(CreatePartitionsRequest request, StreamObserver<CreatePartitionsResponse> answers) {
-        CreatePartitionsResponse.Builder answer = CreatePartitionsResponse.newBuilder();
+    public void createPartitions(CreatePartitionsRequest request, StreamObserver<CreatePartitionsResponse> responses) {
+        CreatePartitionsResponse.Builder response = CreatePartitionsResponse.newBuilder();
         for (NewPartitions topic : request.getTopicsList()) {
             cluster.grow(topic.getTopic(), topic.getCount());
-            answer.addResultsBuilder().setTopic(topic.getTopic());
+            response.addResultsBuilder().setTopic(topic.getTopic());
         }
-        answers.onNext(answer.setRevision(cluster.revision()).build());
-        answers.onCompleted();
+        responses.onNext(response.setRevision(cluster.revision()).build());
+        responses.onCompleted();
     }
 
     @Override
     public void alterPartitionReassignments(
-            AlterPartitionReassignmentsRequest request, StreamObserver<AlterPartitionReassignmentsResponse> answers) {
+            AlterPartitionReassignmentsRequest request, StreamObserver<AlterPartitionReassignmentsResponse> responses) {
         synchronized (cluster) {
-            AlterPartitionReassignmentsResponse.Builder answer = AlterPartitionReassignmentsResponse.newBuilder();
-            for (PartitionReassignment wish : request.getReassignmentsList()) {
-                PartitionReassignmentResult.Builder result =
-                        answer.addResultsBuilder().setTopic(wish.getTopic()).setPartition(wish.getPartition());
-                boolean known = cluster.moves.removeIf(
-                        move -> move.getTopic().equals(wish.getTopic()) && move.getPartition() == wish.getPartition());
-                if (wish.getTargetCount() > 0) {
-                    cluster.moves.add(wish);
+            AlterPartitionReassignmentsResponse.Builder response = AlterPartitionReassignmentsResponse.newBuilder();
+            for (PartitionReassignment reassignment : request.getReassignmentsList()) {
+                PartitionReassignmentResult.Builder result = response.addResultsBuilder()
+                        .setTopic(reassignment.getTopic())
+                        .setPartition(reassignment.getPartition());
+                boolean known = cluster.moves.removeIf(move -> move.getTopic().equals(reassignment.getTopic())
+                        && move.getPartition() == reassignment.getPartition());
+                if (reassignment.getTargetCount() > 0) {
+                    cluster.moves.add(reassignment);
                 } else if (!known) {
                     result.setError(Errors.toMessage(
                             FlotillaError.notApplied(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, "nothing is being moved")));
                 }
             }
-            answers.onNext(answer.setRevision(cluster.revision()).build());
-            answers.onCompleted();
+            responses.onNext(response.setRevision(cluster.revision()).build());
+            responses.onCompleted();
         }
     }
 
     @Override
     public void listPartitionReassignments(
-            ListPartitionReassignmentsRequest request, StreamObserver<ListPartitionReassignmentsResponse> answers) {
+            ListPartitionReassignmentsRequest request, StreamObserver<ListPartitionReassignmentsResponse> responses) {
         synchronized (cluster) {
-            ListPartitionReassignmentsResponse.Builder answer = ListPartitionReassignmentsResponse.newBuilder();
-            cluster.moves.forEach(move -> answer.addReassignmentsBuilder()
+            ListPartitionReassignmentsResponse.Builder response = ListPartitionReassignmentsResponse.newBuilder();
+            cluster.moves.forEach(move -> response.addReassignmentsBuilder()
                     .setTopic(move.getTopic())
                     .setPartition(move.getPartition())
                     .addAllTarget(move.getTargetList())
                     .addAllAdding(move.getTargetList()));
-            answers.onNext(answer.build());
-            answers.onCompleted();
+            responses.onNext(response.build());
+            responses.onCompleted();
         }
     }
 

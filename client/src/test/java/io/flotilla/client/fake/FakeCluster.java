@@ -113,7 +113,7 @@ public final class FakeCluster implements AutoCloseable {
         }
         revision++;
         groups.values().forEach(group -> group.removeOffsets(name));
-        tell(WatchResponse.newBuilder().addRemovedTopics(Ids.bytes(deleted.id())));
+        publish(WatchResponse.newBuilder().addRemovedTopics(Ids.bytes(deleted.id())));
     }
 
     /** Injects one fault into each of the partition's next produce requests. */
@@ -151,7 +151,7 @@ public final class FakeCluster implements AutoCloseable {
     public void kill(int id) {
         broker(id).stop();
         synchronized (this) {
-            int heir = brokers.values().stream()
+            int successor = brokers.values().stream()
                     .filter(FakeBroker::isAlive)
                     .map(FakeBroker::id)
                     .findFirst()
@@ -159,7 +159,7 @@ public final class FakeCluster implements AutoCloseable {
             topics.values()
                     .forEach(topic -> topic.partitions().stream()
                             .filter(partition -> partition.leader() == id)
-                            .forEach(partition -> partition.moveTo(heir)));
+                            .forEach(partition -> partition.moveTo(successor)));
             topics.keySet().forEach(this::changed);
         }
     }
@@ -305,7 +305,7 @@ public final class FakeCluster implements AutoCloseable {
     }
 
     /** Drops the responses to the next CreateTopics requests, after applying them. */
-    public synchronized FakeCluster losingAdminAnswers(int count) {
+    public synchronized FakeCluster dropAdminResponses(int count) {
         adminFailures = count;
         return this;
     }
@@ -328,8 +328,8 @@ public final class FakeCluster implements AutoCloseable {
 
     private synchronized void endWait(Predicate<Boolean> read) {
         if (parkedReads.remove(read)) {
-            boolean answered = read.test(true);
-            if (!answered) {
+            boolean responded = read.test(true);
+            if (!responded) {
                 throw new IllegalStateException("a fetch that timed out must get a response");
             }
         }
@@ -352,11 +352,11 @@ public final class FakeCluster implements AutoCloseable {
         revision++;
         FakeTopic changed = topics.get(topic);
         if (changed != null) {
-            tell(WatchResponse.newBuilder().addTopics(message(changed)));
+            publish(WatchResponse.newBuilder().addTopics(message(changed)));
         }
     }
 
-    private void tell(WatchResponse.Builder change) {
+    private void publish(WatchResponse.Builder change) {
         WatchResponse message = change.setHistoryId("history")
                 .setRevision(revision)
                 .setLast(true)

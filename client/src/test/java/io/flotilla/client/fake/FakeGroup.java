@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
 final class FakeGroup {
     private final FakeCluster cluster;
     private final Map<String, Member> members = new TreeMap<>();
-    private final Map<Place, OffsetToCommit> committed = new TreeMap<>();
+    private final Map<Partition, OffsetToCommit> committed = new TreeMap<>();
     private int epoch;
 
-    record Place(String topic, int partition) implements Comparable<Place> {
+    record Partition(String topic, int partition) implements Comparable<Partition> {
         @Override
-        public int compareTo(Place other) {
+        public int compareTo(Partition other) {
             int byTopic = topic.compareTo(other.topic);
             return byTopic != 0 ? byTopic : Integer.compare(partition, other.partition);
         }
@@ -44,9 +44,9 @@ final class FakeGroup {
         private final JoinHello hello;
         private Subscription subscription;
         private @Nullable StreamObserver<JoinResponse> stream;
-        private final TreeSet<Place> owned = new TreeSet<>();
-        private TreeSet<Place> target = new TreeSet<>();
-        private TreeSet<Place> told = new TreeSet<>();
+        private final TreeSet<Partition> owned = new TreeSet<>();
+        private TreeSet<Partition> target = new TreeSet<>();
+        private TreeSet<Partition> sent = new TreeSet<>();
         private int epoch;
 
         Member(JoinHello hello) {
@@ -76,14 +76,14 @@ final class FakeGroup {
             }
             known.stream = stream;
             own(known, hello.getOwnedList());
-            tell(known);
+            sendAssignment(known);
             return;
         }
         Member fresh = new Member(hello);
         fresh.stream = stream;
         members.put(hello.getMemberId(), fresh);
         rebalance();
-        tell(fresh);
+        sendAssignment(fresh);
     }
 
     void heartbeat(String memberId, JoinHeartbeat heartbeat, StreamObserver<JoinResponse> stream) {
@@ -101,14 +101,15 @@ final class FakeGroup {
         }
         if (heartbeat.hasOwned()) {
             own(member, heartbeat.getOwned().getPartitionsList());
-            tellNews();
+            sendChangedAssignments();
         }
     }
 
     private static void own(Member member, List<GroupPartitions> owned) {
         member.owned.clear();
         owned.forEach(topic -> topic.getPartitionsList()
-                .forEach(number -> member.owned.add(new Place(topic.getTopic().getName(), number))));
+                .forEach(number ->
+                        member.owned.add(new Partition(topic.getTopic().getName(), number))));
     }
 
     void leave(String memberId) {
@@ -158,31 +159,31 @@ final class FakeGroup {
     /** Recomputes the target assignment, moving as few partitions as possible. */
     void rebalance() {
         epoch++;
-        TreeSet<Place> free = new TreeSet<>();
+        TreeSet<Partition> free = new TreeSet<>();
         cluster.topics.values().forEach(topic -> {
             for (int number = 0; number < topic.partitions().size(); number++) {
                 if (members.values().stream().anyMatch(member -> wants(member, topic.name()))) {
-                    free.add(new Place(topic.name(), number));
+                    free.add(new Partition(topic.name(), number));
                 }
             }
         });
         int most = members.isEmpty() ? 0 : (free.size() + members.size() - 1) / members.size();
         for (Member member : members.values()) {
-            TreeSet<Place> kept = new TreeSet<>();
-            for (Place place : member.target) {
-                if (kept.size() < most && wants(member, place.topic()) && free.remove(place)) {
-                    kept.add(place);
+            TreeSet<Partition> kept = new TreeSet<>();
+            for (Partition partition : member.target) {
+                if (kept.size() < most && wants(member, partition.topic()) && free.remove(partition)) {
+                    kept.add(partition);
                 }
             }
             member.target = kept;
         }
-        for (Place place : free) {
+        for (Partition partition : free) {
             members.values().stream()
-                    .filter(member -> wants(member, place.topic()))
+                    .filter(member -> wants(member, partition.topic()))
                     .min((one, other) -> Integer.compare(one.target.size(), other.target.size()))
-                    .ifPresent(member -> member.target.add(place));
+                    .ifPresent(member -> member.target.add(partition));
         }
-        tellNews();
+        sendChangedAssignments();
     }
 
     private static boolean wants(Member member, String topic) {
@@ -190,42 +191,42 @@ final class FakeGroup {
                 || (member.subscription.hasRegex() && topic.matches(member.subscription.getRegex()));
     }
 
-    private void tellNews() {
+    private void sendChangedAssignments() {
         for (Member member : members.values()) {
-            if (!holds(member).equals(member.told) || member.epoch == 0) {
-                tell(member);
+            if (!assignable(member).equals(member.sent) || member.epoch == 0) {
+                sendAssignment(member);
             }
         }
     }
 
     /** The member's target assignment without the partitions that other members have not yet released. */
-    private TreeSet<Place> holds(Member member) {
-        TreeSet<Place> holds = new TreeSet<>(member.target);
+    private TreeSet<Partition> assignable(Member member) {
+        TreeSet<Partition> assignable = new TreeSet<>(member.target);
         members.values().stream().filter(other -> other != member).forEach(other -> {
-            holds.removeAll(other.owned);
-            TreeSet<Place> onItsWay = new TreeSet<>(other.told);
+            assignable.removeAll(other.owned);
+            TreeSet<Partition> onItsWay = new TreeSet<>(other.sent);
             onItsWay.removeAll(other.owned);
-            holds.removeAll(onItsWay);
+            assignable.removeAll(onItsWay);
         });
-        return holds;
+        return assignable;
     }
 
-    private void tell(Member member) {
+    private void sendAssignment(Member member) {
         StreamObserver<JoinResponse> stream = member.stream;
         if (stream == null) {
             return;
         }
-        member.told = holds(member);
+        member.sent = assignable(member);
         member.epoch = Math.max(member.epoch, epoch);
         GroupAssignment.Builder assignment = GroupAssignment.newBuilder()
                 .setMemberEpoch(member.epoch)
-                .setPending(member.told.isEmpty() && !member.target.isEmpty())
+                .setPending(member.sent.isEmpty() && !member.target.isEmpty())
                 .setHeartbeatIntervalMs(100)
                 .setSessionTimeoutMs(10_000);
         Map<String, AssignedTopic.Builder> topics = new TreeMap<>();
-        member.told.forEach(place -> topics.computeIfAbsent(
-                        place.topic(), name -> AssignedTopic.newBuilder().setTopic(topic(name)))
-                .addPartitions(place.partition()));
+        member.sent.forEach(partition -> topics.computeIfAbsent(
+                        partition.topic(), name -> AssignedTopic.newBuilder().setTopic(topic(name)))
+                .addPartitions(partition.partition()));
         topics.values().forEach(assignment::addTopics);
         stream.onNext(JoinResponse.newBuilder().setAssignment(assignment).build());
     }
@@ -248,22 +249,22 @@ final class FakeGroup {
         }
         offsets.stream()
                 .filter(offset -> cluster.find(offset.getTopic()) != null)
-                .forEach(
-                        offset -> committed.put(new Place(offset.getTopic().getName(), offset.getPartition()), offset));
+                .forEach(offset ->
+                        committed.put(new Partition(offset.getTopic().getName(), offset.getPartition()), offset));
         return null;
     }
 
     @Nullable
-    OffsetToCommit committed(Place place) {
-        return committed.get(place);
+    OffsetToCommit committed(Partition partition) {
+        return committed.get(partition);
     }
 
     long committed(String topic, int partition) {
-        OffsetToCommit offset = committed(new Place(topic, partition));
+        OffsetToCommit offset = committed(new Partition(topic, partition));
         return offset == null ? -1 : offset.getOffset();
     }
 
     void removeOffsets(String topic) {
-        committed.keySet().removeIf(place -> place.topic().equals(topic));
+        committed.keySet().removeIf(partition -> partition.topic().equals(topic));
     }
 }

@@ -1,6 +1,6 @@
 package io.flotilla.client.fake;
 
-import io.flotilla.client.fake.FakeGroup.Place;
+import io.flotilla.client.fake.FakeGroup.Partition;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
@@ -35,24 +35,24 @@ final class FakeGroupsService extends GroupsServiceGrpc.GroupsServiceImplBase {
     }
 
     @Override
-    public void findCoordinators(FindCoordinatorsRequest request, StreamObserver<FindCoordinatorsResponse> answers) {
+    public void findCoordinators(FindCoordinatorsRequest request, StreamObserver<FindCoordinatorsResponse> responses) {
         synchronized (cluster) {
-            FindCoordinatorsResponse.Builder answer = FindCoordinatorsResponse.newBuilder();
+            FindCoordinatorsResponse.Builder response = FindCoordinatorsResponse.newBuilder();
             request.getGroupsList()
-                    .forEach(group -> answer.addCoordinators(GroupCoordinator.newBuilder()
+                    .forEach(group -> response.addCoordinators(GroupCoordinator.newBuilder()
                             .setGroup(group)
                             .setBrokerId(cluster.coordinator)
                             .setEndpoint(cluster.endpoint(cluster.coordinator))));
-            answers.onNext(answer.build());
-            answers.onCompleted();
+            responses.onNext(response.build());
+            responses.onCompleted();
         }
     }
 
-    private boolean refuses(StreamObserver<?> answers) {
+    private boolean refuses(StreamObserver<?> responses) {
         if (cluster.coordinator == broker) {
             return false;
         }
-        answers.onError(StatusErrors.toStatus(notCoordinator()));
+        responses.onError(StatusErrors.toStatus(notCoordinator()));
         return true;
     }
 
@@ -62,39 +62,39 @@ final class FakeGroupsService extends GroupsServiceGrpc.GroupsServiceImplBase {
     }
 
     @Override
-    public StreamObserver<JoinRequest> join(StreamObserver<JoinResponse> answers) {
-        MemberStream stream = new MemberStream(answers);
-        ((ServerCallStreamObserver<JoinResponse>) answers).setOnCancelHandler(stream::onCompleted);
+    public StreamObserver<JoinRequest> join(StreamObserver<JoinResponse> responses) {
+        MemberStream stream = new MemberStream(responses);
+        ((ServerCallStreamObserver<JoinResponse>) responses).setOnCancelHandler(stream::onCompleted);
         return stream;
     }
 
     /** One member's stream. */
     private final class MemberStream implements StreamObserver<JoinRequest> {
-        private final StreamObserver<JoinResponse> answers;
+        private final StreamObserver<JoinResponse> responses;
         private String group = "";
         private String member = "";
 
-        MemberStream(StreamObserver<JoinResponse> answers) {
-            this.answers = answers;
+        MemberStream(StreamObserver<JoinResponse> responses) {
+            this.responses = responses;
         }
 
         @Override
         public void onNext(JoinRequest request) {
             synchronized (cluster) {
                 if (cluster.coordinator != broker) {
-                    answers.onNext(JoinResponse.newBuilder()
+                    responses.onNext(JoinResponse.newBuilder()
                             .setError(Errors.toMessage(notCoordinator()))
                             .build());
-                    answers.onCompleted();
+                    responses.onCompleted();
                 } else if (request.hasHello()) {
                     group = request.getHello().getGroup();
                     member = request.getHello().getMemberId();
-                    cluster.group(group).hello(request.getHello(), answers);
+                    cluster.group(group).hello(request.getHello(), responses);
                 } else if (request.hasHeartbeat()) {
-                    cluster.group(group).heartbeat(member, request.getHeartbeat(), answers);
+                    cluster.group(group).heartbeat(member, request.getHeartbeat(), responses);
                 } else {
                     cluster.group(group).leave(member);
-                    answers.onCompleted();
+                    responses.onCompleted();
                 }
             }
         }
@@ -107,56 +107,56 @@ final class FakeGroupsService extends GroupsServiceGrpc.GroupsServiceImplBase {
         @Override
         public void onCompleted() {
             synchronized (cluster) {
-                cluster.group(group).streamEnded(member, answers);
+                cluster.group(group).streamEnded(member, responses);
             }
         }
     }
 
     @Override
-    public void commitOffsets(CommitOffsetsRequest request, StreamObserver<CommitOffsetsResponse> answers) {
+    public void commitOffsets(CommitOffsetsRequest request, StreamObserver<CommitOffsetsResponse> responses) {
         synchronized (cluster) {
             if (cluster.muteCommits) {
                 cluster.mutedCommits++;
                 return;
             }
-            if (refuses(answers)) {
+            if (refuses(responses)) {
                 return;
             }
             FlotillaError refusal = cluster.group(request.getGroup())
                     .commit(request.getMemberId(), request.getMemberEpoch(), request.getOffsetsList());
             if (refusal != null) {
-                answers.onError(StatusErrors.toStatus(refusal));
+                responses.onError(StatusErrors.toStatus(refusal));
                 return;
             }
-            CommitOffsetsResponse.Builder answer = CommitOffsetsResponse.newBuilder();
+            CommitOffsetsResponse.Builder response = CommitOffsetsResponse.newBuilder();
             for (OffsetToCommit offset : request.getOffsetsList()) {
                 CommitOffsetResult.Builder result =
-                        answer.addResultsBuilder().setTopic(offset.getTopic()).setPartition(offset.getPartition());
+                        response.addResultsBuilder().setTopic(offset.getTopic()).setPartition(offset.getPartition());
                 if (cluster.find(offset.getTopic()) == null) {
                     result.setError(
                             Errors.toMessage(FlotillaError.notApplied(ErrorCode.UNKNOWN_TOPIC_ID, "no such topic")));
                 }
             }
-            answers.onNext(answer.build());
-            answers.onCompleted();
+            responses.onNext(response.build());
+            responses.onCompleted();
         }
     }
 
     @Override
-    public void fetchOffsets(FetchOffsetsRequest request, StreamObserver<FetchOffsetsResponse> answers) {
+    public void fetchOffsets(FetchOffsetsRequest request, StreamObserver<FetchOffsetsResponse> responses) {
         synchronized (cluster) {
-            if (refuses(answers)) {
+            if (refuses(responses)) {
                 return;
             }
             if (request.getRenew()) {
                 cluster.renewed.addAll(request.getPartitionsList());
             }
-            FetchOffsetsResponse.Builder answer = FetchOffsetsResponse.newBuilder();
+            FetchOffsetsResponse.Builder response = FetchOffsetsResponse.newBuilder();
             for (GroupPartitions topic : request.getPartitionsList()) {
                 List<Integer> numbers = topic.getPartitionsList();
                 for (int number : numbers) {
                     OffsetToCommit committed = cluster.group(request.getGroup())
-                            .committed(new Place(topic.getTopic().getName(), number));
+                            .committed(new Partition(topic.getTopic().getName(), number));
                     if (committed != null) {
                         CommittedOffset.Builder offset = CommittedOffset.newBuilder()
                                 .setTopic(cluster.group(request.getGroup())
@@ -167,12 +167,12 @@ final class FakeGroupsService extends GroupsServiceGrpc.GroupsServiceImplBase {
                         if (committed.hasLeaderEpoch()) {
                             offset.setLeaderEpoch(committed.getLeaderEpoch());
                         }
-                        answer.addOffsets(offset);
+                        response.addOffsets(offset);
                     }
                 }
             }
-            answers.onNext(answer.build());
-            answers.onCompleted();
+            responses.onNext(response.build());
+            responses.onCompleted();
         }
     }
 }

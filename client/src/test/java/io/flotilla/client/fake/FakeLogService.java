@@ -38,31 +38,31 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
     }
 
     @Override
-    public void initProducer(InitProducerRequest request, StreamObserver<InitProducerResponse> answers) {
-        answers.onNext(InitProducerResponse.newBuilder()
+    public void initProducer(InitProducerRequest request, StreamObserver<InitProducerResponse> responses) {
+        responses.onNext(InitProducerResponse.newBuilder()
                 .setProducerId(cluster.allocateProducerId())
                 .build());
-        answers.onCompleted();
+        responses.onCompleted();
     }
 
     @Override
-    public StreamObserver<ProduceRequest> produce(StreamObserver<ProduceResponse> answers) {
-        forgiveAnswersToTheDead(answers);
-        return new ProduceStream(answers);
+    public StreamObserver<ProduceRequest> produce(StreamObserver<ProduceResponse> responses) {
+        ignoreCancellation(responses);
+        return new ProduceStream(responses);
     }
 
     /** With a cancel handler, gRPC drops a response to a disconnected client instead of throwing. */
-    private static void forgiveAnswersToTheDead(StreamObserver<?> answers) {
-        ((ServerCallStreamObserver<?>) answers).setOnCancelHandler(() -> {});
+    private static void ignoreCancellation(StreamObserver<?> responses) {
+        ((ServerCallStreamObserver<?>) responses).setOnCancelHandler(() -> {});
     }
 
     /** One client's stream. Once broken, it ignores further requests, like a closed socket. */
     private final class ProduceStream implements StreamObserver<ProduceRequest> {
-        private final StreamObserver<ProduceResponse> answers;
+        private final StreamObserver<ProduceResponse> responses;
         private boolean broken;
 
-        ProduceStream(StreamObserver<ProduceResponse> answers) {
-            this.answers = answers;
+        ProduceStream(StreamObserver<ProduceResponse> responses) {
+            this.responses = responses;
         }
 
         @Override
@@ -89,14 +89,14 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
                 return;
             } else if (fault instanceof Fault.Swallow) {
                 return;
-            } else if (fault instanceof Fault.Refuse refusal) {
-                answer(request, FlotillaError.notApplied(refusal.code(), "injected rejection"));
+            } else if (fault instanceof Fault.Reject refusal) {
+                respond(request, FlotillaError.notApplied(refusal.code(), "injected rejection"));
                 return;
             }
             int epoch = request.hasLeaderEpoch() ? request.getLeaderEpoch() : -1;
             FlotillaError refusal = cluster.refusal(partition, broker, epoch);
             if (partition == null || refusal != null) {
-                answer(request, refusal);
+                respond(request, refusal);
                 return;
             }
             append(request, partition, fault);
@@ -111,11 +111,11 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
             if (fault instanceof Fault.DropAfter) {
                 drop();
             } else if (fault instanceof Fault.AppendThenFail failure) {
-                answer(request, FlotillaError.unknown(failure.code(), "injected failure after the append"));
+                respond(request, FlotillaError.unknown(failure.code(), "injected failure after the append"));
             } else if (appended != null && appended.error() != null) {
-                answer(request, appended.error());
+                respond(request, appended.error());
             } else if (appended != null && request.getAcks() != Acks.ACKS_NONE) {
-                answers.onNext(ProduceResponse.newBuilder()
+                responses.onNext(ProduceResponse.newBuilder()
                         .setCorrelationId(request.getCorrelationId())
                         .setBaseOffset(appended.baseOffset())
                         .setLastOffset(appended.lastOffset())
@@ -127,9 +127,9 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
             }
         }
 
-        private void answer(ProduceRequest request, @Nullable FlotillaError error) {
+        private void respond(ProduceRequest request, @Nullable FlotillaError error) {
             if (error != null && request.getAcks() != Acks.ACKS_NONE) {
-                answers.onNext(ProduceResponse.newBuilder()
+                responses.onNext(ProduceResponse.newBuilder()
                         .setCorrelationId(request.getCorrelationId())
                         .setError(Errors.toMessage(error))
                         .build());
@@ -138,7 +138,7 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
 
         private void drop() {
             broken = true;
-            answers.onError(
+            responses.onError(
                     Status.UNAVAILABLE.withDescription("injected disconnect").asRuntimeException());
         }
 
@@ -150,7 +150,7 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
         @Override
         public void onCompleted() {
             if (!broken) {
-                answers.onCompleted();
+                responses.onCompleted();
             }
         }
     }
@@ -168,13 +168,13 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
     }
 
     @Override
-    public StreamObserver<FetchRequest> fetch(StreamObserver<FetchResponse> answers) {
-        forgiveAnswersToTheDead(answers);
+    public StreamObserver<FetchRequest> fetch(StreamObserver<FetchResponse> responses) {
+        ignoreCancellation(responses);
         return new StreamObserver<>() {
             @Override
             public void onNext(FetchRequest request) {
                 synchronized (cluster) {
-                    cluster.whenReadable(over -> read(request, answers, over), request.getMaxWaitMs());
+                    cluster.whenReadable(over -> read(request, responses, over), request.getMaxWaitMs());
                 }
             }
 
@@ -185,14 +185,14 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
 
             @Override
             public void onCompleted() {
-                answers.onCompleted();
+                responses.onCompleted();
             }
         };
     }
 
     /** Responds to a fetch if there are records, an error or a timeout. Returns false if it must keep waiting. */
-    private boolean read(FetchRequest request, StreamObserver<FetchResponse> answers, boolean over) {
-        FetchResponse.Builder answer = FetchResponse.newBuilder().setCorrelationId(request.getCorrelationId());
+    private boolean read(FetchRequest request, StreamObserver<FetchResponse> responses, boolean over) {
+        FetchResponse.Builder response = FetchResponse.newBuilder().setCorrelationId(request.getCorrelationId());
         FakePartition partition = partition(request.getTopic(), request.getPartition());
         int epoch = request.hasLeaderEpoch() ? request.getLeaderEpoch() : -1;
         FlotillaError refusal = cluster.refusal(partition, broker, epoch);
@@ -202,8 +202,8 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
                     "offset " + request.getOffset() + " is not in " + partition.logStart() + ".." + partition.logEnd());
         }
         if (partition == null || refusal != null) {
-            answer.setError(Errors.toMessage(refusal == null ? unknown() : refusal));
-            return send(answers, answer);
+            response.setError(Errors.toMessage(refusal == null ? unknown() : refusal));
+            return send(responses, response);
         }
         if (request.getOffset() >= partition.logEnd() && !over) {
             return false;
@@ -214,20 +214,20 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
             boolean wanted = batch.getBaseOffset() + batch.getLastOffsetDelta() >= request.getOffset();
             if (wanted && (bytes == 0 || bytes + batch.getSerializedSize() <= bytesMax)) {
                 bytes += batch.getSerializedSize();
-                answer.addBatches(batch);
+                response.addBatches(batch);
             } else if (wanted) {
                 break;
             }
         }
-        answer.setHighWatermark(partition.logEnd())
+        response.setHighWatermark(partition.logEnd())
                 .setLastStableOffset(partition.logEnd())
                 .setLogStartOffset(partition.logStart())
                 .setLeaderEpoch(partition.leaderEpoch());
-        return send(answers, answer);
+        return send(responses, response);
     }
 
-    private static boolean send(StreamObserver<FetchResponse> answers, FetchResponse.Builder answer) {
-        answers.onNext(answer.build());
+    private static boolean send(StreamObserver<FetchResponse> responses, FetchResponse.Builder response) {
+        responses.onNext(response.build());
         return true;
     }
 
@@ -240,12 +240,12 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
     }
 
     @Override
-    public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> answers) {
+    public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> responses) {
         synchronized (cluster) {
-            ListOffsetsResponse.Builder answer = ListOffsetsResponse.newBuilder();
-            request.getQueriesList().forEach(query -> answer.addResults(find(query)));
-            answers.onNext(answer.build());
-            answers.onCompleted();
+            ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
+            request.getQueriesList().forEach(query -> response.addResults(find(query)));
+            responses.onNext(response.build());
+            responses.onCompleted();
         }
     }
 
@@ -278,12 +278,12 @@ final class FakeLogService extends LogServiceGrpc.LogServiceImplBase {
 
     @Override
     public void offsetsForLeaderEpoch(
-            OffsetsForLeaderEpochRequest request, StreamObserver<OffsetsForLeaderEpochResponse> answers) {
+            OffsetsForLeaderEpochRequest request, StreamObserver<OffsetsForLeaderEpochResponse> responses) {
         synchronized (cluster) {
-            OffsetsForLeaderEpochResponse.Builder answer = OffsetsForLeaderEpochResponse.newBuilder();
-            request.getQueriesList().forEach(query -> answer.addResults(end(query)));
-            answers.onNext(answer.build());
-            answers.onCompleted();
+            OffsetsForLeaderEpochResponse.Builder response = OffsetsForLeaderEpochResponse.newBuilder();
+            request.getQueriesList().forEach(query -> response.addResults(end(query)));
+            responses.onNext(response.build());
+            responses.onCompleted();
         }
     }
 

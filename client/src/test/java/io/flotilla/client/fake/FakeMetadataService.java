@@ -24,31 +24,31 @@ final class FakeMetadataService extends MetadataServiceGrpc.MetadataServiceImplB
 
     @Override
     public void describe(
-            MetadataServiceDescribeRequest request, StreamObserver<MetadataServiceDescribeResponse> answers) {
+            MetadataServiceDescribeRequest request, StreamObserver<MetadataServiceDescribeResponse> responses) {
         synchronized (cluster) {
-            MetadataServiceDescribeResponse.Builder answer = MetadataServiceDescribeResponse.newBuilder()
+            MetadataServiceDescribeResponse.Builder response = MetadataServiceDescribeResponse.newBuilder()
                     .setClusterId("fake")
                     .setRevision(cluster.revision())
                     .setControllerId(1)
                     .addAllBrokers(cluster.brokerMessages());
             if (request.getTopicsCount() == 0) {
-                cluster.topics.values().forEach(topic -> answer.addTopics(cluster.message(topic)));
+                cluster.topics.values().forEach(topic -> response.addTopics(cluster.message(topic)));
             }
             for (TopicRef ref : request.getTopicsList()) {
                 FakeCluster.FakeTopic topic = cluster.find(ref);
                 if (topic == null) {
-                    answer.addUnknownTopics(ref);
+                    response.addUnknownTopics(ref);
                 } else {
-                    answer.addTopics(cluster.message(topic));
+                    response.addTopics(cluster.message(topic));
                 }
             }
-            answers.onNext(answer.build());
-            answers.onCompleted();
+            responses.onNext(response.build());
+            responses.onCompleted();
         }
     }
 
     @Override
-    public void watch(WatchRequest request, StreamObserver<WatchResponse> answers) {
+    public void watch(WatchRequest request, StreamObserver<WatchResponse> responses) {
         synchronized (cluster) {
             List<String> wanted = request.getTopicsList();
             WatchResponse.Builder snapshot = WatchResponse.newBuilder()
@@ -62,10 +62,10 @@ final class FakeMetadataService extends MetadataServiceGrpc.MetadataServiceImplB
             cluster.topics.values().stream()
                     .filter(topic -> wanted.isEmpty() || wanted.contains(topic.name()))
                     .forEach(topic -> snapshot.addTopics(cluster.message(topic)));
-            answers.onNext(snapshot.build());
-            Consumer<WatchResponse> watcher = message -> forward(message, wanted, answers);
+            responses.onNext(snapshot.build());
+            Consumer<WatchResponse> watcher = message -> forward(message, wanted, responses);
             cluster.watch(watcher);
-            ((ServerCallStreamObserver<WatchResponse>) answers).setOnCancelHandler(() -> {
+            ((ServerCallStreamObserver<WatchResponse>) responses).setOnCancelHandler(() -> {
                 synchronized (cluster) {
                     cluster.unwatch(watcher);
                 }
@@ -73,18 +73,18 @@ final class FakeMetadataService extends MetadataServiceGrpc.MetadataServiceImplB
         }
     }
 
-    private static void forward(WatchResponse message, List<String> wanted, StreamObserver<WatchResponse> answers) {
+    private static void forward(WatchResponse message, List<String> wanted, StreamObserver<WatchResponse> responses) {
         boolean followed = wanted.isEmpty()
                 || message.getTopicsCount() == 0
                 || message.getTopicsList().stream().anyMatch(topic -> wanted.contains(topic.getName()));
-        if (followed && !((ServerCallStreamObserver<WatchResponse>) answers).isCancelled()) {
-            answers.onNext(message);
+        if (followed && !((ServerCallStreamObserver<WatchResponse>) responses).isCancelled()) {
+            responses.onNext(message);
         }
     }
 
     @Override
-    public void describeQuorum(DescribeQuorumRequest request, StreamObserver<DescribeQuorumResponse> answers) {
-        answers.onNext(DescribeQuorumResponse.newBuilder()
+    public void describeQuorum(DescribeQuorumRequest request, StreamObserver<DescribeQuorumResponse> responses) {
+        responses.onNext(DescribeQuorumResponse.newBuilder()
                 .setClusterId("fake")
                 .setLeaderId(1)
                 .setLeaderEpoch(3)
@@ -95,6 +95,6 @@ final class FakeMetadataService extends MetadataServiceGrpc.MetadataServiceImplB
                         .setLogEndIndex(42))
                 .setMetadataRevision(cluster.revision())
                 .build());
-        answers.onCompleted();
+        responses.onCompleted();
     }
 }

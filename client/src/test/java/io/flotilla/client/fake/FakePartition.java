@@ -104,7 +104,7 @@ final class FakePartition {
             int expected = state == null ? 0 : state.nextSequence;
             if (batch.getBaseSequence() != expected) {
                 ErrorCode code = state == null ? ErrorCode.UNKNOWN_PRODUCER_ID : ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
-                return refused(code, "sequence " + batch.getBaseSequence() + " where " + expected + " is expected");
+                return rejected(code, "sequence " + batch.getBaseSequence() + " where " + expected + " is expected");
             }
             state = producers.computeIfAbsent(batch.getProducerId(), id -> new ProducerState());
         }
@@ -137,7 +137,7 @@ final class FakePartition {
         return null;
     }
 
-    static Appended refused(ErrorCode code, String message) {
+    static Appended rejected(ErrorCode code, String message) {
         return new Appended(-1, -1, false, FlotillaError.notApplied(code, message));
     }
 

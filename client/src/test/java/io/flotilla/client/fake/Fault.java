@@ -9,7 +9,7 @@ public sealed interface Fault {
     record Pass() implements Fault {}
 
     /** Rejected before the append. */
-    record Refuse(ErrorCode code) implements Fault {}
+    record Reject(ErrorCode code) implements Fault {}
 
     /** Appended, then failed with an unknown outcome. */
     record AppendThenFail(ErrorCode code) implements Fault {

@@ -185,7 +185,7 @@ final class BudgetedFetchTransport implements FetchTransport {
                         command.where(),
                         command.offset(),
                         bytesMax,
-                        new Patience(1, waitMs),
+                        new MaxWait(1, waitMs),
                         (int) Math.max(1, lease.bytes())));
     }
 
@@ -197,7 +197,7 @@ final class BudgetedFetchTransport implements FetchTransport {
         if (replaced != null) {
             replaced.stream()
                     .listener
-                    .answered(new FetchAnswer(replaced.command().correlationId(), ByteBuffer.allocate(0), 0, null));
+                    .onResponse(new FetchResult(replaced.command().correlationId(), ByteBuffer.allocate(0), 0, null));
         }
     }
 
@@ -213,7 +213,7 @@ final class BudgetedFetchTransport implements FetchTransport {
     }
 
     private OffsetCall checkingCorruption(OffsetCall call) {
-        return new OffsetCall(call.where(), call.question(), new OffsetListener() {
+        return new OffsetCall(call.where(), call.query(), new OffsetListener() {
             @Override
             public void found(FoundOffset offset) {
                 call.listener().found(offset);
@@ -271,7 +271,7 @@ final class BudgetedFetchTransport implements FetchTransport {
         }
 
         @Override
-        public void answered(FetchAnswer response) {
+        public void onResponse(FetchResult response) {
             InFlight sent = inFlight.remove(response.correlationId());
             if (sent == null) {
                 return;
@@ -289,7 +289,7 @@ final class BudgetedFetchTransport implements FetchTransport {
                     progressNanos = error == null ? clock.nanos() : progressNanos;
                     lastError = error == null ? NO_LEADER : error.message();
                     checkCorruption(error);
-                    listener.answered(response);
+                    listener.onResponse(response);
                 }
             } finally {
                 onResponse.accept(lease);

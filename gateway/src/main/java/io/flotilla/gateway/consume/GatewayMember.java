@@ -4,9 +4,9 @@ import io.flotilla.client.internal.fetch.FetchSettings.ResetPolicy;
 import io.flotilla.client.internal.group.GroupCore;
 import io.flotilla.client.internal.group.GroupPartition;
 import io.flotilla.client.internal.group.GroupSnapshot;
-import io.flotilla.client.internal.group.GroupTransport.AnswerListener;
 import io.flotilla.client.internal.group.GroupTransport.Committed;
 import io.flotilla.client.internal.group.GroupTransport.Offsets;
+import io.flotilla.client.internal.group.GroupTransport.ResponseListener;
 import io.flotilla.client.internal.group.PollDeadline;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.consume.Delivery.Range;
@@ -37,7 +37,7 @@ final class GatewayMember implements RecordFeed.Listener {
     static final long COMMIT_INTERVAL_MS = 50;
 
     /** A member that loses its partitions does not rejoin, because its client may still be processing them. */
-    private static final int LIFE = GroupSnapshot.NONE.life();
+    private static final int LIFE = GroupSnapshot.NONE.incarnation();
 
     private final AbstractSession<?> session;
     private final SubscribeSettings settings;
@@ -99,7 +99,7 @@ final class GatewayMember implements RecordFeed.Listener {
         if (snapshot.failure() != null) {
             throw snapshot.failure().exception();
         }
-        if (snapshot.life() != LIFE) {
+        if (snapshot.incarnation() != LIFE) {
             throw unavailable("the member was removed from the group or lost contact with its coordinator");
         }
         Set<GroupPartition> target = snapshot.target();
@@ -150,9 +150,9 @@ final class GatewayMember implements RecordFeed.Listener {
                         partition.name(), partition.topic().orElseThrow()))
                 .toList();
         positions.forEach(position -> owned.put(key(position), position));
-        group.offsets().ask(partitions, Limits.TIMEOUT_MS, new AnswerListener<>() {
+        group.offsets().ask(partitions, Limits.TIMEOUT_MS, new ResponseListener<>() {
             @Override
-            public void answered(Offsets offsets) {
+            public void onResponse(Offsets offsets) {
                 positions.forEach(
                         position -> startAt(position, offsets.committed().get(key(position))));
             }
@@ -250,7 +250,7 @@ final class GatewayMember implements RecordFeed.Listener {
     /** Replaces {@link #advance} at the end: commits what is acknowledged, leaves, and runs {@code onLeft}. */
     long leave(long now, Runnable onLeft) {
         nextCommitNanos = now;
-        boolean lost = snapshot.life() != LIFE;
+        boolean lost = snapshot.incarnation() != LIFE;
         if (!leaving && (commitFailed || uncommitted.isEmpty())) {
             leaving = true;
             if (!lost) {

@@ -2,7 +2,7 @@ package io.flotilla.gateway.publish;
 
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.client.internal.batch.Acks;
-import io.flotilla.client.internal.batch.ProduceAnswer;
+import io.flotilla.client.internal.batch.ProduceResult;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -81,7 +81,7 @@ final class LeaderStreams {
         }
 
         @Override
-        public void answered(ProduceAnswer response) {
+        public void onResponse(ProduceResult response) {
             InFlight request = inFlight.remove(response.correlationId());
             FlotillaError error = response.error();
             if (request != null && error != null) {

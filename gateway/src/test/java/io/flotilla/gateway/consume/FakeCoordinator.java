@@ -28,7 +28,7 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
     Executor loop = Runnable::run;
     private @Nullable JoinListener member;
 
-    record Commit(Map<GroupPartition, Committed> offsets, AnswerListener<Refusals> listener) {}
+    record Commit(Map<GroupPartition, Committed> offsets, ResponseListener<CommitErrors> listener) {}
 
     void assign(int... partitions) {
         TreeSet<GroupPartition> target = new TreeSet<>();
@@ -41,14 +41,14 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
 
     void fence() {
         FlotillaError error = FlotillaError.notApplied(ErrorCode.FENCED_MEMBER_EPOCH, "fenced");
-        toMember(listener -> listener.refused(error));
+        toMember(listener -> listener.rejected(error));
     }
 
     void completeCommit() {
         Commit commit = commits.remove();
         commit.offsets()
                 .forEach((partition, offset) -> committed.put(partition.name().partition(), offset.offset()));
-        loop.execute(() -> commit.listener().answered(new Refusals(Map.of())));
+        loop.execute(() -> commit.listener().onResponse(new CommitErrors(Map.of())));
     }
 
     private void toMember(Consumer<JoinListener> event) {
@@ -56,25 +56,28 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
     }
 
     @Override
-    public void findCoordinator(Endpoint broker, String group, long timeoutMs, AnswerListener<Endpoint> listener) {
-        loop.execute(() -> listener.answered(broker));
+    public void findCoordinator(Endpoint broker, String group, long timeoutMs, ResponseListener<Endpoint> listener) {
+        loop.execute(() -> listener.onResponse(broker));
     }
 
     @Override
-    public JoinStream join(Endpoint coordinator, Hello hello, JoinListener listener) {
+    public JoinStream join(Endpoint coordinator, JoinParams hello, JoinListener listener) {
         member = listener;
         return this;
     }
 
     @Override
     public void commit(
-            Call call, Author author, Map<GroupPartition, Committed> offsets, AnswerListener<Refusals> listener) {
+            Call call,
+            Committer author,
+            Map<GroupPartition, Committed> offsets,
+            ResponseListener<CommitErrors> listener) {
         commits.add(new Commit(offsets, listener));
     }
 
     @Override
     public void fetchOffsets(
-            Call call, Collection<GroupPartition> partitions, boolean renew, AnswerListener<Offsets> listener) {
+            Call call, Collection<GroupPartition> partitions, boolean renew, ResponseListener<Offsets> listener) {
         Map<GroupPartition, Committed> found = new TreeMap<>();
         for (GroupPartition partition : partitions) {
             Long offset = committed.get(partition.name().partition());
@@ -82,7 +85,7 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
                 found.put(partition, new Committed(offset, OptionalInt.empty(), ""));
             }
         }
-        loop.execute(() -> listener.answered(new Offsets(found, Map.of())));
+        loop.execute(() -> listener.onResponse(new Offsets(found, Map.of())));
     }
 
     @Override

@@ -2,8 +2,8 @@ package io.flotilla.gateway.consume;
 
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.client.internal.fetch.FetchTransport;
-import io.flotilla.client.internal.fetch.FetchTransport.FetchAnswer;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchCommand;
+import io.flotilla.client.internal.fetch.FetchTransport.FetchResult;
 import io.flotilla.client.internal.routing.Location;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -92,7 +92,7 @@ final class FakeLeader {
         return logs.get(partition).isEmpty() ? 0 : logs.get(partition).lastKey();
     }
 
-    private FetchAnswer read(FetchCommand fetch) {
+    private FetchResult read(FetchCommand fetch) {
         var entry = logs.get(fetch.where().partition()).higherEntry(fetch.offset());
         FlotillaError error = fetchError;
         if (fetch.offset() < logStart) {
@@ -103,7 +103,7 @@ final class FakeLeader {
         ByteBuffer batches = entry == null || error != null
                 ? ByteBuffer.allocate(0)
                 : entry.getValue().duplicate();
-        return new FetchAnswer(fetch.correlationId(), batches, end(fetch.where().partition()), error);
+        return new FetchResult(fetch.correlationId(), batches, end(fetch.where().partition()), error);
     }
 
     FetchTransport transport(Executor loop) {
@@ -117,7 +117,7 @@ final class FakeLeader {
             @Override
             public void findOffsets(Endpoint leader, List<OffsetCall> queries, long timeoutMs) {
                 for (OffsetCall query : frozen ? List.<OffsetCall>of() : queries) {
-                    long offset = query.question().spec() == OffsetSpec.LATEST
+                    long offset = query.query().spec() == OffsetSpec.LATEST
                             ? end(query.where().partition())
                             : logStart;
                     loop.execute(() -> query.listener().found(new FoundOffset(offset, -1, 0)));
@@ -147,7 +147,7 @@ final class FakeLeader {
             longPolls.add(poll);
             long waitMs = fetch.offset() < end(fetch.where().partition())
                     ? 0
-                    : fetch.patience().waitMsMax();
+                    : fetch.maxWait().waitMsMax();
             timers.after(TimeUnit.MILLISECONDS.toNanos(waitMs), () -> complete(poll));
         }
 
@@ -156,7 +156,7 @@ final class FakeLeader {
                 return;
             }
             if (streamError == null) {
-                listener.answered(read(fetch));
+                listener.onResponse(read(fetch));
             } else {
                 listener.broken(streamError);
             }

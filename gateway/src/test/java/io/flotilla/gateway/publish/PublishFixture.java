@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.broker.api.data.ProducerIdSource;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.security.Authorizer;
-import io.flotilla.client.internal.batch.ProduceAnswer;
+import io.flotilla.client.internal.batch.ProduceResult;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.group.GroupTransport;
@@ -69,12 +69,12 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
         }
 
         void acknowledge(long offset) {
-            stream.answered(new ProduceAnswer(command.correlationId(), offset, 0, 0, Durability.SYNCED, false, null));
+            stream.onResponse(new ProduceResult(command.correlationId(), offset, 0, 0, Durability.SYNCED, false, null));
         }
 
         void reject(ErrorCode code) {
             FlotillaError error = FlotillaError.notApplied(code, "rejected ".repeat(500));
-            stream.answered(new ProduceAnswer(command.correlationId(), 0, 0, 0, Durability.SYNCED, false, error));
+            stream.onResponse(new ProduceResult(command.correlationId(), 0, 0, 0, Durability.SYNCED, false, error));
         }
     }
 

@@ -5,7 +5,7 @@ import io.flotilla.client.internal.batch.Inbox;
 import io.flotilla.client.internal.batch.PartitionChoice;
 import io.flotilla.client.internal.batch.PartitionChooser;
 import io.flotilla.client.internal.batch.PendingRecord;
-import io.flotilla.client.internal.batch.ProduceAnswer;
+import io.flotilla.client.internal.batch.ProduceResult;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.batch.ProducerSettings;
 import io.flotilla.client.internal.batch.Sender;
@@ -208,7 +208,7 @@ public final class Writer {
             if (last) {
                 unheard.remove(name.toString());
             }
-            ProduceAnswer answer = told.answer();
+            ProduceResult answer = told.response();
             Optional<PartitionId> partition = topics.id(name);
             if (answer != null && partition.isPresent()) {
                 load.judge()

@@ -131,19 +131,19 @@ final class GroupMember implements Member {
      * counts as removed, so its ownership ends immediately.
      */
     private void show(GroupSnapshot snapshot) {
-        if (snapshot.life() != shown.life()) {
+        if (snapshot.incarnation() != shown.incarnation()) {
             holdings.values().forEach(holding -> judge.ends(group, memberId, holding.id));
         }
         shown = snapshot;
     }
 
     private void follow(GroupSnapshot snapshot) {
-        if (snapshot.life() != followed.life()) {
+        if (snapshot.incarnation() != followed.incarnation()) {
             List.copyOf(holdings.keySet()).forEach(this::drop);
         }
         followed = snapshot;
         if (snapshot.idle()) {
-            core.membership().comeBack();
+            core.membership().rejoin();
         }
         NavigableSet<GroupPartition> target = snapshot.target();
         if (target != null && endAllBut(target)) {
@@ -153,7 +153,7 @@ final class GroupMember implements Member {
     }
 
     private void tell() {
-        core.membership().own(followed.life(), followed.revision(), List.copyOf(holdings.keySet()));
+        core.membership().own(followed.incarnation(), followed.revision(), List.copyOf(holdings.keySet()));
     }
 
     private void begin(NavigableSet<GroupPartition> target) {
@@ -172,9 +172,9 @@ final class GroupMember implements Member {
         holding.generation = ++generations;
         long askedNanos = load.world().nowNanos();
         fetcher.await(partition.name(), holding.generation, partition.topic().orElse(null));
-        core.offsets().ask(Set.of(partition), SEARCH_MS, new GroupTransport.AnswerListener<>() {
+        core.offsets().ask(Set.of(partition), SEARCH_MS, new GroupTransport.ResponseListener<>() {
             @Override
-            public void answered(GroupTransport.Offsets answer) {
+            public void onResponse(GroupTransport.Offsets answer) {
                 GroupTransport.Committed committed = answer.committed().get(partition);
                 long offset = committed == null ? GroupPage.NONE : committed.offset();
                 if (holdings.get(partition) == holding && !holding.ending) {
@@ -226,9 +226,9 @@ final class GroupMember implements Member {
             }
         });
         if (!over.isEmpty()) {
-            int life = followed.life();
+            int life = followed.incarnation();
             commit(over, () -> {
-                if (life == followed.life()) {
+                if (life == followed.incarnation()) {
                     over.forEach(partition -> lateWorkers.goOn(partition, holdings.get(partition)));
                     over.forEach(this::drop);
                     follow(followed);
@@ -319,7 +319,7 @@ final class GroupMember implements Member {
             return;
         }
         openCommits++;
-        core.commits().commit(followed.life(), offsets, COMMIT_TIMEOUT_MS, failures -> {
+        core.commits().commit(followed.incarnation(), offsets, COMMIT_TIMEOUT_MS, failures -> {
             openCommits--;
             offsets.forEach((partition, committed) -> {
                 if (!failures.containsKey(partition)) {
@@ -343,7 +343,8 @@ final class GroupMember implements Member {
     private void commitLate(GroupPartition partition, GroupTransport.Committed offset) {
         client.thread().execute(() -> {
             if (!holdings.containsKey(partition)) {
-                core.commits().commit(followed.life(), Map.of(partition, offset), COMMIT_TIMEOUT_MS, failures -> {});
+                core.commits()
+                        .commit(followed.incarnation(), Map.of(partition, offset), COMMIT_TIMEOUT_MS, failures -> {});
             }
         });
     }

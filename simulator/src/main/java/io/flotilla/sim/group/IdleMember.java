@@ -59,14 +59,14 @@ final class IdleMember {
     }
 
     private void onSnapshot(GroupSnapshot snapshot) {
-        if (snapshot.life() != life) {
-            life = snapshot.life();
+        if (snapshot.incarnation() != life) {
+            life = snapshot.incarnation();
             own(Set.of());
         }
         Set<GroupPartition> target = snapshot.target();
         if (target != null) {
             own(target);
-            client.thread().execute(() -> core.membership().own(snapshot.life(), snapshot.revision(), target));
+            client.thread().execute(() -> core.membership().own(snapshot.incarnation(), snapshot.revision(), target));
         }
     }
 

@@ -85,9 +85,9 @@ final class Onlooker {
             return;
         }
         long askedNanos = load.world().nowNanos();
-        GroupTransport.AnswerListener<GroupTransport.Offsets> listener = new GroupTransport.AnswerListener<>() {
+        GroupTransport.ResponseListener<GroupTransport.Offsets> listener = new GroupTransport.ResponseListener<>() {
             @Override
-            public void answered(GroupTransport.Offsets answer) {
+            public void onResponse(GroupTransport.Offsets answer) {
                 wanted.forEach((partition, id) -> {
                     GroupTransport.Committed committed = answer.committed().get(partition);
                     judge.told(group, id, committed == null ? GroupPage.NONE : committed.offset(), askedNanos);

@@ -28,7 +28,7 @@ final class RepeatingProxy implements GroupTransport {
     private final boolean repeats;
     private @Nullable Request last;
 
-    private record Request(Author author, Map<GroupPartition, Committed> offsets) {}
+    private record Request(Committer author, Map<GroupPartition, Committed> offsets) {}
 
     RepeatingProxy(OsProcess process, ClientRunWiring client, String memberId) {
         this.process = process;
@@ -40,7 +40,10 @@ final class RepeatingProxy implements GroupTransport {
 
     @Override
     public void commit(
-            Call call, Author author, Map<GroupPartition, Committed> offsets, AnswerListener<Refusals> listener) {
+            Call call,
+            Committer author,
+            Map<GroupPartition, Committed> offsets,
+            ResponseListener<CommitErrors> listener) {
         transport.commit(call, author, offsets, listener);
         Request before = last;
         last = new Request(author, offsets);
@@ -53,27 +56,27 @@ final class RepeatingProxy implements GroupTransport {
     }
 
     /** Ignores the response to a resent commit. */
-    private static final class Nobody implements AnswerListener<Refusals> {
+    private static final class Nobody implements ResponseListener<CommitErrors> {
         @Override
-        public void answered(Refusals answer) {}
+        public void onResponse(CommitErrors answer) {}
 
         @Override
         public void failed(FlotillaError error) {}
     }
 
     @Override
-    public void findCoordinator(Endpoint broker, String group, long timeoutMs, AnswerListener<Endpoint> listener) {
+    public void findCoordinator(Endpoint broker, String group, long timeoutMs, ResponseListener<Endpoint> listener) {
         transport.findCoordinator(broker, group, timeoutMs, listener);
     }
 
     @Override
-    public JoinStream join(Endpoint coordinator, Hello hello, JoinListener listener) {
+    public JoinStream join(Endpoint coordinator, JoinParams hello, JoinListener listener) {
         return transport.join(coordinator, hello, listener);
     }
 
     @Override
     public void fetchOffsets(
-            Call call, Collection<GroupPartition> partitions, boolean renew, AnswerListener<Offsets> listener) {
+            Call call, Collection<GroupPartition> partitions, boolean renew, ResponseListener<Offsets> listener) {
         transport.fetchOffsets(call, partitions, renew, listener);
     }
 }

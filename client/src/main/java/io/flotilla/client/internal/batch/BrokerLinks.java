@@ -26,24 +26,24 @@ final class BrokerLinks {
     static final int BACKLOG_BATCHES = 256;
 
     private final ProduceTransport transport;
-    private final Returns returns;
+    private final Listener listener;
     private final Backoff.Limits pauses;
     private final RandomGenerator random;
     private final Map<Integer, Link> links = new TreeMap<>();
     private long nextCorrelationId = 1;
 
     /** Receives the outcome of each in-flight batch. */
-    interface Returns {
-        void answered(Flight flight, ProduceAnswer answer);
+    interface Listener {
+        void onResponse(InFlightBatch flight, ProduceResult response);
 
-        void broken(Flight flight, FlotillaError error);
+        void broken(InFlightBatch flight, FlotillaError error);
     }
 
-    record Flight(Lane lane, ProducerBatch batch, int brokerId, long correlationId) {}
+    record InFlightBatch(PartitionQueue queue, ProducerBatch batch, int brokerId, long correlationId) {}
 
-    BrokerLinks(ProduceTransport transport, Returns returns, Backoff.Limits pauses, RandomGenerator random) {
+    BrokerLinks(ProduceTransport transport, Listener listener, Backoff.Limits pauses, RandomGenerator random) {
         this.transport = transport;
-        this.returns = returns;
+        this.listener = listener;
         this.pauses = pauses;
         this.random = random;
     }
@@ -53,7 +53,7 @@ final class BrokerLinks {
         private final int brokerId;
         private final Endpoint endpoint;
         private final Backoff backoff = new Backoff(pauses, random);
-        private final Map<Long, Flight> flights = new LinkedHashMap<>();
+        private final Map<Long, InFlightBatch> flights = new LinkedHashMap<>();
         private @Nullable ProduceStream stream;
         private long notBeforeNanos = Long.MIN_VALUE;
         private long pauseNanos = NOT_DUE;
@@ -64,11 +64,11 @@ final class BrokerLinks {
         }
 
         @Override
-        public void answered(ProduceAnswer answer) {
+        public void onResponse(ProduceResult response) {
             backoff.reset();
-            Flight flight = flights.remove(answer.correlationId());
+            InFlightBatch flight = flights.remove(response.correlationId());
             if (flight != null) {
-                returns.answered(flight, answer);
+                listener.onResponse(flight, response);
             }
         }
 
@@ -76,9 +76,9 @@ final class BrokerLinks {
         public void broken(FlotillaError error) {
             stream = null;
             pauseNanos = backoff.nextNanos(error);
-            List<Flight> lost = new ArrayList<>(flights.values());
+            List<InFlightBatch> lost = new ArrayList<>(flights.values());
             flights.clear();
-            lost.forEach(flight -> returns.broken(flight, error));
+            lost.forEach(flight -> listener.broken(flight, error));
         }
 
         @Nullable
@@ -142,7 +142,7 @@ final class BrokerLinks {
     }
 
     /** Sends a batch; {@link #isOpen} must have returned true. With acks=0, pass null so that it is not tracked. */
-    void send(BrokerNode broker, ProduceCommand command, @Nullable Flight awaited) {
+    void send(BrokerNode broker, ProduceCommand command, @Nullable InFlightBatch awaited) {
         Link link = link(broker);
         ProduceStream stream = link.stream;
         if (stream == null) {
@@ -164,11 +164,11 @@ final class BrokerLinks {
     }
 
     /** Stops tracking this partition's batches in flight to brokers other than {@code leader}, and returns them. */
-    List<Flight> abandon(Lane lane, int leader) {
-        List<Flight> abandoned = new ArrayList<>();
+    List<InFlightBatch> abandon(PartitionQueue queue, int leader) {
+        List<InFlightBatch> abandoned = new ArrayList<>();
         for (Link link : links.values()) {
             if (link.brokerId != leader) {
-                link.flights.values().removeIf(flight -> flight.lane() == lane && abandoned.add(flight));
+                link.flights.values().removeIf(flight -> flight.queue() == queue && abandoned.add(flight));
             }
         }
         return abandoned;
@@ -178,7 +178,7 @@ final class BrokerLinks {
     long oldestSentNanos() {
         long oldest = Long.MAX_VALUE;
         for (Link link : links.values()) {
-            for (Flight flight : link.flights.values()) {
+            for (InFlightBatch flight : link.flights.values()) {
                 oldest = Math.min(oldest, flight.batch().sentNanos());
                 break;
             }

@@ -1,6 +1,6 @@
 package io.flotilla.client.internal.batch;
 
-import io.flotilla.client.internal.batch.BrokerLinks.Flight;
+import io.flotilla.client.internal.batch.BrokerLinks.InFlightBatch;
 import io.flotilla.client.internal.batch.PendingRecord.Acknowledgement;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.routing.TopicView;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *       proven, and it is retried with the same producer id.
  * </ul>
  */
-final class Deliveries implements BrokerLinks.Returns {
+final class Deliveries implements BrokerLinks.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Deliveries.class);
 
     private final ProducerSettings.Delivery settings;
@@ -58,49 +58,49 @@ final class Deliveries implements BrokerLinks.Returns {
     }
 
     @Override
-    public void answered(Flight flight, ProduceAnswer answer) {
-        if (!flight.lane().land(flight.batch())) {
+    public void onResponse(InFlightBatch flight, ProduceResult response) {
+        if (!flight.queue().removeInFlight(flight.batch())) {
             return;
         }
-        counters.answered(flight.batch().sentNanos());
-        FlotillaError error = answer.error();
+        counters.onResponse(flight.batch().sentNanos());
+        FlotillaError error = response.error();
         if (error == null) {
             misrouted = false;
-            flight.lane().succeeded(flight.batch());
-            acknowledge(flight.lane(), flight.batch(), answer);
+            flight.queue().succeeded(flight.batch());
+            acknowledge(flight.queue(), flight.batch(), response);
         } else {
-            refused(flight, error);
+            rejected(flight, error);
         }
     }
 
     @Override
-    public void broken(Flight flight, FlotillaError error) {
-        if (flight.lane().land(flight.batch())) {
-            FlotillaError doubt = FlotillaError.unknown(error.code(), error.message());
-            flight.batch().attemptFailed(doubt);
-            retryOrFail(flight, doubt);
+    public void broken(InFlightBatch flight, FlotillaError error) {
+        if (flight.queue().removeInFlight(flight.batch())) {
+            FlotillaError unknown = FlotillaError.unknown(error.code(), error.message());
+            flight.batch().attemptFailed(unknown);
+            retryOrFail(flight, unknown);
         }
     }
 
-    private void refused(Flight flight, FlotillaError error) {
-        Lane lane = flight.lane();
+    private void rejected(InFlightBatch flight, FlotillaError error) {
+        PartitionQueue queue = flight.queue();
         ProducerBatch batch = flight.batch();
         batch.attemptFailed(error);
         error.leader()
                 .ifPresent(
-                        hint -> metadata.hint(lane.key().topicId(), lane.key().partition(), hint));
+                        hint -> metadata.hint(queue.key().topicId(), queue.key().partition(), hint));
         if (MetadataFollower.isOutdatedBy(error.code())) {
             misrouted = true;
-            lane.markMisrouted();
+            queue.markMisrouted();
         }
-        LOG.debug("{} of {} rejected by broker {}: {}", batch, lane.key(), flight.brokerId(), error);
+        LOG.debug("{} of {} rejected by broker {}: {}", batch, queue.key(), flight.brokerId(), error);
         if (settings.idempotent() && isSequenceError(error.code())) {
-            outOfSequence(lane, batch, error);
+            outOfSequence(queue, batch, error);
         } else if (error.code().mayPass()) {
-            lane.pause(TimeUnit.MILLISECONDS.toNanos(error.retryAfterMs()));
+            queue.pause(TimeUnit.MILLISECONDS.toNanos(error.retryAfterMs()));
             retryOrFail(flight, error);
         } else {
-            fail(lane, batch, error);
+            fail(queue, batch, error);
         }
     }
 
@@ -114,70 +114,70 @@ final class Deliveries implements BrokerLinks.Returns {
     }
 
     /** A sequence error is expected behind an unacknowledged batch. On the first batch it requires a sequence reset. */
-    private static void outOfSequence(Lane lane, ProducerBatch batch, FlotillaError error) {
-        if (lane.isFirst(batch)) {
-            lane.askToStartOver(error);
+    private static void outOfSequence(PartitionQueue queue, ProducerBatch batch, FlotillaError error) {
+        if (queue.isFirst(batch)) {
+            queue.requestSequenceReset(error);
         }
-        lane.putBack(batch);
+        queue.putBack(batch);
     }
 
     /** Fails a batch that may be in the log under a producer id that its partition no longer uses. */
-    void failInDoubt(Lane lane, ProducerBatch batch, FlotillaError reason) {
+    void failInDoubt(PartitionQueue queue, ProducerBatch batch, FlotillaError reason) {
         fail(
-                lane,
+                queue,
                 batch,
                 FlotillaError.unknown(
                         reason.code(),
                         "the retry was rejected, but an earlier attempt may have been appended: " + reason.message()));
     }
 
-    private void retryOrFail(Flight flight, FlotillaError error) {
+    private void retryOrFail(InFlightBatch flight, FlotillaError error) {
         if (flight.batch().attempts() > settings.retriesMax()) {
-            fail(flight.lane(), flight.batch(), error);
+            fail(flight.queue(), flight.batch(), error);
         } else {
-            flight.lane().putBack(flight.batch());
+            flight.queue().putBack(flight.batch());
         }
     }
 
     /** Completes the records of an acks=0 batch, which gets no response. */
-    void acknowledgeUnanswered(Lane lane, ProducerBatch batch) {
-        if (lane.land(batch)) {
-            acknowledge(lane, batch, null);
+    void completeWithoutResponse(PartitionQueue queue, ProducerBatch batch) {
+        if (queue.removeInFlight(batch)) {
+            acknowledge(queue, batch, null);
         }
     }
 
-    private void acknowledge(Lane lane, ProducerBatch batch, @Nullable ProduceAnswer answer) {
+    private void acknowledge(PartitionQueue queue, ProducerBatch batch, @Nullable ProduceResult response) {
         inbox.release(batch.reservedBytes());
-        boolean appendTime = hasAppendTimestamps(lane);
+        boolean appendTime = hasAppendTimestamps(queue);
         int index = 0;
         for (PendingRecord record : batch.records()) {
-            long offset = answer == null ? -1 : answer.baseOffset() + index;
-            long timestampMs = answer != null && appendTime ? answer.appendTimeMs() : record.timestampMs();
-            record.listener().acknowledged(new Acknowledgement(lane.key().partition(), offset, timestampMs, answer));
-            phases.answered(record);
+            long offset = response == null ? -1 : response.baseOffset() + index;
+            long timestampMs = response != null && appendTime ? response.appendTimeMs() : record.timestampMs();
+            record.listener().acknowledged(new Acknowledgement(queue.key().partition(), offset, timestampMs, response));
+            phases.completed(record);
             index++;
         }
     }
 
-    private boolean hasAppendTimestamps(Lane lane) {
-        TopicView topic = metadata.view().topic(lane.key().topicId());
+    private boolean hasAppendTimestamps(PartitionQueue queue) {
+        TopicView topic = metadata.view().topic(queue.key().topicId());
         return topic != null && "LogAppendTime".equals(topic.configs().get("message.timestamp.type"));
     }
 
     /**
      * Fails a batch that is no longer queued or in flight. The outcome is UNKNOWN if any attempt may have appended it.
      */
-    void fail(Lane lane, ProducerBatch batch, FlotillaError error) {
-        lane.gaveUp(batch);
-        boolean open = batch.mayBeAppended() && error.outcome() == Outcome.NOT_APPLIED;
-        FlotillaError told = new FlotillaError(
+    void fail(PartitionQueue queue, ProducerBatch batch, FlotillaError error) {
+        queue.failedPermanently(batch);
+        boolean inDoubt = batch.mayBeAppended() && error.outcome() == Outcome.NOT_APPLIED;
+        FlotillaError reported = new FlotillaError(
                 error.code(),
-                lane.key() + ": " + error.message() + (open ? "; an earlier attempt may have been appended" : ""),
-                open ? Outcome.UNKNOWN : error.outcome(),
+                queue.key() + ": " + error.message() + (inDoubt ? "; an earlier attempt may have been appended" : ""),
+                inDoubt ? Outcome.UNKNOWN : error.outcome(),
                 error.leader(),
                 error.retryAfterMs());
         inbox.release(batch.reservedBytes());
-        failAll(batch.records(), told);
+        failAll(batch.records(), reported);
     }
 
     /** Fails a record that was never added to a batch. */
@@ -190,7 +190,7 @@ final class Deliveries implements BrokerLinks.Returns {
         counters.failed(records.size());
         for (PendingRecord record : records) {
             record.listener().failed(error);
-            phases.answered(record);
+            phases.completed(record);
         }
     }
 }

@@ -11,7 +11,7 @@ final class FlushPhases {
 
     /** The records between two flushes. */
     static final class Phase {
-        private long unanswered;
+        private long incomplete;
         private boolean closed;
         private final CompletableFuture<Void> done = new CompletableFuture<>();
 
@@ -26,14 +26,14 @@ final class FlushPhases {
     }
 
     void accepted(PendingRecord record) {
-        current.unanswered++;
+        current.incomplete++;
         record.join(current);
     }
 
-    void answered(PendingRecord record) {
+    void completed(PendingRecord record) {
         Phase phase = record.phase();
         if (phase != null) {
-            phase.unanswered--;
+            phase.incomplete--;
             completeOldest();
         }
     }
@@ -50,13 +50,13 @@ final class FlushPhases {
 
     /** Completes all flushes, including those whose records a crash of the loop left uncounted. */
     void abort() {
-        phases.forEach(phase -> phase.unanswered = 0);
+        phases.forEach(phase -> phase.incomplete = 0);
         completeOldest();
     }
 
     private void completeOldest() {
         Phase oldest = phases.peekFirst();
-        while (oldest != null && oldest.closed && oldest.unanswered <= 0) {
+        while (oldest != null && oldest.closed && oldest.incomplete <= 0) {
             phases.removeFirst();
             oldest.done.complete(null);
             oldest = phases.peekFirst();

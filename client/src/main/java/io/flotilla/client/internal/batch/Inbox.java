@@ -110,7 +110,7 @@ public final class Inbox {
      * @param withoutTimer whether the next record must wake it
      * @return false if queued records need the loop now, so it must not sleep
      */
-    boolean mayRest(boolean withoutTimer) {
+    boolean maySleep(boolean withoutTimer) {
         lock.lock();
         try {
             wakeOnFirst = withoutTimer;

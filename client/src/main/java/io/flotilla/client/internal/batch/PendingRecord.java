@@ -51,13 +51,13 @@ public final class PendingRecord {
      *
      * @param offset -1 with acks=0
      * @param timestampMs the record's timestamp or, with LogAppendTime, the leader's
-     * @param result the response to its batch; null with acks=0
+     * @param response the response to its batch; null with acks=0
      */
     public record Acknowledgement(
             int partition,
             long offset,
             long timestampMs,
-            @Nullable ProduceAnswer answer) {}
+            @Nullable ProduceResult response) {}
 
     public PendingRecord(Target target, Content content, Listener listener) {
         this.topic = target.topic();

@@ -50,7 +50,7 @@ public interface ProduceTransport {
 
     /** Receives a stream's responses. */
     interface StreamListener {
-        void answered(ProduceAnswer answer);
+        void onResponse(ProduceResult response);
 
         /** The stream has failed. The outcome of its in-flight batches is unknown. */
         void broken(FlotillaError error);

@@ -102,19 +102,19 @@ final class ProducerBatch {
     }
 
     /** Encodes the batch with a producer id, epoch and base sequence. */
-    ByteBuffer close(Identity marks, int sequence) {
+    ByteBuffer close(Identity producer, int sequence) {
         ByteBuffer built = entry;
         if (built == null) {
-            built = builder.producer(marks.producerId(), marks.producerEpoch(), sequence)
+            built = builder.producer(producer.producerId(), producer.producerEpoch(), sequence)
                     .build();
             entry = built;
         } else {
             built = copyOf(built); // the transport may still be reading the previous attempt
             entry = built;
             BatchPatch.producer(
-                    BatchView.at(built, built.position()), marks.producerId(), marks.producerEpoch(), sequence);
+                    BatchView.at(built, built.position()), producer.producerId(), producer.producerEpoch(), sequence);
         }
-        identity = marks;
+        identity = producer;
         return built;
     }
 

@@ -26,18 +26,18 @@ final class RecordRouter {
     private final PartitionChooser.Factory choosers;
     private final Rejections rejections;
     private final BatchBuffers buffers;
-    private final Map<String, TopicLanes> topics = new TreeMap<>();
+    private final Map<String, TopicQueues> topics = new TreeMap<>();
     private final Map<String, Deque<PendingRecord>> unrouted = new TreeMap<>();
     private ClusterView view = ClusterView.EMPTY;
     /** The queues of all topics. The list is replaced, never modified. */
-    private List<Lane> lanes = List.of();
+    private List<PartitionQueue> queues = List.of();
 
     /** Receives records that cannot be routed. */
     interface Rejections {
         void rejected(PendingRecord record, FlotillaError error);
 
         /** The queue's topic was deleted, so all its batches must fail. */
-        void orphaned(Lane lane, FlotillaError error);
+        void orphaned(PartitionQueue queue, FlotillaError error);
     }
 
     RecordRouter(ProducerSettings settings, Sender.Ports ports, Rejections rejections) {
@@ -50,14 +50,14 @@ final class RecordRouter {
     }
 
     void route(PendingRecord record) {
-        TopicLanes lanes = topics.get(record.topic());
-        if (lanes == null || record.partition() >= lanes.partitions()) {
+        TopicQueues queues = topics.get(record.topic());
+        if (queues == null || record.partition() >= queues.partitions()) {
             metadata.follow(record.topic());
             unrouted.computeIfAbsent(record.topic(), topic -> new ArrayDeque<>())
                     .add(record);
             return;
         }
-        lanes.add(record);
+        queues.add(record);
     }
 
     /** Applies new metadata: routes the records that waited for it, and fails those of deleted topics. */
@@ -66,18 +66,18 @@ final class RecordRouter {
             return;
         }
         view = now;
-        for (TopicLanes lanes : new ArrayList<>(topics.values())) {
-            TopicView topic = now.topic(lanes.view.name());
-            if (topic != null && topic.id().equals(lanes.view.id())) {
-                lanes.follow(topic);
+        for (TopicQueues queues : new ArrayList<>(topics.values())) {
+            TopicView topic = now.topic(queues.view.name());
+            if (topic != null && topic.id().equals(queues.view.id())) {
+                queues.follow(topic);
             } else {
-                topics.remove(lanes.view.name());
-                lanes.lanes.forEach(lane -> rejections.orphaned(lane, gone(lanes.view)));
+                topics.remove(queues.view.name());
+                queues.queues.forEach(queue -> rejections.orphaned(queue, gone(queues.view)));
             }
         }
         for (TopicView topic : now.topics()) {
             if (metadata.follows(topic.name())) {
-                topics.computeIfAbsent(topic.name(), name -> new TopicLanes(topic));
+                topics.computeIfAbsent(topic.name(), name -> new TopicQueues(topic));
             }
         }
         for (String topic : List.copyOf(unrouted.keySet())) {
@@ -86,9 +86,9 @@ final class RecordRouter {
                 waiting.forEach(this::route);
             }
         }
-        List<Lane> all = new ArrayList<>();
-        topics.values().forEach(topic -> all.addAll(topic.lanes));
-        lanes = all;
+        List<PartitionQueue> all = new ArrayList<>();
+        topics.values().forEach(topic -> all.addAll(topic.queues));
+        queues = all;
     }
 
     private static FlotillaError gone(TopicView topic) {
@@ -100,20 +100,20 @@ final class RecordRouter {
     long expire(long nowNanos) {
         long next = Long.MAX_VALUE;
         for (Deque<PendingRecord> queue : unrouted.values()) {
-            long patience = patienceNanos();
-            while (!queue.isEmpty() && nowNanos - queue.peekFirst().enqueuedNanos() >= patience) {
+            long timeout = timeoutNanos();
+            while (!queue.isEmpty() && nowNanos - queue.peekFirst().enqueuedNanos() >= timeout) {
                 PendingRecord record = queue.removeFirst();
                 rejections.rejected(record, unroutable(record));
             }
             if (!queue.isEmpty()) {
-                next = Math.min(next, queue.peekFirst().enqueuedNanos() + patience - nowNanos);
+                next = Math.min(next, queue.peekFirst().enqueuedNanos() + timeout - nowNanos);
             }
         }
         unrouted.values().removeIf(Deque::isEmpty);
         return next;
     }
 
-    private long patienceNanos() {
+    private long timeoutNanos() {
         long blockNanos = TimeUnit.MILLISECONDS.toNanos(settings.batching().maxBlockMs());
         return metadata.isSettled() ? Math.min(UNKNOWN_TOPIC_GRACE_NANOS, blockNanos) : blockNanos;
     }
@@ -135,8 +135,8 @@ final class RecordRouter {
     }
 
     /** The queues of all followed topics that exist. */
-    List<Lane> lanes() {
-        return lanes;
+    List<PartitionQueue> queues() {
+        return queues;
     }
 
     /** Whether any record is waiting for metadata. */
@@ -153,13 +153,13 @@ final class RecordRouter {
     }
 
     /** The partition queues of one topic id. */
-    private final class TopicLanes implements PartitionChooser.TopicPartitions {
-        private final List<Lane> lanes = new ArrayList<>();
+    private final class TopicQueues implements PartitionChooser.TopicPartitions {
+        private final List<PartitionQueue> queues = new ArrayList<>();
         private TopicView view;
         private int batchBytesMax;
         private final PartitionChooser chooser;
 
-        TopicLanes(TopicView view) {
+        TopicQueues(TopicView view) {
             this.view = view;
             this.chooser = choosers.forTopic(view.name());
             follow(view);
@@ -172,46 +172,46 @@ final class RecordRouter {
             if (limit != null && limit.matches("\\d{1,9}")) {
                 batchBytesMax = Math.min(batchBytesMax, Integer.parseInt(limit));
             }
-            while (lanes.size() < changed.partitions().size()) {
-                Lane.Key key = new Lane.Key(changed.name(), changed.id(), lanes.size());
-                lanes.add(new Lane(
+            while (queues.size() < changed.partitions().size()) {
+                PartitionQueue.Key key = new PartitionQueue.Key(changed.name(), changed.id(), queues.size());
+                queues.add(new PartitionQueue(
                         key, settings, new Backoff(settings.delivery().timing().retries(), random), buffers));
             }
         }
 
         int partitions() {
-            return lanes.size();
+            return queues.size();
         }
 
         void add(PendingRecord record) {
             if (record.partition() != PendingRecord.ANY_PARTITION) {
-                lanes.get(record.partition()).add(record, batchBytesMax);
+                queues.get(record.partition()).add(record, batchBytesMax);
                 return;
             }
             int chosen;
             try {
                 chosen = chooser.choose(record, this);
             } catch (RuntimeException e) {
-                rejections.rejected(record, misplaced("the partitioner threw " + e));
+                rejections.rejected(record, partitionerError("the partitioner threw " + e));
                 return;
             }
-            if (chosen < 0 || chosen >= lanes.size()) {
+            if (chosen < 0 || chosen >= queues.size()) {
                 rejections.rejected(
                         record,
-                        misplaced("the partitioner chose partition " + chosen + " of topic " + view.name()
-                                + ", which has partitions 0 to " + (lanes.size() - 1)));
+                        partitionerError("the partitioner chose partition " + chosen + " of topic " + view.name()
+                                + ", which has partitions 0 to " + (queues.size() - 1)));
             } else {
-                lanes.get(chosen).add(record, batchBytesMax);
+                queues.get(chosen).add(record, batchBytesMax);
             }
         }
 
-        private static FlotillaError misplaced(String message) {
+        private static FlotillaError partitionerError(String message) {
             return FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, message);
         }
 
         @Override
         public int count() {
-            return lanes.size();
+            return queues.size();
         }
 
         @Override
@@ -222,7 +222,7 @@ final class RecordRouter {
 
         @Override
         public int queuedBatches(int partition) {
-            return lanes.get(partition).queuedBatches();
+            return queues.get(partition).queuedBatches();
         }
     }
 }

@@ -12,7 +12,7 @@ public final class SendCounters {
     private final AtomicLong batchBytes = new AtomicLong();
     private final AtomicLong requests = new AtomicLong();
     private final AtomicLong bytesSent = new AtomicLong();
-    private final AtomicLong answers = new AtomicLong();
+    private final AtomicLong responses = new AtomicLong();
     private final AtomicLong latencyNanos = new AtomicLong();
     private final AtomicLong latencyNanosMax = new AtomicLong();
     /** The send times of the requests that completed since the last {@link #settle}. */
@@ -27,7 +27,7 @@ public final class SendCounters {
             long batchBytes,
             long requests,
             long bytesSent,
-            long answers,
+            long responses,
             long latencyNanos,
             long latencyNanosMax) {}
 
@@ -40,7 +40,7 @@ public final class SendCounters {
                 batchBytes.get(),
                 requests.get(),
                 bytesSent.get(),
-                answers.get(),
+                responses.get(),
                 latencyNanos.get(),
                 latencyNanosMax.get());
     }
@@ -61,7 +61,7 @@ public final class SendCounters {
         recordsFailed.addAndGet(records);
     }
 
-    void answered(long sentNanos) {
+    void onResponse(long sentNanos) {
         justAnswered.add(sentNanos);
     }
 
@@ -69,7 +69,7 @@ public final class SendCounters {
     void settle(long nowNanos) {
         for (Long sent = justAnswered.poll(); sent != null; sent = justAnswered.poll()) {
             long took = Math.max(0, nowNanos - sent);
-            answers.incrementAndGet();
+            responses.incrementAndGet();
             latencyNanos.addAndGet(took);
             latencyNanosMax.accumulateAndGet(took, Math::max);
         }

@@ -1,6 +1,6 @@
 package io.flotilla.client.internal.batch;
 
-import io.flotilla.client.internal.batch.BrokerLinks.Flight;
+import io.flotilla.client.internal.batch.BrokerLinks.InFlightBatch;
 import io.flotilla.client.internal.batch.ProduceTransport.Destination;
 import io.flotilla.client.internal.batch.ProduceTransport.Identity;
 import io.flotilla.client.internal.batch.ProduceTransport.ProduceCommand;
@@ -23,7 +23,7 @@ import java.util.random.RandomGenerator;
  */
 public final class Sender implements RecordRouter.Rejections {
     /** A response that takes longer than this suggests that the metadata is stale. */
-    private static final long DOUBT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long SUSPECT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -79,8 +79,8 @@ public final class Sender implements RecordRouter.Rejections {
         if (identityMissing) {
             wait = Math.min(wait, ids.request(now, metadata.view().endpoints()));
         }
-        wait = Math.min(wait, doubt(now));
-        return inbox.mayRest(!lingering) ? wait : 0;
+        wait = Math.min(wait, suspectStale(now));
+        return inbox.maySleep(!lingering) ? wait : 0;
     }
 
     /** May be read from any thread. */
@@ -103,34 +103,34 @@ public final class Sender implements RecordRouter.Rejections {
         }
         seen = view;
         router.refresh(view);
-        for (Lane lane : router.lanes()) {
+        for (PartitionQueue queue : router.queues()) {
             PartitionView partition =
-                    view.partition(lane.key().topicId(), lane.key().partition());
-            if (partition != null && partition.leaderEpoch() > lane.knownEpoch()) {
-                List<Flight> lost = links.abandon(lane, partition.leader());
-                lost.forEach(flight -> deliveries.broken(flight, moved(lane, partition)));
-                lane.learnEpoch(partition.leaderEpoch());
+                    view.partition(queue.key().topicId(), queue.key().partition());
+            if (partition != null && partition.leaderEpoch() > queue.knownEpoch()) {
+                List<InFlightBatch> lost = links.abandon(queue, partition.leader());
+                lost.forEach(flight -> deliveries.broken(flight, moved(queue, partition)));
+                queue.learnEpoch(partition.leaderEpoch());
             }
         }
     }
 
-    private static FlotillaError moved(Lane lane, PartitionView partition) {
+    private static FlotillaError moved(PartitionQueue queue, PartitionView partition) {
         return FlotillaError.unknown(
                 ErrorCode.NOT_LEADER_OR_FOLLOWER,
-                lane.key() + " has a new leader: broker " + partition.leader() + " (epoch " + partition.leaderEpoch()
+                queue.key() + " has a new leader: broker " + partition.leader() + " (epoch " + partition.leaderEpoch()
                         + ")");
     }
 
     private long expire(long now) {
         long next = NEVER;
-        for (Lane lane : router.lanes()) {
-            if (!lane.isEmpty() && now - lane.oldestNanos() >= deliveryTimeoutNanos) {
-                for (ProducerBatch batch : lane.removeOlderThan(now - deliveryTimeoutNanos + 1)) {
-                    deliveries.fail(lane, batch, expired(batch));
+        for (PartitionQueue queue : router.queues()) {
+            if (!queue.isEmpty() && now - queue.oldestNanos() >= deliveryTimeoutNanos) {
+                for (ProducerBatch batch : queue.removeOlderThan(now - deliveryTimeoutNanos + 1)) {
+                    deliveries.fail(queue, batch, expired(batch));
                 }
             }
-            if (!lane.isEmpty()) {
-                next = Math.min(next, lane.oldestNanos() + deliveryTimeoutNanos - now);
+            if (!queue.isEmpty()) {
+                next = Math.min(next, queue.oldestNanos() + deliveryTimeoutNanos - now);
             }
         }
         return next;
@@ -149,10 +149,10 @@ public final class Sender implements RecordRouter.Rejections {
         leaderMissing = false;
         lingering = false;
         long next = NEVER;
-        for (Lane lane : router.lanes()) {
-            if (!lane.isEmpty()) {
-                next = Math.min(next, sendFrom(lane, now));
-                leaderMissing |= lane.isMisrouted();
+        for (PartitionQueue queue : router.queues()) {
+            if (!queue.isEmpty()) {
+                next = Math.min(next, sendFrom(queue, now));
+                leaderMissing |= queue.isMisrouted();
             }
         }
         links.flush();
@@ -160,19 +160,19 @@ public final class Sender implements RecordRouter.Rejections {
     }
 
     /** Sends a partition's ready batches. Returns nanoseconds until its linger or backoff ends. */
-    private long sendFrom(Lane lane, long now) {
-        FlotillaError reason = lane.startOverReason();
+    private long sendFrom(PartitionQueue queue, long now) {
+        FlotillaError reason = queue.sequenceResetReason();
         if (reason != null) {
-            startOver(lane, lane.startOver(reason));
+            resetSequence(queue, queue.resetSequence(reason));
         }
-        ProducerBatch batch = lane.nextInTurn(now);
+        ProducerBatch batch = queue.nextToSend(now);
         while (batch != null) {
-            if (!lane.isRipe(batch, now, hurry)) {
+            if (!queue.isReady(batch, now, hurry)) {
                 lingering = true;
-                return lane.lingerLeftNanos(batch, now);
+                return queue.lingerLeftNanos(batch, now);
             }
             BrokerNode leader =
-                    metadata.view().whomToAsk(lane.key().topicId(), lane.key().partition(), batch.attempts());
+                    metadata.view().brokerFor(queue.key().topicId(), queue.key().partition(), batch.attempts());
             if (leader == null) {
                 leaderMissing = true;
                 return NEVER;
@@ -182,69 +182,69 @@ public final class Sender implements RecordRouter.Rejections {
                 return links.pauseLeftNanos(leader, now);
             }
             // Nagle's rule, per partition: small batches cost a busy broker as much as full ones.
-            if (lane.canGrowBehindInFlight(batch) && links.isBacklogged(leader)) {
+            if (queue.canGrowBehindInFlight(batch) && links.isBacklogged(leader)) {
                 return NEVER;
             }
-            if (settings.delivery().idempotent() && !identify(lane)) {
+            if (settings.delivery().idempotent() && !identify(queue)) {
                 identityMissing = true;
                 return NEVER;
             }
-            launch(lane, batch, leader, now);
-            batch = lane.nextInTurn(now);
+            launch(queue, batch, leader, now);
+            batch = queue.nextToSend(now);
         }
-        return lane.pauseLeftNanos(now);
+        return queue.pauseLeftNanos(now);
     }
 
-    private void startOver(Lane lane, Lane.StartOver given) {
+    private void resetSequence(PartitionQueue queue, PartitionQueue.SequenceReset given) {
         Identity used = given.identity();
         if (used != null) {
             ids.retire(used);
         }
-        given.inDoubt().forEach(batch -> deliveries.failInDoubt(lane, batch, given.reason()));
+        given.inDoubt().forEach(batch -> deliveries.failInDoubt(queue, batch, given.reason()));
     }
 
-    private boolean identify(Lane lane) {
-        if (lane.identity() == null) {
+    private boolean identify(PartitionQueue queue) {
+        if (queue.identity() == null) {
             Identity fresh = ids.current();
             if (fresh == null) {
                 return false;
             }
-            lane.adopt(fresh);
+            queue.adopt(fresh);
         }
         return true;
     }
 
-    private void launch(Lane lane, ProducerBatch batch, BrokerNode leader, long now) {
-        ByteBuffer entry = lane.launch(batch, now);
-        Lane.Key key = lane.key();
+    private void launch(PartitionQueue queue, ProducerBatch batch, BrokerNode leader, long now) {
+        ByteBuffer entry = queue.launch(batch, now);
+        PartitionQueue.Key key = queue.key();
         long left = batch.createdNanos + deliveryTimeoutNanos - now;
         int timeoutMs = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(Math.min(requestTimeoutNanos, left)));
         long id = links.nextCorrelationId();
         ProduceCommand command = new ProduceCommand(
                 id,
-                new Destination(key.topicId(), key.partition(), lane.knownEpoch()),
+                new Destination(key.topicId(), key.partition(), queue.knownEpoch()),
                 settings.delivery().acks(),
                 timeoutMs,
                 entry.duplicate());
         counters.sent(batch.records().size(), entry.remaining(), batch.attempts() > 1);
         boolean awaited = settings.delivery().acks() != Acks.NONE;
-        links.send(leader, command, awaited ? new Flight(lane, batch, leader.id(), id) : null);
+        links.send(leader, command, awaited ? new InFlightBatch(queue, batch, leader.id(), id) : null);
         if (!awaited) {
             links.flush(); // gRPC must have the batch before its records complete
-            deliveries.acknowledgeUnanswered(lane, batch);
+            deliveries.completeWithoutResponse(queue, batch);
         }
     }
 
     /** Reports the metadata as possibly stale while a leader is unknown, unreachable or not responding. */
-    private long doubt(long now) {
+    private long suspectStale(long now) {
         long oldest = links.oldestSentNanos();
-        boolean silent = oldest != NEVER && now - oldest >= DOUBT_AFTER_NANOS;
+        boolean silent = oldest != NEVER && now - oldest >= SUSPECT_AFTER_NANOS;
         if (silent || leaderMissing || router.hasUnrouted() || deliveries.isMisrouted()) {
-            metadata.doubt(now);
-            return DOUBT_AFTER_NANOS;
+            metadata.suspectStale(now);
+            return SUSPECT_AFTER_NANOS;
         }
-        metadata.trust();
-        return oldest == NEVER ? NEVER : oldest + DOUBT_AFTER_NANOS - now;
+        metadata.clearSuspicion();
+        return oldest == NEVER ? NEVER : oldest + SUSPECT_AFTER_NANOS - now;
     }
 
     @Override
@@ -253,8 +253,8 @@ public final class Sender implements RecordRouter.Rejections {
     }
 
     @Override
-    public void orphaned(Lane lane, FlotillaError error) {
-        lane.removeAll().forEach(batch -> deliveries.fail(lane, batch, error));
+    public void orphaned(PartitionQueue queue, FlotillaError error) {
+        queue.removeAll().forEach(batch -> deliveries.fail(queue, batch, error));
     }
 
     /** Completes when every record accepted so far is acknowledged or has failed. Those records do not linger. */
@@ -267,10 +267,10 @@ public final class Sender implements RecordRouter.Rejections {
     /** Fails all incomplete records. */
     public void abort(String why) {
         accept();
-        FlotillaError refused = FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, why);
-        router.removeUnrouted().forEach(record -> deliveries.fail(record, refused));
-        for (Lane lane : router.lanes()) {
-            lane.removeAll().forEach(batch -> deliveries.fail(lane, batch, refused));
+        FlotillaError rejected = FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, why);
+        router.removeUnrouted().forEach(record -> deliveries.fail(record, rejected));
+        for (PartitionQueue queue : router.queues()) {
+            queue.removeAll().forEach(batch -> deliveries.fail(queue, batch, rejected));
         }
         phases.abort();
     }

@@ -37,28 +37,28 @@ final class StickyChooser implements PartitionChooser {
     }
 
     private int draw(TopicPartitions partitions) {
-        boolean anyLed = false;
+        boolean anyHasLeader = false;
         int longest = 0;
         for (int number = 0; number < partitions.count(); number++) {
-            anyLed |= partitions.isLed(number);
+            anyHasLeader |= partitions.isLed(number);
             longest = Math.max(longest, partitions.queuedBatches(number));
         }
         long total = 0;
         for (int number = 0; number < partitions.count(); number++) {
-            total += weight(partitions, number, anyLed, longest);
+            total += weight(partitions, number, anyHasLeader, longest);
         }
         long drawn = random.nextLong(total);
         int number = 0;
-        while (drawn >= weight(partitions, number, anyLed, longest)) {
-            drawn -= weight(partitions, number, anyLed, longest);
+        while (drawn >= weight(partitions, number, anyHasLeader, longest)) {
+            drawn -= weight(partitions, number, anyHasLeader, longest);
             number++;
         }
         return number;
     }
 
     /** 0 for a partition that is skipped; otherwise at least 1, and higher for a shorter queue. */
-    private long weight(TopicPartitions partitions, int number, boolean anyLed, int longest) {
-        if (anyLed && !partitions.isLed(number)) {
+    private long weight(TopicPartitions partitions, int number, boolean anyHasLeader, int longest) {
+        if (anyHasLeader && !partitions.isLed(number)) {
             return 0;
         }
         return adaptive ? 1L + longest - partitions.queuedBatches(number) : 1;

@@ -1,6 +1,6 @@
 package io.flotilla.client.internal.fetch;
 
-import io.flotilla.client.internal.fetch.FetchLinks.Flight;
+import io.flotilla.client.internal.fetch.FetchLinks.InFlightFetch;
 import io.flotilla.client.internal.routing.ClusterView;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.TopicId;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The fetch state of one partition. Owned by the client's loop. */
 final class Cursor {
-    static final long NOWHERE = -1;
+    static final long NO_OFFSET = -1;
 
     /** The leader epoch of the record before the offset is unknown. */
     static final int NO_EPOCH = -1;
@@ -19,7 +19,7 @@ final class Cursor {
     /** Incremented by each seek. Responses and events of an older generation are discarded. */
     final long generation;
 
-    /** The next offset to fetch; {@link #NOWHERE} until it is known. */
+    /** The next offset to fetch; {@link #NO_OFFSET} until it is known. */
     long offset;
     /** The leader epoch of the last record before the offset; {@link #NO_EPOCH} if unknown. */
     int lastEpoch = NO_EPOCH;
@@ -44,10 +44,10 @@ final class Cursor {
     boolean paused;
 
     @Nullable
-    Flight flight;
+    InFlightFetch flight;
 
     /** The number of failed requests, which selects the replica to try when the partition has no leader. */
-    int refusals;
+    int failedAttempts;
     /** The storage errors logged since the last successful fetch. */
     final Set<String> storageErrorsLogged = new HashSet<>();
 
@@ -56,7 +56,7 @@ final class Cursor {
     ClusterView locatedIn;
 
     /** A lookup or validation of the position is in flight. */
-    boolean asking;
+    boolean lookupInFlight;
     /** The leader returned OFFSET_OUT_OF_RANGE, and the position is being checked for truncation. */
     boolean outOfRange;
     /** Fetching has stopped until the application seeks. */
@@ -85,6 +85,6 @@ final class Cursor {
 
     /** Whether a request is in flight or the partition has failed. */
     boolean isBusy() {
-        return asking || flight != null || failed;
+        return lookupInFlight || flight != null || failed;
     }
 }

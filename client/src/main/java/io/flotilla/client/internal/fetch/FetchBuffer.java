@@ -17,7 +17,7 @@ public final class FetchBuffer {
     private final Condition changed = lock.newCondition();
     private final Deque<FetchEvent> events = new ArrayDeque<>();
     private boolean wakeup;
-    private boolean nudged;
+    private boolean signalled;
 
     void put(FetchEvent event) {
         lock.lock();
@@ -65,12 +65,12 @@ public final class FetchBuffer {
         lock.lock();
         try {
             long left = nanos;
-            while (!condition.getAsBoolean() && !nudged && !wakeup && left > 0) {
+            while (!condition.getAsBoolean() && !signalled && !wakeup && left > 0) {
                 left = changed.awaitNanos(left);
             }
             boolean woken = wakeup;
             wakeup = false;
-            nudged = false;
+            signalled = false;
             return woken;
         } finally {
             lock.unlock();
@@ -78,10 +78,10 @@ public final class FetchBuffer {
     }
 
     /** Ends the current or next wait, to report a state change that is not a fetch event. */
-    public void nudge() {
+    public void signal() {
         lock.lock();
         try {
-            nudged = true;
+            signalled = true;
             changed.signalAll();
         } finally {
             lock.unlock();

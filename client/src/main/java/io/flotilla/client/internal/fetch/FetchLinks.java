@@ -1,7 +1,7 @@
 package io.flotilla.client.internal.fetch;
 
-import io.flotilla.client.internal.fetch.FetchTransport.FetchAnswer;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchCommand;
+import io.flotilla.client.internal.fetch.FetchTransport.FetchResult;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchStream;
 import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.routing.BrokerNode;
@@ -25,25 +25,25 @@ final class FetchLinks {
     private static final long NOT_DUE = -1;
 
     private final FetchTransport transport;
-    private final Reader reader;
+    private final Listener listener;
     private final FetchSettings settings;
     private final RandomGenerator random;
     private final Map<Integer, Link> links = new TreeMap<>();
     private long nextCorrelationId = 1;
 
     /** A fetch in flight. Its cursor may have abandoned it. */
-    record Flight(Cursor cursor, Location where, long sentNanos) {}
+    record InFlightFetch(Cursor cursor, Location where, long sentNanos) {}
 
     /** Receives the outcome of each fetch. */
-    interface Reader {
-        void answered(Flight flight, FetchAnswer answer);
+    interface Listener {
+        void onResponse(InFlightFetch flight, FetchResult response);
 
-        void broken(Flight flight, FlotillaError error);
+        void broken(InFlightFetch flight, FlotillaError error);
     }
 
-    FetchLinks(FetchTransport transport, Reader reader, FetchSettings settings, RandomGenerator random) {
+    FetchLinks(FetchTransport transport, Listener listener, FetchSettings settings, RandomGenerator random) {
         this.transport = transport;
-        this.reader = reader;
+        this.listener = listener;
         this.settings = settings;
         this.random = random;
     }
@@ -52,7 +52,7 @@ final class FetchLinks {
     private final class Link {
         private final Endpoint endpoint;
         private final Backoff backoff = new Backoff(settings.pauses().reconnects(), random);
-        private final List<Lane> lanes = new ArrayList<>();
+        private final List<PooledStream> streams = new ArrayList<>();
         private long notBeforeNanos = Long.MIN_VALUE;
         private long pauseNanos = NOT_DUE;
 
@@ -61,54 +61,54 @@ final class FetchLinks {
         }
 
         @Nullable
-        Lane laneWithRoom(long now) {
+        PooledStream streamWithCapacity(long now) {
             if (pauseNanos != NOT_DUE) {
                 notBeforeNanos = now + pauseNanos;
                 pauseNanos = NOT_DUE;
             }
-            for (Lane lane : lanes) {
-                if (lane.flights.size() < OUTSTANDING_MAX) {
-                    return lane;
+            for (PooledStream pooled : streams) {
+                if (pooled.flights.size() < OUTSTANDING_MAX) {
+                    return pooled;
                 }
             }
             if (now < notBeforeNanos) {
                 return null;
             }
-            Lane fresh = new Lane(this);
-            lanes.add(fresh);
+            PooledStream fresh = new PooledStream(this);
+            streams.add(fresh);
             fresh.stream = transport.open(endpoint, fresh);
             return fresh;
         }
     }
 
     /** One stream. */
-    private final class Lane implements FetchTransport.StreamListener {
+    private final class PooledStream implements FetchTransport.StreamListener {
         private final Link link;
-        private final Map<Long, Flight> flights = new LinkedHashMap<>();
+        private final Map<Long, InFlightFetch> flights = new LinkedHashMap<>();
         private @Nullable FetchStream stream;
 
-        Lane(Link link) {
+        PooledStream(Link link) {
             this.link = link;
         }
 
         @Override
-        public void answered(FetchAnswer answer) {
+        public void onResponse(FetchResult response) {
             link.backoff.reset();
-            Flight flight = flights.remove(answer.correlationId());
+            InFlightFetch flight = flights.remove(response.correlationId());
             if (flight != null) {
-                reader.answered(flight, answer);
+                listener.onResponse(flight, response);
             }
         }
 
         @Override
         public void broken(FlotillaError error) {
-            link.lanes.remove(this);
+            link.streams.remove(this);
             if (link.pauseNanos == NOT_DUE) {
                 link.pauseNanos = link.backoff.nextNanos(error);
             }
-            List<Flight> lost = new ArrayList<>(flights.values());
+            List<InFlightFetch> lost = new ArrayList<>(flights.values());
             flights.clear();
-            lost.forEach(flight -> reader.broken(flight, error));
+            lost.forEach(flight -> listener.broken(flight, error));
         }
 
         void abort(FlotillaError error) {
@@ -121,23 +121,23 @@ final class FetchLinks {
 
     /** Sends a fetch to a leader. Returns null during the reconnect backoff. */
     @Nullable
-    Flight read(Cursor cursor, Location where, long now) {
-        Lane lane = link(where.leader()).laneWithRoom(now);
-        FetchStream stream = lane == null ? null : lane.stream;
-        if (lane == null || stream == null) {
+    InFlightFetch read(Cursor cursor, Location where, long now) {
+        PooledStream pooled = link(where.leader()).streamWithCapacity(now);
+        FetchStream stream = pooled == null ? null : pooled.stream;
+        if (pooled == null || stream == null) {
             return null;
         }
         long id = nextCorrelationId++;
-        Flight flight = new Flight(cursor, where, now);
-        lane.flights.put(id, flight);
+        InFlightFetch flight = new InFlightFetch(cursor, where, now);
+        pooled.flights.put(id, flight);
         stream.send(new FetchCommand(
-                id, where, cursor.offset, cursor.readBytes, patience(cursor), FetchTransport.MESSAGE_BYTES_MAX));
+                id, where, cursor.offset, cursor.readBytes, maxWait(cursor), FetchTransport.MESSAGE_BYTES_MAX));
         return flight;
     }
 
     /** A first fetch does not wait: it reserves its maximum size, so many empty partitions would exhaust the buffer. */
-    private FetchTransport.Patience patience(Cursor cursor) {
-        return cursor.wasRead ? settings.patience() : FetchTransport.Patience.NONE;
+    private FetchTransport.MaxWait maxWait(Cursor cursor) {
+        return cursor.wasRead ? settings.maxWait() : FetchTransport.MaxWait.NONE;
     }
 
     /** Nanoseconds until the next connection attempt. */
@@ -150,7 +150,7 @@ final class FetchLinks {
         if (known != null && !known.endpoint.equals(broker.endpoint())) {
             FlotillaError moved =
                     FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "the broker's address changed");
-            new ArrayList<>(known.lanes).forEach(lane -> lane.abort(moved));
+            new ArrayList<>(known.streams).forEach(pooled -> pooled.abort(moved));
             known = null;
         }
         if (known == null) {
@@ -164,23 +164,24 @@ final class FetchLinks {
     long oldestSentNanos() {
         long oldest = Long.MAX_VALUE;
         for (Link link : links.values()) {
-            for (Lane lane : link.lanes) {
-                oldest = lane.flights.isEmpty()
+            for (PooledStream pooled : link.streams) {
+                oldest = pooled.flights.isEmpty()
                         ? oldest
                         : Math.min(
-                                oldest, lane.flights.values().iterator().next().sentNanos());
+                                oldest,
+                                pooled.flights.values().iterator().next().sentNanos());
             }
         }
         return oldest;
     }
 
     /** Aborts streams whose oldest fetch has timed out. */
-    void breakOverdue(long now, long patienceNanos) {
+    void breakOverdue(long now, long timeoutNanos) {
         for (Link link : links.values()) {
-            for (Lane lane : new ArrayList<>(link.lanes)) {
-                if (!lane.flights.isEmpty()
-                        && now - lane.flights.values().iterator().next().sentNanos() > patienceNanos) {
-                    lane.abort(FlotillaError.notApplied(
+            for (PooledStream pooled : new ArrayList<>(link.streams)) {
+                if (!pooled.flights.isEmpty()
+                        && now - pooled.flights.values().iterator().next().sentNanos() > timeoutNanos) {
+                    pooled.abort(FlotillaError.notApplied(
                             ErrorCode.REQUEST_TIMED_OUT,
                             "the broker at " + link.endpoint + " did not respond within request.timeout.ms"));
                 }
@@ -190,9 +191,9 @@ final class FetchLinks {
 
     void close() {
         for (Link link : links.values()) {
-            for (Lane lane : link.lanes) {
-                if (lane.stream != null) {
-                    lane.stream.close();
+            for (PooledStream pooled : link.streams) {
+                if (pooled.stream != null) {
+                    pooled.stream.close();
                 }
             }
         }

@@ -30,8 +30,8 @@ public record FetchSettings(Sizes sizes, int waitMsMax, ResetPolicy reset, long 
     public record Pauses(Backoff.Limits retries, Backoff.Limits reconnects) {}
 
     /** How long a fetch at the end of a partition waits. */
-    FetchTransport.Patience patience() {
-        return new FetchTransport.Patience(sizes.readMin(), waitMsMax);
+    FetchTransport.MaxWait maxWait() {
+        return new FetchTransport.MaxWait(sizes.readMin(), waitMsMax);
     }
 
     /** The policy for a missing or out-of-range position. */

@@ -19,7 +19,7 @@ public interface FetchTransport {
     /**
      * Looks up offsets of one leader's partitions in a single request. Exactly one method of each listener is called.
      */
-    void findOffsets(Endpoint leader, List<OffsetCall> questions, long timeoutMs);
+    void findOffsets(Endpoint leader, List<OffsetCall> queries, long timeoutMs);
 
     /** Requests the end offset of a leader epoch. Exactly one listener method is called. */
     void endOfEpoch(Location where, int epoch, long timeoutMs, EpochListener listener);
@@ -29,12 +29,12 @@ public interface FetchTransport {
      * it exceeds {@code messageBytesMax}.
      */
     record FetchCommand(
-            long correlationId, Location where, long offset, int bytesMax, Patience patience, int messageBytesMax) {}
+            long correlationId, Location where, long offset, int bytesMax, MaxWait maxWait, int messageBytesMax) {}
 
     /** The broker waits up to {@code waitMsMax} for {@code bytesMin} to be available. */
-    record Patience(int bytesMin, int waitMsMax) {
+    record MaxWait(int bytesMin, int waitMsMax) {
         /** The broker responds immediately, even without data. */
-        static final Patience NONE = new Patience(0, 0);
+        static final MaxWait NONE = new MaxWait(0, 0);
     }
 
     /**
@@ -44,13 +44,13 @@ public interface FetchTransport {
      * @param error set on failure
      * @param checked whether every batch has passed {@code BatchCheck.stored}
      */
-    record FetchAnswer(
+    record FetchResult(
             long correlationId,
             ByteBuffer batches,
             long highWatermark,
             @Nullable FlotillaError error,
             boolean checked) {
-        public FetchAnswer(long correlationId, ByteBuffer batches, long highWatermark, @Nullable FlotillaError error) {
+        public FetchResult(long correlationId, ByteBuffer batches, long highWatermark, @Nullable FlotillaError error) {
             this(correlationId, batches, highWatermark, error, false);
         }
     }
@@ -59,7 +59,7 @@ public interface FetchTransport {
     record OffsetQuestion(OffsetSpec spec, long timestampMs) {}
 
     /** One partition's lookup and its listener. */
-    record OffsetCall(Location where, OffsetQuestion question, OffsetListener listener) {}
+    record OffsetCall(Location where, OffsetQuestion query, OffsetListener listener) {}
 
     /** The kinds of offset lookup. */
     enum OffsetSpec {
@@ -82,7 +82,7 @@ public interface FetchTransport {
 
     /** Receives a stream's responses. */
     interface StreamListener {
-        void answered(FetchAnswer answer);
+        void onResponse(FetchResult response);
 
         void broken(FlotillaError error);
     }

@@ -1,7 +1,7 @@
 package io.flotilla.client.internal.fetch;
 
-import io.flotilla.client.internal.fetch.FetchLinks.Flight;
-import io.flotilla.client.internal.fetch.FetchTransport.FetchAnswer;
+import io.flotilla.client.internal.fetch.FetchLinks.InFlightFetch;
+import io.flotilla.client.internal.fetch.FetchTransport.FetchResult;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetSpec;
 import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.routing.ClusterView;
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * The consumer's fetch state machine: prefetches each assigned partition from its leader, up to the buffer limit. Owned
  * by the client's loop, which calls {@link #advance}.
  */
-public final class Fetcher implements FetchLinks.Reader {
-    private static final long DOUBT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+public final class Fetcher implements FetchLinks.Listener {
+    private static final long SUSPECT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final int IDLE_READ_BYTES = 16 << 10;
     private static final long NEVER = Long.MAX_VALUE;
     private static final Comparator<PartitionName> ORDER =
@@ -59,10 +59,10 @@ public final class Fetcher implements FetchLinks.Reader {
         this.lookup = ports.lookup();
         this.links = new FetchLinks(ports.transport(), this, settings, ports.random());
         this.backoff = new Backoff(settings.pauses().retries(), ports.random());
-        this.positions = new PositionCheck(settings, metadata, ports.transport(), lookup, this::tell);
+        this.positions = new PositionCheck(settings, metadata, ports.transport(), lookup, this::report);
     }
 
-    /** Starts or restarts a partition at an offset; {@link Cursor#NOWHERE} lets the reset policy find one. */
+    /** Starts or restarts a partition at an offset; {@link Cursor#NO_OFFSET} lets the reset policy find one. */
     public void assign(PartitionName partition, long generation, long offset) {
         metadata.follow(partition.topic());
         cursors.put(partition, new Cursor(partition, generation, offset));
@@ -70,7 +70,7 @@ public final class Fetcher implements FetchLinks.Reader {
 
     /** Starts or restarts a partition at its log start offset or high watermark. */
     public void assign(PartitionName partition, long generation, OffsetSpec where) {
-        assign(partition, generation, Cursor.NOWHERE);
+        assign(partition, generation, Cursor.NO_OFFSET);
         positions.find(cursor(partition), where);
     }
 
@@ -80,15 +80,15 @@ public final class Fetcher implements FetchLinks.Reader {
      * @param topic the required topic id; null accepts any
      */
     public void await(PartitionName partition, long generation, @Nullable TopicId topic) {
-        assign(partition, generation, Cursor.NOWHERE);
-        cursor(partition).asking = true;
+        assign(partition, generation, Cursor.NO_OFFSET);
+        cursor(partition).lookupInFlight = true;
         pin(partition, topic);
     }
 
     /**
      * Sets the position of an awaited partition, unless it has been restarted since.
      *
-     * @param offset {@link Cursor#NOWHERE} applies the reset policy
+     * @param offset {@link Cursor#NO_OFFSET} applies the reset policy
      * @param lastEpoch the leader epoch of the preceding record; {@link Cursor#NO_EPOCH} if unknown
      */
     public void place(PartitionName partition, long generation, long offset, int lastEpoch) {
@@ -101,15 +101,15 @@ public final class Fetcher implements FetchLinks.Reader {
     public void place(PartitionName partition, long generation, long offset, int lastEpoch, @Nullable TopicId topic) {
         Cursor cursor = cursors.get(partition);
         if (cursor != null && cursor.generation == generation) {
-            cursor.asking = false;
+            cursor.lookupInFlight = false;
             cursor.lastEpoch = lastEpoch;
-            if (offset != Cursor.NOWHERE) {
+            if (offset != Cursor.NO_OFFSET) {
                 cursor.offset = offset;
                 if (cursor.topic == null) {
                     cursor.topic = topic;
                 }
                 bind(cursor);
-                tell(cursor, new FetchEvent.Positioned(partition, generation, offset, lastEpoch));
+                report(cursor, new FetchEvent.Positioned(partition, generation, offset, lastEpoch));
             }
         }
     }
@@ -118,7 +118,7 @@ public final class Fetcher implements FetchLinks.Reader {
     public void fail(PartitionName partition, long generation, FlotillaError error) {
         Cursor cursor = cursors.get(partition);
         if (cursor != null && cursor.generation == generation) {
-            cursor.asking = false;
+            cursor.lookupInFlight = false;
             positions.fail(cursor, error);
         }
     }
@@ -155,7 +155,7 @@ public final class Fetcher implements FetchLinks.Reader {
 
     /** Ties a position that came without a topic id to the first id that the metadata shows. */
     private void bind(Cursor cursor) {
-        if (cursor.topic == null && cursor.offset != Cursor.NOWHERE) {
+        if (cursor.topic == null && cursor.offset != Cursor.NO_OFFSET) {
             TopicView topic = metadata.view().topic(cursor.partition.topic());
             cursor.topic = topic == null ? null : topic.id();
         }
@@ -163,7 +163,7 @@ public final class Fetcher implements FetchLinks.Reader {
 
     /** Stops fetching a partition and releases its share of the buffer, but keeps its topic id. */
     public void stop(PartitionName partition, long generation) {
-        Cursor stopped = new Cursor(partition, generation, Cursor.NOWHERE);
+        Cursor stopped = new Cursor(partition, generation, Cursor.NO_OFFSET);
         stopped.topic = topicId(partition);
         stopped.failed = true;
         cursors.put(partition, stopped);
@@ -191,7 +191,7 @@ public final class Fetcher implements FetchLinks.Reader {
     /** Runs all due work. Returns nanoseconds until the next timer. */
     public long advance(long now) {
         long wait = metadata.advance(now);
-        links.breakOverdue(now, patienceNanos(settings.requestTimeoutMs()));
+        links.breakOverdue(now, timeoutNanos(settings.requestTimeoutMs()));
         leaderMissing = false;
         committed = committedBytes();
         Cursor[] all = cursors.values().toArray(Cursor[]::new);
@@ -202,10 +202,10 @@ public final class Fetcher implements FetchLinks.Reader {
             leaderMissing |= cursor.leaderUnconfirmed && !cursor.failed && !cursor.paused;
         }
         wait = Math.min(wait, lookup.advance(now));
-        return Math.min(wait, doubt(now));
+        return Math.min(wait, suspectStale(now));
     }
 
-    private long patienceNanos(long extraMs) {
+    private long timeoutNanos(long extraMs) {
         return TimeUnit.MILLISECONDS.toNanos(settings.waitMsMax() + extraMs);
     }
 
@@ -215,13 +215,13 @@ public final class Fetcher implements FetchLinks.Reader {
             return NEVER;
         }
         bind(cursor);
-        Location where = view.locate(cursor.partition, cursor.refusals);
+        Location where = view.locate(cursor.partition, cursor.failedAttempts);
         if (where == null) {
             return missing(cursor, now);
         }
         cursor.locatedIn = view;
         cursor.missingSinceNanos = NEVER;
-        Flight flight = cursor.flight;
+        InFlightFetch flight = cursor.flight;
         if (flight != null && where.leaderEpoch() > flight.where().leaderEpoch()) {
             cursor.flight = null;
             cursor.notBeforeNanos = Long.MIN_VALUE;
@@ -244,7 +244,7 @@ public final class Fetcher implements FetchLinks.Reader {
             positions.fail(cursor, anotherTopic(cursor));
             return NEVER;
         }
-        return positions.isSound(cursor, where) && !cursor.paused && hasRoom(cursor)
+        return positions.isValid(cursor, where) && !cursor.paused && hasRoom(cursor)
                 ? fetch(cursor, where, now)
                 : NEVER;
     }
@@ -258,7 +258,7 @@ public final class Fetcher implements FetchLinks.Reader {
 
     private long missing(Cursor cursor, long now) {
         leaderMissing = true;
-        if (!metadata.isSettled() || metadata.view().has(cursor.partition) || cursor.pinned || cursor.asking) {
+        if (!metadata.isSettled() || metadata.view().has(cursor.partition) || cursor.pinned || cursor.lookupInFlight) {
             return NEVER;
         }
         if (cursor.missingSinceNanos == NEVER) {
@@ -307,28 +307,28 @@ public final class Fetcher implements FetchLinks.Reader {
         return NEVER;
     }
 
-    private long doubt(long now) {
+    private long suspectStale(long now) {
         long oldest = links.oldestSentNanos();
-        long silentAfterNanos = patienceNanos(0) + DOUBT_AFTER_NANOS;
+        long silentAfterNanos = timeoutNanos(0) + SUSPECT_AFTER_NANOS;
         boolean silent = oldest != NEVER && now - oldest >= silentAfterNanos;
         if (silent || leaderMissing || lookup.isStuck()) {
-            metadata.doubt(now);
-            return DOUBT_AFTER_NANOS;
+            metadata.suspectStale(now);
+            return SUSPECT_AFTER_NANOS;
         }
-        metadata.trust();
+        metadata.clearSuspicion();
         return oldest == NEVER ? NEVER : oldest + silentAfterNanos - now;
     }
 
     @Override
-    public void answered(Flight flight, FetchAnswer answer) {
+    public void onResponse(InFlightFetch flight, FetchResult response) {
         Cursor cursor = owner(flight);
         if (cursor == null) {
             return;
         }
         cursor.flight = null;
-        FlotillaError error = answer.error();
+        FlotillaError error = response.error();
         if (error != null) {
-            refused(cursor, flight, error);
+            rejected(cursor, flight, error);
             return;
         }
         backoff.reset();
@@ -336,16 +336,16 @@ public final class Fetcher implements FetchLinks.Reader {
         cursor.outOfRange = false;
         cursor.storageErrorsLogged.clear();
         cursor.wasRead = true;
-        cursor.caughtUp = !answer.batches().hasRemaining();
+        cursor.caughtUp = !response.batches().hasRemaining();
         cursor.checkedEpoch = Math.max(cursor.checkedEpoch, flight.where().leaderEpoch());
-        if (answer.batches().hasRemaining()) {
-            positions.accept(cursor, answer);
+        if (response.batches().hasRemaining()) {
+            positions.accept(cursor, response);
         }
     }
 
-    private void refused(Cursor cursor, Flight flight, FlotillaError error) {
+    private void rejected(Cursor cursor, InFlightFetch flight, FlotillaError error) {
         Location where = flight.where();
-        cursor.refusals++;
+        cursor.failedAttempts++;
         cursor.leaderUnconfirmed |= MetadataFollower.isOutdatedBy(error.code());
         error.leader().ifPresent(hint -> metadata.hint(where.topic(), where.partition(), hint));
         if (error.code() == ErrorCode.OFFSET_OUT_OF_RANGE) {
@@ -365,20 +365,20 @@ public final class Fetcher implements FetchLinks.Reader {
     }
 
     @Override
-    public void broken(Flight flight, FlotillaError error) {
+    public void broken(InFlightFetch flight, FlotillaError error) {
         Cursor cursor = owner(flight);
         if (cursor != null) {
             cursor.flight = null;
-            cursor.refusals++;
+            cursor.failedAttempts++;
         }
     }
 
     /** The cursor that is waiting for this fetch; null if it abandoned the fetch. */
-    private static @Nullable Cursor owner(Flight flight) {
+    private static @Nullable Cursor owner(InFlightFetch flight) {
         return flight.cursor().flight == flight ? flight.cursor() : null;
     }
 
-    private void tell(Cursor cursor, FetchEvent event) {
+    private void report(Cursor cursor, FetchEvent event) {
         if (cursors.get(cursor.partition) == cursor) {
             buffer.put(event);
         }

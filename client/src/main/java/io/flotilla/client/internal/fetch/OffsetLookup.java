@@ -29,7 +29,7 @@ public final class OffsetLookup {
     private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long ATTEMPT_TIMEOUT_MS = 5_000;
     /** Limits how many lookups wait for the slowest one in their request. */
-    private static final int QUESTIONS_PER_CALL = 200;
+    private static final int QUERIES_PER_CALL = 200;
 
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -39,7 +39,7 @@ public final class OffsetLookup {
     /** All lookups share one jitter seed, so that those that failed together are retried in one request. */
     private final long variation;
 
-    private final Set<Inquiry> open = new LinkedHashSet<>();
+    private final Set<Request> open = new LinkedHashSet<>();
     /** The lookups to send at the end of this advance, by leader. */
     private final Map<Endpoint, List<FetchTransport.OffsetCall>> due = new LinkedHashMap<>();
 
@@ -52,45 +52,45 @@ public final class OffsetLookup {
     }
 
     /** One lookup, across its retries. */
-    private final class Inquiry implements FetchTransport.OffsetListener {
+    private final class Request implements FetchTransport.OffsetListener {
         private final PartitionName partition;
-        private final OffsetQuestion question;
+        private final OffsetQuestion query;
         private final long timeoutNanos;
-        private final FetchTransport.OffsetListener asker;
+        private final FetchTransport.OffsetListener listener;
         private final Backoff backoff = new Backoff(pauses, new SplittableRandom(variation));
         private @Nullable Location where;
         private long startedNanos;
         private boolean started;
-        private boolean asked;
+        private boolean inFlight;
         private boolean overdue;
-        private int refusals;
+        private int failedAttempts;
         private long pauseNanos;
         private long notBeforeNanos = Long.MIN_VALUE;
         private FlotillaError last = FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "no leader is known");
 
-        Inquiry(PartitionName partition, OffsetQuestion question, long timeoutMs, FetchTransport.OffsetListener asker) {
+        Request(PartitionName partition, OffsetQuestion query, long timeoutMs, FetchTransport.OffsetListener listener) {
             this.partition = partition;
-            this.question = question;
+            this.query = query;
             this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
-            this.asker = asker;
+            this.listener = listener;
         }
 
         @Override
         public void found(FoundOffset offset) {
             if (open.remove(this)) {
-                asker.foundIn(Objects.requireNonNull(where).topic(), offset);
+                listener.foundIn(Objects.requireNonNull(where).topic(), offset);
             }
         }
 
         @Override
         public void failed(FlotillaError error) {
-            asked = false;
-            refusals++;
+            inFlight = false;
+            failedAttempts++;
             last = error;
             pauseNanos = backoff.nextNanos(error);
-            Location refusedBy = where;
-            if (refusedBy != null) {
-                error.leader().ifPresent(hint -> metadata.hint(refusedBy.topic(), refusedBy.partition(), hint));
+            Location rejectedBy = where;
+            if (rejectedBy != null) {
+                error.leader().ifPresent(hint -> metadata.hint(rejectedBy.topic(), rejectedBy.partition(), hint));
             }
             if (!error.code().mayPass()) {
                 end(error);
@@ -99,33 +99,33 @@ public final class OffsetLookup {
 
         void end(FlotillaError error) {
             if (open.remove(this)) {
-                asker.failed(error);
+                listener.failed(error);
             }
         }
     }
 
     /** Starts a lookup. Exactly one listener method is called, on the loop. */
     public void ask(
-            PartitionName partition, OffsetQuestion question, long timeoutMs, FetchTransport.OffsetListener asker) {
+            PartitionName partition, OffsetQuestion query, long timeoutMs, FetchTransport.OffsetListener listener) {
         metadata.follow(partition.topic());
-        open.add(new Inquiry(partition, question, timeoutMs, asker));
+        open.add(new Request(partition, query, timeoutMs, listener));
     }
 
     /** Runs all due work. Returns nanoseconds until the next timer. */
     public long advance(long now) {
         long next = NEVER;
-        for (Inquiry inquiry : new ArrayList<>(open)) {
-            next = Math.min(next, advance(inquiry, now));
-            long untilOverdue = inquiry.startedNanos + STUCK_NANOS - now;
-            inquiry.overdue = untilOverdue <= 0;
-            next = Math.min(next, inquiry.overdue ? NEVER : untilOverdue);
+        for (Request request : new ArrayList<>(open)) {
+            next = Math.min(next, advance(request, now));
+            long untilOverdue = request.startedNanos + STUCK_NANOS - now;
+            request.overdue = untilOverdue <= 0;
+            next = Math.min(next, request.overdue ? NEVER : untilOverdue);
         }
         Map<Endpoint, List<FetchTransport.OffsetCall>> calls = new LinkedHashMap<>(due);
         due.clear();
-        calls.forEach((leader, questions) -> {
-            for (int from = 0; from < questions.size(); from += QUESTIONS_PER_CALL) {
-                int to = Math.min(questions.size(), from + QUESTIONS_PER_CALL);
-                transport.findOffsets(leader, List.copyOf(questions.subList(from, to)), ATTEMPT_TIMEOUT_MS);
+        calls.forEach((leader, queries) -> {
+            for (int from = 0; from < queries.size(); from += QUERIES_PER_CALL) {
+                int to = Math.min(queries.size(), from + QUERIES_PER_CALL);
+                transport.findOffsets(leader, List.copyOf(queries.subList(from, to)), ATTEMPT_TIMEOUT_MS);
             }
         });
         return next;
@@ -133,46 +133,46 @@ public final class OffsetLookup {
 
     /** Whether a lookup has no leader or is overdue, which suggests stale metadata. */
     public boolean isStuck() {
-        return open.stream().anyMatch(inquiry -> !inquiry.asked || inquiry.overdue);
+        return open.stream().anyMatch(request -> !request.inFlight || request.overdue);
     }
 
-    private long advance(Inquiry inquiry, long now) {
-        if (!inquiry.started) {
-            inquiry.started = true;
-            inquiry.startedNanos = now;
+    private long advance(Request request, long now) {
+        if (!request.started) {
+            request.started = true;
+            request.startedNanos = now;
         }
-        long left = inquiry.startedNanos + inquiry.timeoutNanos - now;
-        if (inquiry.asked && left > 0) {
+        long left = request.startedNanos + request.timeoutNanos - now;
+        if (request.inFlight && left > 0) {
             return left;
         }
-        boolean missing = metadata.isSettled() && !metadata.view().has(inquiry.partition);
-        if (missing && now - inquiry.startedNanos >= UNKNOWN_PARTITION_GRACE_NANOS) {
-            inquiry.end(
-                    metadata.missing(inquiry.partition.topic(), "partition " + inquiry.partition + " does not exist"));
+        boolean missing = metadata.isSettled() && !metadata.view().has(request.partition);
+        if (missing && now - request.startedNanos >= UNKNOWN_PARTITION_GRACE_NANOS) {
+            request.end(
+                    metadata.missing(request.partition.topic(), "partition " + request.partition + " does not exist"));
             return NEVER;
         }
         if (left <= 0) {
-            inquiry.end(FlotillaError.notApplied(
+            request.end(FlotillaError.notApplied(
                     ErrorCode.REQUEST_TIMED_OUT,
-                    "offset lookup for " + inquiry.partition + " timed out; the last attempt failed with "
-                            + inquiry.last));
+                    "offset lookup for " + request.partition + " timed out; the last attempt failed with "
+                            + request.last));
             return NEVER;
         }
-        if (inquiry.pauseNanos > 0) {
-            inquiry.notBeforeNanos = now + inquiry.pauseNanos;
-            inquiry.pauseNanos = 0;
+        if (request.pauseNanos > 0) {
+            request.notBeforeNanos = now + request.pauseNanos;
+            request.pauseNanos = 0;
         }
-        if (now < inquiry.notBeforeNanos) {
-            return Math.min(left, inquiry.notBeforeNanos - now);
+        if (now < request.notBeforeNanos) {
+            return Math.min(left, request.notBeforeNanos - now);
         }
-        Location where = metadata.view().locate(inquiry.partition, inquiry.refusals);
+        Location where = metadata.view().locate(request.partition, request.failedAttempts);
         if (where == null) {
             return Math.min(left, missing ? UNKNOWN_PARTITION_GRACE_NANOS : left);
         }
-        inquiry.where = where;
-        inquiry.asked = true;
+        request.where = where;
+        request.inFlight = true;
         due.computeIfAbsent(where.leader().endpoint(), leader -> new ArrayList<>())
-                .add(new FetchTransport.OffsetCall(where, inquiry.question, inquiry));
+                .add(new FetchTransport.OffsetCall(where, request.query, request));
         return left;
     }
 }

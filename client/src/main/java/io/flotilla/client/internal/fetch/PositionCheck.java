@@ -2,7 +2,7 @@ package io.flotilla.client.internal.fetch;
 
 import io.flotilla.client.internal.fetch.FetchEvent.Failure;
 import io.flotilla.client.internal.fetch.FetchSettings.ResetPolicy;
-import io.flotilla.client.internal.fetch.FetchTransport.FetchAnswer;
+import io.flotilla.client.internal.fetch.FetchTransport.FetchResult;
 import io.flotilla.client.internal.fetch.FetchTransport.FoundOffset;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetQuestion;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetSpec;
@@ -40,7 +40,7 @@ final class PositionCheck {
 
     /** Passes events on, unless the cursor has been replaced. */
     interface Reports {
-        void tell(Cursor cursor, FetchEvent event);
+        void report(Cursor cursor, FetchEvent event);
     }
 
     PositionCheck(
@@ -57,12 +57,12 @@ final class PositionCheck {
     }
 
     /** Whether the position is valid for this leader. If not, starts the lookup or validation that it needs. */
-    boolean isSound(Cursor cursor, Location where) {
+    boolean isValid(Cursor cursor, Location where) {
         if (cursor.seeking != null) {
             find(cursor, cursor.seeking);
             return false;
         }
-        if (cursor.offset == Cursor.NOWHERE) {
+        if (cursor.offset == Cursor.NO_OFFSET) {
             reset(cursor, "no position is known");
             return false;
         }
@@ -87,14 +87,14 @@ final class PositionCheck {
 
     /** Moves the cursor to the log start offset or the high watermark. */
     void find(Cursor cursor, OffsetSpec where) {
-        cursor.asking = true;
+        cursor.lookupInFlight = true;
         cursor.seeking = where;
-        cursor.offset = Cursor.NOWHERE;
+        cursor.offset = Cursor.NO_OFFSET;
         cursor.lastEpoch = Cursor.NO_EPOCH;
         lookup.ask(cursor.partition, new OffsetQuestion(where, 0), SEARCH_MS, new FetchTransport.OffsetListener() {
             @Override
             public void foundIn(TopicId topic, FoundOffset found) {
-                cursor.asking = false;
+                cursor.lookupInFlight = false;
                 if (cursor.topic == null || cursor.topic.equals(topic)) {
                     cursor.topic = topic;
                     found(found);
@@ -109,7 +109,7 @@ final class PositionCheck {
 
             @Override
             public void failed(FlotillaError error) {
-                cursor.asking = false;
+                cursor.lookupInFlight = false;
                 if (cursor.pinned && error.code() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
                     cursor.pauseNanos = RETRY_NANOS;
                 } else {
@@ -122,16 +122,17 @@ final class PositionCheck {
     private void move(Cursor cursor, long offset) {
         cursor.offset = offset;
         cursor.outOfRange = false;
-        reports.tell(cursor, new FetchEvent.Positioned(cursor.partition, cursor.generation, offset, cursor.lastEpoch));
+        reports.report(
+                cursor, new FetchEvent.Positioned(cursor.partition, cursor.generation, offset, cursor.lastEpoch));
     }
 
     private void check(Cursor cursor, Location where) {
-        cursor.asking = true;
+        cursor.lookupInFlight = true;
         cursor.leaderUnconfirmed = true;
         transport.endOfEpoch(where, cursor.lastEpoch, ATTEMPT_TIMEOUT_MS, new FetchTransport.EpochListener() {
             @Override
             public void ended(long endOffset) {
-                cursor.asking = false;
+                cursor.lookupInFlight = false;
                 cursor.leaderUnconfirmed = false;
                 cursor.checkedEpoch = where.leaderEpoch();
                 if (endOffset >= 0 && endOffset < cursor.offset) {
@@ -141,8 +142,8 @@ final class PositionCheck {
 
             @Override
             public void failed(FlotillaError error) {
-                cursor.asking = false;
-                cursor.refusals++;
+                cursor.lookupInFlight = false;
+                cursor.failedAttempts++;
                 cursor.pauseNanos = Math.max(RETRY_NANOS, TimeUnit.MILLISECONDS.toNanos(error.retryAfterMs()));
                 error.leader().ifPresent(hint -> metadata.hint(where.topic(), where.partition(), hint));
                 if (!error.code().mayPass()) {
@@ -158,7 +159,7 @@ final class PositionCheck {
             cursor.failed = true;
             FlotillaError error = FlotillaError.notApplied(
                     ErrorCode.OFFSET_OUT_OF_RANGE, what + ", and auto.offset.reset is none: seek to a valid offset");
-            reports.tell(
+            reports.report(
                     cursor, new FetchEvent.Failed(cursor.partition, cursor.generation, new Failure(error, endOffset)));
             return;
         }
@@ -190,8 +191,8 @@ final class PositionCheck {
     }
 
     /** Passes the batches on and advances the cursor past them, stopping at the first malformed one. */
-    void accept(Cursor cursor, FetchAnswer answer) {
-        ByteBuffer batches = answer.batches();
+    void accept(Cursor cursor, FetchResult response) {
+        ByteBuffer batches = response.batches();
         long next = cursor.offset;
         int epoch = cursor.lastEpoch;
         int at = batches.position();
@@ -211,24 +212,24 @@ final class PositionCheck {
             at = batch.end();
         }
         cursor.offset = next;
-        cursor.caughtUp = next >= answer.highWatermark();
+        cursor.caughtUp = next >= response.highWatermark();
         cursor.lastEpoch = epoch;
         cursor.bufferedBytes += batches.remaining();
-        reports.tell(
+        reports.report(
                 cursor,
                 new FetchEvent.Region(
                         cursor.partition,
                         cursor.generation,
                         Objects.requireNonNull(cursor.topic, "the fetched partition has no topic id"),
                         batches,
-                        answer.highWatermark(),
-                        answer.checked()));
+                        response.highWatermark(),
+                        response.checked()));
     }
 
     /** Stops the cursor until the application seeks. */
     void fail(Cursor cursor, FlotillaError error) {
         cursor.failed = true;
-        reports.tell(
+        reports.report(
                 cursor,
                 new FetchEvent.Failed(cursor.partition, cursor.generation, new Failure(error, Failure.NOT_TRUNCATED)));
     }

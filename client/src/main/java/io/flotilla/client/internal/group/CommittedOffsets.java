@@ -17,7 +17,7 @@ public final class CommittedOffsets {
     private final GroupTransport transport;
     private final CoordinatorSearch search;
     private final RandomGenerator random;
-    private final Set<Inquiry> open = new LinkedHashSet<>();
+    private final Set<Request> open = new LinkedHashSet<>();
 
     CommittedOffsets(
             GroupSettings settings, GroupTransport transport, CoordinatorSearch search, RandomGenerator random) {
@@ -28,20 +28,20 @@ public final class CommittedOffsets {
     }
 
     /** One request, across its retries. */
-    private final class Inquiry extends CoordinatorCall implements GroupTransport.AnswerListener<Offsets> {
+    private final class Request extends CoordinatorCall implements GroupTransport.ResponseListener<Offsets> {
         private final List<GroupPartition> partitions;
         private final boolean renew;
-        private final GroupTransport.AnswerListener<Offsets> asker;
+        private final GroupTransport.ResponseListener<Offsets> listener;
 
-        Inquiry(
+        Request(
                 Collection<GroupPartition> partitions,
                 boolean renew,
                 long timeoutMs,
-                GroupTransport.AnswerListener<Offsets> asker) {
+                GroupTransport.ResponseListener<Offsets> listener) {
             super(search, new Backoff(settings.pauses(), random), timeoutMs);
             this.partitions = List.copyOf(partitions);
             this.renew = renew;
-            this.asker = asker;
+            this.listener = listener;
         }
 
         @Override
@@ -51,16 +51,16 @@ public final class CommittedOffsets {
         }
 
         @Override
-        public void answered(Offsets answer) {
+        public void onResponse(Offsets response) {
             if (open.remove(this)) {
-                asker.answered(answer);
+                listener.onResponse(response);
             }
         }
 
         @Override
         public void failed(FlotillaError error) {
             if (error.code().mayPass()) {
-                again(error);
+                retry(error);
             } else {
                 end(error);
             }
@@ -69,27 +69,27 @@ public final class CommittedOffsets {
         @Override
         void end(FlotillaError error) {
             if (open.remove(this)) {
-                asker.failed(error);
+                listener.failed(error);
             }
         }
     }
 
     /** Fetches committed offsets. Exactly one listener method is called, on the loop. */
     public void ask(
-            Collection<GroupPartition> partitions, long timeoutMs, GroupTransport.AnswerListener<Offsets> asker) {
-        open.add(new Inquiry(partitions, false, timeoutMs, asker));
+            Collection<GroupPartition> partitions, long timeoutMs, GroupTransport.ResponseListener<Offsets> listener) {
+        open.add(new Request(partitions, false, timeoutMs, listener));
     }
 
     /** As {@link #ask}, and keeps the offsets from expiring. */
     public void renew(
-            Collection<GroupPartition> partitions, long timeoutMs, GroupTransport.AnswerListener<Offsets> listener) {
-        open.add(new Inquiry(partitions, true, timeoutMs, listener));
+            Collection<GroupPartition> partitions, long timeoutMs, GroupTransport.ResponseListener<Offsets> listener) {
+        open.add(new Request(partitions, true, timeoutMs, listener));
     }
 
     long advance(long now) {
         long wait = CoordinatorCall.NEVER;
-        for (Inquiry inquiry : new ArrayList<>(open)) {
-            wait = Math.min(wait, inquiry.advance(now));
+        for (Request request : new ArrayList<>(open)) {
+            wait = Math.min(wait, request.advance(now));
         }
         return wait;
     }

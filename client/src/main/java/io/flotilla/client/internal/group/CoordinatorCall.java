@@ -18,7 +18,7 @@ abstract class CoordinatorCall {
     private final long timeoutNanos;
     private boolean started;
     private long startedNanos;
-    private boolean asked;
+    private boolean inFlight;
     private @Nullable Endpoint coordinator;
     private long pauseNanos;
     private long notBeforeNanos = Long.MIN_VALUE;
@@ -30,15 +30,15 @@ abstract class CoordinatorCall {
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
     }
 
-    /** Sends one attempt. After a retriable failure, the subclass calls {@link #again}. */
+    /** Sends one attempt. After a retriable failure, the subclass calls {@link #retry}. */
     abstract void ask(Endpoint endpoint, long timeoutMs);
 
     /** Fails the request. */
     abstract void end(FlotillaError error);
 
     /** Schedules a retry, and looks up the coordinator again if the error suggests that it has moved. */
-    final void again(FlotillaError error) {
-        asked = false;
+    final void retry(FlotillaError error) {
+        inFlight = false;
         last = error;
         pauseNanos = Math.max(1, backoff.nextNanos(error));
         Endpoint failed = coordinator;
@@ -47,7 +47,7 @@ abstract class CoordinatorCall {
             default -> false;
         };
         if (elsewhere && failed != null) {
-            search.doubt(failed, error);
+            search.invalidate(failed, error);
         }
     }
 
@@ -58,7 +58,7 @@ abstract class CoordinatorCall {
             startedNanos = now;
         }
         long left = startedNanos + timeoutNanos - now;
-        if (asked && left > 0) {
+        if (inFlight && left > 0) {
             return left;
         }
         if (left <= 0) {
@@ -74,17 +74,17 @@ abstract class CoordinatorCall {
         if (now < notBeforeNanos) {
             return Math.min(left, notBeforeNanos - now);
         }
-        FlotillaError refusal = search.refusal();
-        Endpoint known = search.want();
+        FlotillaError fatalError = search.fatalError();
+        Endpoint known = search.coordinator();
         if (known == null) {
-            if (refusal != null) {
-                end(refusal);
+            if (fatalError != null) {
+                end(fatalError);
                 return NEVER;
             }
             return left;
         }
         coordinator = known;
-        asked = true;
+        inFlight = true;
         ask(known, Math.max(1, Math.min(ATTEMPT_TIMEOUT_MS, TimeUnit.NANOSECONDS.toMillis(left))));
         return left;
     }

@@ -23,17 +23,17 @@ public final class CoordinatorSearch {
     private final Backoff backoff;
     private @Nullable Endpoint found;
     /** The last coordinator that failed. Lookups go to it only if there is no other broker. */
-    private @Nullable Endpoint doubted;
+    private @Nullable Endpoint lastFailed;
 
     private boolean wanted;
-    private boolean asking;
+    private boolean lookupInFlight;
     private int turn;
     /** A backoff that starts at the next advance: callbacks do not know the time. */
     private long pauseNanos;
 
     private long notBeforeNanos = Long.MIN_VALUE;
     /** A non-retriable lookup error, visible to the requests that wait in this pass of the loop. */
-    private @Nullable FlotillaError refusal;
+    private @Nullable FlotillaError fatalError;
 
     private FlotillaError last =
             FlotillaError.notApplied(ErrorCode.COORDINATOR_NOT_AVAILABLE, "no coordinator lookup has completed yet");
@@ -53,7 +53,7 @@ public final class CoordinatorSearch {
 
     /** Returns the coordinator, or null if it is unknown, which triggers a lookup. */
     @Nullable
-    Endpoint want() {
+    Endpoint coordinator() {
         wanted |= found == null;
         return found;
     }
@@ -65,18 +65,18 @@ public final class CoordinatorSearch {
 
     /** A non-retriable lookup error, or null. Cleared by {@link #advance}. */
     @Nullable
-    FlotillaError refusal() {
-        return refusal;
+    FlotillaError fatalError() {
+        return fatalError;
     }
 
     /** Forgets a coordinator that has failed or moved, and uses the error's hint if there is one. */
-    void doubt(Endpoint coordinator, FlotillaError why) {
+    void invalidate(Endpoint coordinator, FlotillaError why) {
         if (!coordinator.equals(found)) {
             return;
         }
         last = why;
         found = null;
-        doubted = coordinator;
+        lastFailed = coordinator;
         why.leader().map(LeaderHint::endpoint).filter(hint -> !hint.isEmpty()).ifPresent(this::take);
     }
 
@@ -92,8 +92,8 @@ public final class CoordinatorSearch {
 
     /** Sends a lookup if one is due. Returns nanoseconds until the next timer. */
     long advance(long now) {
-        refusal = null;
-        if (!wanted || asking) {
+        fatalError = null;
+        if (!wanted || lookupInFlight) {
             return NEVER;
         }
         if (pauseNanos > 0) {
@@ -103,11 +103,11 @@ public final class CoordinatorSearch {
         if (now < notBeforeNanos) {
             return notBeforeNanos - now;
         }
-        asking = true;
-        transport.findCoordinator(next(), group, ATTEMPT_TIMEOUT_MS, new GroupTransport.AnswerListener<>() {
+        lookupInFlight = true;
+        transport.findCoordinator(next(), group, ATTEMPT_TIMEOUT_MS, new GroupTransport.ResponseListener<>() {
             @Override
-            public void answered(Endpoint coordinator) {
-                asking = false;
+            public void onResponse(Endpoint coordinator) {
+                lookupInFlight = false;
                 wanted = false;
                 found = coordinator;
                 backoff.reset();
@@ -115,10 +115,10 @@ public final class CoordinatorSearch {
 
             @Override
             public void failed(FlotillaError error) {
-                asking = false;
+                lookupInFlight = false;
                 last = error;
                 if (!error.code().mayPass()) {
-                    refusal = error;
+                    fatalError = error;
                     wanted = false;
                 }
                 pauseNanos = Math.max(1, backoff.nextNanos(error));
@@ -129,8 +129,8 @@ public final class CoordinatorSearch {
 
     private Endpoint next() {
         List<Endpoint> candidates = new ArrayList<>(new LinkedHashSet<>(brokers.get()));
-        if (candidates.size() > 1 && doubted != null) {
-            candidates.remove(doubted);
+        if (candidates.size() > 1 && lastFailed != null) {
+            candidates.remove(lastFailed);
         }
         return candidates.get(Math.floorMod(turn++, candidates.size()));
     }

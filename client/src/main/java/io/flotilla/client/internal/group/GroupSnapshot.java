@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The membership state that the loop publishes to the application thread. Immutable.
  *
  * @param revision incremented for each snapshot
- * @param life incremented each time the member loses all its partitions; commits and reports of an older one are
+ * @param incarnation incremented each time the member loses all its partitions; commits and reports of an older one are
  *     invalid
  * @param target the target assignment; null until the coordinator has sent one
  * @param failure the error that ended the membership until the next subscribe; null if there is none
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record GroupSnapshot(
         long revision,
-        int life,
+        int incarnation,
         @Nullable NavigableSet<GroupPartition> target,
         @Nullable FlotillaError failure,
         boolean idle,

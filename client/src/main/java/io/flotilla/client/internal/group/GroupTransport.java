@@ -12,13 +12,17 @@ import java.util.OptionalInt;
 /** Sends group requests. Called by the client's loop, which also runs the listeners. */
 public interface GroupTransport {
     /** Looks up a group's coordinator at any broker. Exactly one listener method is called. */
-    void findCoordinator(Endpoint broker, String group, long timeoutMs, AnswerListener<Endpoint> listener);
+    void findCoordinator(Endpoint broker, String group, long timeoutMs, ResponseListener<Endpoint> listener);
 
     /** Opens a member's stream and sends the join. All failures, including a failure to connect, go to the listener. */
-    JoinStream join(Endpoint coordinator, Hello hello, JoinListener listener);
+    JoinStream join(Endpoint coordinator, JoinParams hello, JoinListener listener);
 
     /** Commits offsets. Exactly one listener method is called. */
-    void commit(Call call, Author author, Map<GroupPartition, Committed> offsets, AnswerListener<Refusals> listener);
+    void commit(
+            Call call,
+            Committer author,
+            Map<GroupPartition, Committed> offsets,
+            ResponseListener<CommitErrors> listener);
 
     /**
      * Fetches committed offsets. Partitions without one are omitted.
@@ -26,7 +30,7 @@ public interface GroupTransport {
      * @param renew also keep them from expiring
      */
     void fetchOffsets(
-            Call call, Collection<GroupPartition> partitions, boolean renew, AnswerListener<Offsets> listener);
+            Call call, Collection<GroupPartition> partitions, boolean renew, ResponseListener<Offsets> listener);
 
     /** The destination, group and timeout of a request. */
     record Call(Endpoint coordinator, String group, long timeoutMs) {}
@@ -36,8 +40,8 @@ public interface GroupTransport {
      *
      * @param memberId empty for a client that is not a member
      */
-    record Author(String memberId, int memberEpoch) {
-        public static final Author OUTSIDE = new Author("", 0);
+    record Committer(String memberId, int memberEpoch) {
+        public static final Committer OUTSIDE = new Committer("", 0);
     }
 
     /**
@@ -49,7 +53,7 @@ public interface GroupTransport {
     record Committed(long offset, OptionalInt leaderEpoch, String metadata) {}
 
     /** The errors of the partitions that were not committed. */
-    record Refusals(Map<GroupPartition, FlotillaError> errors) {}
+    record CommitErrors(Map<GroupPartition, FlotillaError> errors) {}
 
     /** Committed offsets, keyed as requested, and the ids of their topics. */
     record Offsets(Map<GroupPartition, Committed> committed, Map<String, TopicId> topicIds) {}
@@ -59,7 +63,7 @@ public interface GroupTransport {
      *
      * @param memberEpoch 0 to join
      */
-    record Hello(
+    record JoinParams(
             GroupSettings settings,
             String memberId,
             int memberEpoch,
@@ -96,15 +100,15 @@ public interface GroupTransport {
         void alive(int memberEpoch);
 
         /** The coordinator ended the stream with an error. */
-        void refused(FlotillaError error);
+        void rejected(FlotillaError error);
 
         /** The stream ended without an error message from the coordinator. */
         void broken(FlotillaError error);
     }
 
     /** Receives a response or a failure. Exactly one method is called. */
-    interface AnswerListener<A> {
-        void answered(A answer);
+    interface ResponseListener<A> {
+        void onResponse(A response);
 
         void failed(FlotillaError error);
     }

@@ -2,7 +2,7 @@ package io.flotilla.client.internal.group;
 
 import io.flotilla.client.internal.group.GroupTransport.Assignment;
 import io.flotilla.client.internal.group.GroupTransport.Heartbeat;
-import io.flotilla.client.internal.group.GroupTransport.Hello;
+import io.flotilla.client.internal.group.GroupTransport.JoinParams;
 import io.flotilla.client.internal.group.GroupTransport.JoinStream;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
@@ -21,24 +21,24 @@ final class JoinLink implements GroupTransport.JoinListener {
      * The timeout of a join. The coordinator may first have to commit a record or confirm its leadership, and that
      * waits for a stalled replica until it leaves the ISR, after 3 s.
      */
-    static final long FIRST_ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(4);
+    static final long JOIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     /** The timeout of a heartbeat. */
-    static final long ANSWER_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
+    static final long HEARTBEAT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** The message is not a response to any request. */
-    static final long UNASKED = Long.MIN_VALUE;
+    static final long UNSOLICITED = Long.MIN_VALUE;
 
     private final Endpoint coordinator;
     private final Member member;
     private final long openedNanos;
     /** The send times of the join and heartbeats that await a response. */
-    private final Deque<Long> unanswered = new ArrayDeque<>();
+    private final Deque<Long> outstanding = new ArrayDeque<>();
 
     private @Nullable JoinStream stream;
-    private boolean answered;
-    private boolean ownedTold = true;
-    private boolean subscriptionTold = true;
+    private boolean responded;
+    private boolean ownedSent = true;
+    private boolean subscriptionSent = true;
     /** The partitions owned by or offered to the member since it last reported its owned partitions. */
     private final Set<GroupPartition> claims = new TreeSet<>();
 
@@ -46,13 +46,13 @@ final class JoinLink implements GroupTransport.JoinListener {
 
     /** Receives the stream's events for as long as this is the member's current link. */
     interface Member {
-        /** @param askedNanos the send time of the join that this responds to; {@link #UNASKED} if unsolicited */
-        void assigned(Assignment assignment, long askedNanos);
+        /** @param requestNanos the send time of the join that this responds to; {@link #UNSOLICITED} if unsolicited */
+        void assigned(Assignment assignment, long requestNanos);
 
-        /** @param askedNanos the send time of the heartbeat that this responds to */
-        void alive(int memberEpoch, long askedNanos);
+        /** @param requestNanos the send time of the heartbeat that this responds to */
+        void alive(int memberEpoch, long requestNanos);
 
-        void refused(JoinLink link, FlotillaError error);
+        void rejected(JoinLink link, FlotillaError error);
 
         void broken(JoinLink link, FlotillaError error);
 
@@ -67,8 +67,8 @@ final class JoinLink implements GroupTransport.JoinListener {
         this.sentNanos = nowNanos;
     }
 
-    void open(GroupTransport transport, Hello hello) {
-        unanswered.add(openedNanos);
+    void open(GroupTransport transport, JoinParams hello) {
+        outstanding.add(openedNanos);
         stream = transport.join(coordinator, hello, this);
     }
 
@@ -77,8 +77,8 @@ final class JoinLink implements GroupTransport.JoinListener {
     }
 
     /** Whether the coordinator has accepted the join. */
-    boolean isAnswered() {
-        return answered;
+    boolean isJoined() {
+        return responded;
     }
 
     long openedNanos() {
@@ -92,32 +92,32 @@ final class JoinLink implements GroupTransport.JoinListener {
      * @param offered the partitions assigned since the last change
      */
     void ownedChanged(Collection<GroupPartition> before, Collection<GroupPartition> offered) {
-        if (!ownedTold) {
+        if (!ownedSent) {
             claims.addAll(before);
         }
         claims.addAll(offered);
-        ownedTold = false;
+        ownedSent = false;
     }
 
     /** Schedules a heartbeat with the new subscription. */
     void subscriptionChanged() {
-        subscriptionTold = false;
+        subscriptionSent = false;
     }
 
     /** Nanoseconds until the oldest outstanding request times out; Long.MAX_VALUE if there is none. */
-    long patienceNanos(long nowNanos) {
-        Long asked = unanswered.peek();
+    long untilTimeout(long nowNanos) {
+        Long asked = outstanding.peek();
         return asked == null
                 ? Long.MAX_VALUE
-                : asked + (answered ? ANSWER_NANOS_MAX : FIRST_ANSWER_NANOS_MAX) - nowNanos;
+                : asked + (responded ? HEARTBEAT_TIMEOUT_NANOS : JOIN_TIMEOUT_NANOS) - nowNanos;
     }
 
     /** Nanoseconds until the next heartbeat; 0 or less if it is due. */
     long untilHeartbeat(long intervalNanos, long nowNanos) {
-        if (!answered) {
+        if (!responded) {
             return Long.MAX_VALUE;
         }
-        return ownedTold && subscriptionTold ? sentNanos + intervalNanos - nowNanos : 0;
+        return ownedSent && subscriptionSent ? sentNanos + intervalNanos - nowNanos : 0;
     }
 
     /**
@@ -131,17 +131,17 @@ final class JoinLink implements GroupTransport.JoinListener {
         }
         send(
                 new Heartbeat(
-                        ownedTold ? Optional.empty() : Optional.of(owned),
-                        subscriptionTold ? Optional.empty() : Optional.of(subscription)),
+                        ownedSent ? Optional.empty() : Optional.of(owned),
+                        subscriptionSent ? Optional.empty() : Optional.of(subscription)),
                 nowNanos);
         claims.clear();
-        ownedTold = true;
-        subscriptionTold = true;
+        ownedSent = true;
+        subscriptionSent = true;
     }
 
     private void send(Heartbeat heartbeat, long nowNanos) {
         sentNanos = nowNanos;
-        unanswered.add(nowNanos);
+        outstanding.add(nowNanos);
         stream().heartbeat(heartbeat);
     }
 
@@ -163,28 +163,28 @@ final class JoinLink implements GroupTransport.JoinListener {
     @Override
     public void assigned(Assignment assignment) {
         if (member.has(this)) {
-            boolean first = !answered;
-            answered = true;
-            member.assigned(assignment, first ? askedNanos() : UNASKED);
+            boolean first = !responded;
+            responded = true;
+            member.assigned(assignment, first ? requestNanos() : UNSOLICITED);
         }
     }
 
     @Override
     public void alive(int memberEpoch) {
-        if (member.has(this) && answered) {
-            member.alive(memberEpoch, askedNanos());
+        if (member.has(this) && responded) {
+            member.alive(memberEpoch, requestNanos());
         }
     }
 
-    private long askedNanos() {
-        Long asked = unanswered.poll();
-        return asked == null ? UNASKED : asked;
+    private long requestNanos() {
+        Long asked = outstanding.poll();
+        return asked == null ? UNSOLICITED : asked;
     }
 
     @Override
-    public void refused(FlotillaError error) {
+    public void rejected(FlotillaError error) {
         if (member.has(this)) {
-            member.refused(this, error);
+            member.rejected(this, error);
         }
     }
 

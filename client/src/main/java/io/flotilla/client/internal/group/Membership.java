@@ -1,7 +1,7 @@
 package io.flotilla.client.internal.group;
 
 import io.flotilla.client.internal.group.GroupTransport.Assignment;
-import io.flotilla.client.internal.group.GroupTransport.Hello;
+import io.flotilla.client.internal.group.GroupTransport.JoinParams;
 import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -43,7 +43,7 @@ public final class Membership {
 
     private Phase phase = Phase.OUT;
     private @Nullable GroupSubscription subscription;
-    private GroupSnapshot shown = GroupSnapshot.NONE;
+    private GroupSnapshot published = GroupSnapshot.NONE;
     /** The member epoch; 0 while it is not a member. */
     private int epoch;
 
@@ -52,9 +52,9 @@ public final class Membership {
     private @Nullable JoinLink link;
     private @Nullable Runnable whenLeft;
     /** The send time of the last request that got a response. The session timeout runs from here. */
-    private long provenNanos;
+    private long lastAckedNanos;
 
-    private long heartbeatNanos = JoinLink.ANSWER_NANOS_MAX;
+    private long heartbeatNanos = JoinLink.HEARTBEAT_TIMEOUT_NANOS;
     private long sessionNanos = NEVER;
     private long leavingSinceNanos;
     private long now;
@@ -103,15 +103,15 @@ public final class Membership {
     }
 
     /** Rejoins after leaving because max.poll.interval.ms expired. */
-    public void comeBack() {
-        if (phase == Phase.OUT && subscription != null && shown.idle()) {
+    public void rejoin() {
+        if (phase == Phase.OUT && subscription != null && published.idle()) {
             join();
         }
     }
 
     private void join() {
         phase = Phase.IN;
-        show(null, false);
+        publishNoTarget(null, false);
     }
 
     /**
@@ -121,8 +121,8 @@ public final class Membership {
      *
      * @param revision the revision of the last snapshot that the application has reconciled
      */
-    public void own(int life, long revision, Collection<GroupPartition> partitions) {
-        if (life != shown.life() || phase != Phase.IN) {
+    public void own(int incarnation, long revision, Collection<GroupPartition> partitions) {
+        if (incarnation != published.incarnation() || phase != Phase.IN) {
             return;
         }
         NavigableSet<GroupPartition> offered = offers.takeUpTo(revision);
@@ -141,19 +141,19 @@ public final class Membership {
         if (phase == Phase.OUT || open == null) {
             left();
         } else if (phase == Phase.IN) {
-            goodbye(open);
+            sendLeave(open);
         }
     }
 
-    private void goodbye(JoinLink open) {
+    private void sendLeave(JoinLink open) {
         phase = Phase.LEAVING;
         leavingSinceNanos = now;
         open.leave();
     }
 
     /** The member epoch for commits of this incarnation; empty if it has ended or has not joined yet. */
-    OptionalInt epochIn(int life) {
-        return life == shown.life() && epoch > 0 ? OptionalInt.of(epoch) : OptionalInt.empty();
+    OptionalInt epochIn(int incarnation) {
+        return incarnation == published.incarnation() && epoch > 0 ? OptionalInt.of(epoch) : OptionalInt.empty();
     }
 
     String memberId() {
@@ -168,23 +168,23 @@ public final class Membership {
         }
         JoinLink open = link;
         if (phase == Phase.LEAVING) {
-            return open == null ? 0 : awaitGoodbye(open);
+            return open == null ? 0 : awaitLeave(open);
         }
         long polled = polls.remainingNanos(now);
         if (polled <= 0) {
             goIdle();
             return 0;
         }
-        if (epoch > 0 && now - provenNanos >= sessionNanos) {
+        if (epoch > 0 && now - lastAckedNanos >= sessionNanos) {
             lose("no response from the coordinator within the session timeout");
             return 0;
         }
-        long session = epoch > 0 ? provenNanos + sessionNanos - now : NEVER;
+        long session = epoch > 0 ? lastAckedNanos + sessionNanos - now : NEVER;
         long wait = open == null ? connect() : supervise(open);
         return Math.min(Math.min(polled, session), wait);
     }
 
-    private long awaitGoodbye(JoinLink open) {
+    private long awaitLeave(JoinLink open) {
         long left = leavingSinceNanos + LEAVE_NANOS_MAX - now;
         if (left <= 0) {
             drop(open);
@@ -203,13 +203,13 @@ public final class Membership {
                 settings.group(),
                 settings.pollIntervalMsMax());
         JoinLink open = link;
-        forget();
+        endIncarnation();
         if (open == null) {
             phase = Phase.OUT;
         } else {
-            goodbye(open);
+            sendLeave(open);
         }
-        show(null, true);
+        publishNoTarget(null, true);
     }
 
     private long connect() {
@@ -224,28 +224,28 @@ public final class Membership {
         if (wanted == null) {
             throw new IllegalStateException("the member has no subscription");
         }
-        FlotillaError refusal = search.refusal();
-        Endpoint coordinator = search.want();
+        FlotillaError fatalError = search.fatalError();
+        Endpoint coordinator = search.coordinator();
         if (coordinator == null) {
-            if (refusal != null) {
-                fail(refusal);
+            if (fatalError != null) {
+                fail(fatalError);
             }
             return NEVER;
         }
         offers.clear();
-        if (shown.target() != null) { // keep the current partitions until the new stream delivers a target
-            show(null, false);
+        if (published.target() != null) { // keep the current partitions until the new stream delivers a target
+            publishNoTarget(null, false);
         }
         JoinLink fresh = new JoinLink(coordinator, listener, now);
         link = fresh;
-        fresh.open(transport, new Hello(settings, memberId, epoch, wanted, new TreeSet<>(owned)));
-        return fresh.patienceNanos(now);
+        fresh.open(transport, new JoinParams(settings, memberId, epoch, wanted, new TreeSet<>(owned)));
+        return fresh.untilTimeout(now);
     }
 
     private long supervise(JoinLink open) {
-        if (open.patienceNanos(now) <= 0) {
+        if (open.untilTimeout(now) <= 0) {
             drop(open);
-            search.doubt(
+            search.invalidate(
                     open.coordinator(),
                     FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, "the coordinator is not responding"));
             pauseNanos = backoff.nextNanos();
@@ -255,7 +255,7 @@ public final class Membership {
         if (wanted != null && open.untilHeartbeat(heartbeatNanos, now) <= 0) {
             open.send(new TreeSet<>(owned), wanted, now);
         }
-        return Math.min(open.untilHeartbeat(heartbeatNanos, now), open.patienceNanos(now));
+        return Math.min(open.untilHeartbeat(heartbeatNanos, now), open.untilTimeout(now));
     }
 
     /** Handles the events of the current stream. */
@@ -266,37 +266,42 @@ public final class Membership {
         }
 
         @Override
-        public void assigned(Assignment assignment, long askedNanos) {
+        public void assigned(Assignment assignment, long requestNanos) {
             if (phase != Phase.IN) {
                 return;
             }
-            if (askedNanos != JoinLink.UNASKED) {
-                provenNanos = askedNanos;
+            if (requestNanos != JoinLink.UNSOLICITED) {
+                lastAckedNanos = requestNanos;
                 backoff.reset();
             }
             epoch = assignment.memberEpoch();
             heartbeatNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(1, assignment.heartbeatIntervalMs()));
             sessionNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(1, assignment.sessionTimeoutMs()));
-            announce(new GroupSnapshot(
-                    shown.revision() + 1, shown.life(), assignment.partitions(), null, false, assignment.pending()));
-            offers.add(shown.revision(), assignment.partitions());
+            publish(new GroupSnapshot(
+                    published.revision() + 1,
+                    published.incarnation(),
+                    assignment.partitions(),
+                    null,
+                    false,
+                    assignment.pending()));
+            offers.add(published.revision(), assignment.partitions());
         }
 
         @Override
-        public void alive(int memberEpoch, long askedNanos) {
+        public void alive(int memberEpoch, long requestNanos) {
             if (phase == Phase.IN) {
-                provenNanos = askedNanos == JoinLink.UNASKED ? provenNanos : askedNanos;
+                lastAckedNanos = requestNanos == JoinLink.UNSOLICITED ? lastAckedNanos : requestNanos;
                 epoch = Math.max(epoch, memberEpoch);
             }
         }
 
         @Override
-        public void refused(JoinLink ended, FlotillaError error) {
+        public void rejected(JoinLink ended, FlotillaError error) {
             drop(ended);
             if (phase == Phase.LEAVING) {
                 left();
             } else {
-                refusedBy(ended.coordinator(), error);
+                rejectedBy(ended.coordinator(), error);
             }
         }
 
@@ -308,15 +313,15 @@ public final class Membership {
                 return;
             }
             LOG.debug("Stream from member {} to coordinator {} failed: {}", memberId, ended.coordinator(), error);
-            if (!ended.isAnswered()) {
-                search.doubt(ended.coordinator(), error);
+            if (!ended.isJoined()) {
+                search.invalidate(ended.coordinator(), error);
             }
-            boolean worked = ended.isAnswered() && now - ended.openedNanos() >= WORKED_AFTER_NANOS;
+            boolean worked = ended.isJoined() && now - ended.openedNanos() >= WORKED_AFTER_NANOS;
             pauseNanos = worked && error.retryAfterMs() == 0 ? 0 : backoff.nextNanos(error);
         }
     }
 
-    private void refusedBy(Endpoint coordinator, FlotillaError error) {
+    private void rejectedBy(Endpoint coordinator, FlotillaError error) {
         long pause = backoff.nextNanos(error);
         switch (error.code()) {
             case FENCED_MEMBER_EPOCH, STALE_MEMBER_EPOCH, UNKNOWN_MEMBER_ID -> {
@@ -324,19 +329,19 @@ public final class Membership {
                 lose(error.toString());
             }
             case NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE -> {
-                search.doubt(coordinator, error);
+                search.invalidate(coordinator, error);
                 pauseNanos = error.leader().isPresent() ? 0 : pause;
             }
             default -> {
                 pauseNanos = pause;
-                if (isForGood(error)) {
+                if (isFatal(error)) {
                     fail(error);
                 }
             }
         }
     }
 
-    private static boolean isForGood(FlotillaError error) {
+    private static boolean isFatal(FlotillaError error) {
         return !error.code().mayPass() && error.retryAfterMs() == 0;
     }
 
@@ -345,14 +350,14 @@ public final class Membership {
         if (link != null) {
             drop(link);
         }
-        forget();
-        show(null, false);
+        endIncarnation();
+        publishNoTarget(null, false);
     }
 
     private void fail(FlotillaError error) {
-        forget();
+        endIncarnation();
         phase = Phase.OUT;
-        show(error, false);
+        publishNoTarget(error, false);
     }
 
     private void drop(JoinLink open) {
@@ -361,13 +366,13 @@ public final class Membership {
     }
 
     private void left() {
-        boolean idle = shown.idle() && subscription != null;
+        boolean idle = published.idle() && subscription != null;
         Runnable then = whenLeft;
         whenLeft = null;
         link = null;
         phase = Phase.OUT;
-        forget();
-        show(null, idle);
+        endIncarnation();
+        publishNoTarget(null, idle);
         if (subscription != null && !idle) {
             join();
         }
@@ -377,20 +382,21 @@ public final class Membership {
     }
 
     /** Ends this incarnation. The caller must publish a snapshot. */
-    private void forget() {
-        shown = new GroupSnapshot(shown.revision(), shown.life() + 1, null, null, shown.idle(), false);
+    private void endIncarnation() {
+        published = new GroupSnapshot(
+                published.revision(), published.incarnation() + 1, null, null, published.idle(), false);
         epoch = 0;
         owned = new TreeSet<>();
         offers.clear();
     }
 
-    private void show(@Nullable FlotillaError failure, boolean idle) {
-        announce(new GroupSnapshot(shown.revision() + 1, shown.life(), null, failure, idle, false));
+    private void publishNoTarget(@Nullable FlotillaError failure, boolean idle) {
+        publish(new GroupSnapshot(published.revision() + 1, published.incarnation(), null, failure, idle, false));
     }
 
-    private void announce(GroupSnapshot snapshot) {
-        shown = snapshot;
-        announcements.accept(shown);
+    private void publish(GroupSnapshot snapshot) {
+        published = snapshot;
+        announcements.accept(published);
     }
 
     /** Closes the stream without leaving the group. */

@@ -1,8 +1,8 @@
 package io.flotilla.client.internal.group;
 
-import io.flotilla.client.internal.group.GroupTransport.Author;
+import io.flotilla.client.internal.group.GroupTransport.CommitErrors;
 import io.flotilla.client.internal.group.GroupTransport.Committed;
-import io.flotilla.client.internal.group.GroupTransport.Refusals;
+import io.flotilla.client.internal.group.GroupTransport.Committer;
 import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -17,7 +17,7 @@ import java.util.random.RandomGenerator;
 /** Sends commits one at a time, so that a retry never overwrites a later commit. Owned by the client's loop. */
 public final class OffsetCommits {
     /** The incarnation of a commit by a client that is not a member. */
-    public static final int NO_LIFE = -1;
+    public static final int NO_INCARNATION = -1;
 
     private final GroupSettings settings;
     private final GroupTransport transport;
@@ -42,42 +42,42 @@ public final class OffsetCommits {
     }
 
     /** One commit, until every partition has succeeded or failed permanently. */
-    private final class Commit extends CoordinatorCall implements GroupTransport.AnswerListener<Refusals> {
-        private final int life;
+    private final class Commit extends CoordinatorCall implements GroupTransport.ResponseListener<CommitErrors> {
+        private final int incarnation;
         private final Map<GroupPartition, Committed> open;
         private final Map<GroupPartition, FlotillaError> failures = new TreeMap<>();
         private final Listener listener;
 
-        Commit(int life, Map<GroupPartition, Committed> offsets, long timeoutMs, Listener listener) {
+        Commit(int incarnation, Map<GroupPartition, Committed> offsets, long timeoutMs, Listener listener) {
             super(search, new Backoff(settings.pauses(), random), timeoutMs);
-            this.life = life;
+            this.incarnation = incarnation;
             this.open = new TreeMap<>(offsets);
             this.listener = listener;
         }
 
         @Override
         void ask(Endpoint coordinator, long timeoutMs) {
-            Author author = Author.OUTSIDE;
-            if (life != NO_LIFE) {
-                OptionalInt epoch = membership.epochIn(life);
+            Committer author = Committer.OUTSIDE;
+            if (incarnation != NO_INCARNATION) {
+                OptionalInt epoch = membership.epochIn(incarnation);
                 if (epoch.isEmpty()) {
                     end(FlotillaError.notApplied(
                             ErrorCode.UNKNOWN_MEMBER_ID,
                             "the member has lost its partitions, which may now be assigned to other members"));
                     return;
                 }
-                author = new Author(membership.memberId(), epoch.getAsInt());
+                author = new Committer(membership.memberId(), epoch.getAsInt());
             }
             transport.commit(
                     new GroupTransport.Call(coordinator, settings.group(), timeoutMs), author, Map.copyOf(open), this);
         }
 
         @Override
-        public void answered(Refusals answer) {
+        public void onResponse(CommitErrors response) {
             FlotillaError passing = null;
             for (GroupPartition partition : new TreeMap<>(open).keySet()) {
-                FlotillaError error = answer.errors().get(partition);
-                if (error != null && !isOfAnother(error) && mayPass(error)) {
+                FlotillaError error = response.errors().get(partition);
+                if (error != null && !isReassigned(error) && mayPass(error)) {
                     passing = error;
                     continue;
                 }
@@ -89,28 +89,28 @@ public final class OffsetCommits {
             if (passing == null) {
                 finish();
             } else {
-                again(passing);
+                retry(passing);
             }
         }
 
         @Override
         public void failed(FlotillaError error) {
             if (mayPass(error)) {
-                again(error);
+                retry(error);
             } else {
                 end(error);
             }
         }
 
         /** A stale epoch for a single partition means that the member no longer owns it, so a retry cannot succeed. */
-        private static boolean isOfAnother(FlotillaError error) {
+        private static boolean isReassigned(FlotillaError error) {
             return error.code() == ErrorCode.STALE_MEMBER_EPOCH;
         }
 
         /** A member retries a stale epoch, because the new epoch may be about to arrive. */
         private boolean mayPass(FlotillaError error) {
             return switch (error.code()) {
-                case STALE_MEMBER_EPOCH -> life != NO_LIFE;
+                case STALE_MEMBER_EPOCH -> incarnation != NO_INCARNATION;
                 case UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID -> false;
                 default -> error.code().mayPass();
             };
@@ -133,10 +133,10 @@ public final class OffsetCommits {
     /**
      * Queues a commit. The listener is called once, on the loop.
      *
-     * @param life the member's incarnation; {@link #NO_LIFE} for a client that is not a member
+     * @param incarnation the member's incarnation; {@link #NO_INCARNATION} for a client that is not a member
      */
-    public void commit(int life, Map<GroupPartition, Committed> offsets, long timeoutMs, Listener listener) {
-        queue.add(new Commit(life, offsets, timeoutMs, listener));
+    public void commit(int incarnation, Map<GroupPartition, Committed> offsets, long timeoutMs, Listener listener) {
+        queue.add(new Commit(incarnation, offsets, timeoutMs, listener));
     }
 
     long advance(long now) {

@@ -61,7 +61,7 @@ public final class ClusterView {
     /**
      * Returns where to send a partition's requests, or null if it is unknown or no broker can serve it.
      *
-     * @param turn see {@link #whomToAsk}
+     * @param turn see {@link #brokerFor}
      */
     public @Nullable Location locate(PartitionName name, int turn) {
         TopicView topic = topics.get(name.topic());
@@ -69,7 +69,7 @@ public final class ClusterView {
             return null;
         }
         PartitionView partition = partition(topic.id(), name.partition());
-        BrokerNode leader = whomToAsk(topic.id(), name.partition(), turn);
+        BrokerNode leader = brokerFor(topic.id(), name.partition(), turn);
         return partition == null || leader == null
                 ? null
                 : new Location(topic.id(), name.partition(), leader, partition.leaderEpoch());
@@ -89,7 +89,7 @@ public final class ClusterView {
      * @param turn the number of failed attempts so far
      * @return null if there is no such broker
      */
-    public @Nullable BrokerNode whomToAsk(TopicId id, int partition, int turn) {
+    public @Nullable BrokerNode brokerFor(TopicId id, int partition, int turn) {
         PartitionView view = partition(id, partition);
         if (view == null || view.hasLeader()) {
             return view == null ? null : brokers.get(view.leader());

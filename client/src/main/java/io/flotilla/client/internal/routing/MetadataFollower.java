@@ -26,7 +26,7 @@ public final class MetadataFollower {
     static final long FIRST_MESSAGE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(2_000);
 
     /** While the metadata is suspect, the broker is probed after this much silence on the watch. */
-    static final long DOUBT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    static final long SUSPECT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     static final long PROBE_TIMEOUT_MS = 1_000;
 
@@ -68,7 +68,7 @@ public final class MetadataFollower {
     /** A backoff that starts at the next advance: callbacks do not know the time. */
     private long pauseNanos = NO_PAUSE_DUE;
 
-    private long doubtSinceNanos = NEVER;
+    private long suspectSinceNanos = NEVER;
 
     public MetadataFollower(
             WatchTransport transport, List<Endpoint> bootstrap, Backoff.Limits pauses, RandomGenerator random) {
@@ -86,13 +86,13 @@ public final class MetadataFollower {
         private final Endpoint broker;
         private WatchTransport.@Nullable Watch watch;
         private final long startedNanos = now;
-        private long heardNanos = now;
+        private long receivedNanos = now;
         /** A message arrived since the last advance. */
-        private boolean heard;
+        private boolean received;
         /** A message other than a keepalive arrived since the last advance. */
-        private boolean news;
+        private boolean changed;
 
-        private boolean answered;
+        private boolean responded;
         private boolean probing;
         /** The watch resumes from a revision, so a broker without changes may send nothing for a while. */
         private final boolean resumes = !point.equals(Point.NONE);
@@ -104,9 +104,9 @@ public final class MetadataFollower {
         @Override
         public void updated(MetadataUpdate update) {
             if (attempt == this) {
-                heard = true;
-                answered = true;
-                news |= !update.isSignOfLife();
+                received = true;
+                responded = true;
+                changed |= !update.isKeepalive();
                 take(update);
             }
         }
@@ -116,7 +116,7 @@ public final class MetadataFollower {
             if (attempt == this) {
                 authenticationFailure =
                         Optional.of(error).filter(known -> known.code().kind() == ErrorKind.UNAUTHENTICATED);
-                leave(answered && now - startedNanos >= WORKED_AFTER_NANOS);
+                leave(responded && now - startedNanos >= WORKED_AFTER_NANOS);
                 pauseNanos = Math.max(pauseNanos, TimeUnit.MILLISECONDS.toNanos(error.retryAfterMs()));
             }
         }
@@ -124,8 +124,8 @@ public final class MetadataFollower {
         @Override
         public void alive() {
             probing = false;
-            heard = true;
-            answered |= resumes;
+            received = true;
+            responded |= resumes;
         }
 
         @Override
@@ -196,15 +196,15 @@ public final class MetadataFollower {
     }
 
     /** Marks the metadata as possibly stale, because a leader is unknown or not responding. */
-    public void doubt(long nowNanos) {
-        if (doubtSinceNanos == NEVER) {
-            doubtSinceNanos = nowNanos;
+    public void suspectStale(long nowNanos) {
+        if (suspectSinceNanos == NEVER) {
+            suspectSinceNanos = nowNanos;
         }
     }
 
     /** Clears the suspicion: all leaders are responding. */
-    public void trust() {
-        doubtSinceNanos = NEVER;
+    public void clearSuspicion() {
+        suspectSinceNanos = NEVER;
     }
 
     /** Runs all due work. Returns nanoseconds until the next timer. */
@@ -232,31 +232,31 @@ public final class MetadataFollower {
     }
 
     private long supervise(Attempt current) {
-        if (current.heard) {
-            current.heard = false;
-            current.heardNanos = now;
+        if (current.received) {
+            current.received = false;
+            current.receivedNanos = now;
         }
-        if (current.news && doubtSinceNanos != NEVER) {
-            doubtSinceNanos = now;
+        if (current.changed && suspectSinceNanos != NEVER) {
+            suspectSinceNanos = now;
         }
-        current.news = false;
-        if (!current.answered) {
+        current.changed = false;
+        if (!current.responded) {
             return awaitFirstMessage(current);
         }
-        if (doubtSinceNanos == NEVER) {
+        if (suspectSinceNanos == NEVER) {
             return NEVER;
         }
-        if (now - doubtSinceNanos >= MOVE_ON_AFTER_NANOS) {
-            doubtSinceNanos = now;
+        if (now - suspectSinceNanos >= MOVE_ON_AFTER_NANOS) {
+            suspectSinceNanos = now;
             leave(true);
             return 0;
         }
-        long untilProbe = current.heardNanos + DOUBT_AFTER_NANOS - now;
+        long untilProbe = current.receivedNanos + SUSPECT_AFTER_NANOS - now;
         if (untilProbe > 0) {
             return untilProbe;
         }
         probe(current);
-        return DOUBT_AFTER_NANOS;
+        return SUSPECT_AFTER_NANOS;
     }
 
     private long awaitFirstMessage(Attempt current) {
@@ -269,7 +269,7 @@ public final class MetadataFollower {
             return 0;
         }
         probe(current);
-        return DOUBT_AFTER_NANOS;
+        return SUSPECT_AFTER_NANOS;
     }
 
     private void probe(Attempt current) {

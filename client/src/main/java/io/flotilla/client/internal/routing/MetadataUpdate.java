@@ -20,7 +20,7 @@ public record MetadataUpdate(Point point, boolean snapshot, boolean last, Broker
     public record Brokers(List<BrokerNode> changed, List<Integer> removed) {}
 
     /** Whether it contains no changes. */
-    boolean isSignOfLife() {
+    boolean isKeepalive() {
         return !snapshot
                 && brokers.changed().isEmpty()
                 && brokers.removed().isEmpty()

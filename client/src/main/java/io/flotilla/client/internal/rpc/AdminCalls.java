@@ -61,7 +61,7 @@ import java.util.random.RandomGenerator;
 public final class AdminCalls {
     private final ChannelPool channels;
     private final List<Endpoint> bootstrap;
-    private final Patience patience;
+    private final Timeouts timeouts;
     private final Clock clock;
     private final RandomGenerator random;
     private volatile List<Endpoint> brokers;
@@ -73,13 +73,13 @@ public final class AdminCalls {
      * @param attemptMs the timeout of one attempt
      * @param pauses the backoff between attempts
      */
-    public record Patience(long callMs, long attemptMs, Backoff.Limits pauses) {}
+    public record Timeouts(long callMs, long attemptMs, Backoff.Limits pauses) {}
 
     public AdminCalls(
-            ChannelPool channels, List<Endpoint> bootstrap, Patience patience, Clock clock, RandomGenerator random) {
+            ChannelPool channels, List<Endpoint> bootstrap, Timeouts timeouts, Clock clock, RandomGenerator random) {
         this.channels = channels;
         this.bootstrap = List.copyOf(bootstrap);
-        this.patience = patience;
+        this.timeouts = timeouts;
         this.clock = clock;
         this.random = random;
         this.brokers = this.bootstrap;
@@ -115,16 +115,16 @@ public final class AdminCalls {
 
     /** Also remembers the brokers in the response for later calls. */
     public MetadataServiceDescribeResponse describe(MetadataServiceDescribeRequest request) {
-        MetadataServiceDescribeResponse answer = call(MetadataServiceGrpc.getDescribeMethod(), request);
+        MetadataServiceDescribeResponse response = call(MetadataServiceGrpc.getDescribeMethod(), request);
         Set<Endpoint> known = new LinkedHashSet<>(brokers.subList(0, 1));
-        for (Broker broker : answer.getBrokersList()) {
+        for (Broker broker : response.getBrokersList()) {
             if (!broker.getFenced() && !broker.getEndpoint().isEmpty()) {
                 known.add(Endpoint.parse(broker.getEndpoint()));
             }
         }
         known.addAll(bootstrap);
         brokers = List.copyOf(known);
-        return answer;
+        return response;
     }
 
     public ElectLeadersResponse electLeaders(ElectLeadersRequest request) {
@@ -183,15 +183,15 @@ public final class AdminCalls {
             Q request,
             Optional<Endpoint> only,
             Function<A, Optional<FlotillaError>> errorIn) {
-        long deadline = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(patience.callMs());
-        Backoff backoff = new Backoff(patience.pauses(), random);
+        long deadline = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeouts.callMs());
+        Backoff backoff = new Backoff(timeouts.pauses(), random);
         while (true) {
             Endpoint broker = only.orElseGet(() -> brokers.get(0));
             long leftMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadline - clock.nanos()));
             FlotillaError error;
             try {
                 CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(
-                        Math.min(leftMs, patience.attemptMs()), TimeUnit.MILLISECONDS);
+                        Math.min(leftMs, timeouts.attemptMs()), TimeUnit.MILLISECONDS);
                 A response = ClientCalls.blockingUnaryCall(channels.to(broker), method, options, request);
                 Optional<FlotillaError> embedded = errorIn.apply(response);
                 if (embedded.isEmpty()) {
@@ -210,7 +210,7 @@ public final class AdminCalls {
             }
             long pauseNanos = backoff.nextNanos(error);
             if (clock.nanos() + pauseNanos - deadline >= 0) {
-                throw tired(method, error);
+                throw timedOut(method, error);
             }
             pause(pauseNanos);
         }
@@ -223,11 +223,11 @@ public final class AdminCalls {
         brokers = List.copyOf(rotated);
     }
 
-    private FlotillaException tired(MethodDescriptor<?, ?> method, FlotillaError last) {
+    private FlotillaException timedOut(MethodDescriptor<?, ?> method, FlotillaError last) {
         return new FlotillaError(
                         last.code(),
                         method.getBareMethodName() + " did not succeed within default.api.timeout.ms "
-                                + patience.callMs() + "; the last attempt failed with: " + last.message(),
+                                + timeouts.callMs() + "; the last attempt failed with: " + last.message(),
                         last.outcome(),
                         last.leader(),
                         last.retryAfterMs())

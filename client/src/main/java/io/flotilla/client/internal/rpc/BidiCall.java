@@ -18,7 +18,7 @@ import java.util.function.Function;
  */
 final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
     private final ClientCall<Q, A> call;
-    private final Line line;
+    private final Target target;
     private final Function<A, T> translation;
     private final Receiver<T> receiver;
     /** Read and written by the loop only. */
@@ -32,15 +32,15 @@ final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
     }
 
     /** The broker to call, and the serial executors that handle responses and write requests. */
-    record Line(BrokerChannels channels, Endpoint broker, Executor loop, Executor writer) {
+    record Target(BrokerChannels channels, Endpoint broker, Executor loop, Executor writer) {
         /** The loop writes to the call itself. */
-        Line(BrokerChannels channels, Endpoint broker, Executor loop) {
+        Target(BrokerChannels channels, Endpoint broker, Executor loop) {
             this(channels, broker, loop, Runnable::run);
         }
     }
 
-    private BidiCall(Line line, ClientCall<Q, A> call, Function<A, T> translation, Receiver<T> receiver) {
-        this.line = line;
+    private BidiCall(Target target, ClientCall<Q, A> call, Function<A, T> translation, Receiver<T> receiver) {
+        this.target = target;
         this.call = call;
         this.translation = translation;
         this.receiver = receiver;
@@ -48,9 +48,9 @@ final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
 
     /** Opens a stream. It is cancelled if the translation of a response throws IllegalArgumentException. */
     static <Q, A, T> BidiCall<Q, A, T> open(
-            Line line, MethodDescriptor<Q, A> method, Function<A, T> translation, Receiver<T> receiver) {
-        ClientCall<Q, A> call = line.channels().to(line.broker()).newCall(method, CallOptions.DEFAULT);
-        BidiCall<Q, A, T> opened = new BidiCall<>(line, call, translation, receiver);
+            Target target, MethodDescriptor<Q, A> method, Function<A, T> translation, Receiver<T> receiver) {
+        ClientCall<Q, A> call = target.channels().to(target.broker()).newCall(method, CallOptions.DEFAULT);
+        BidiCall<Q, A, T> opened = new BidiCall<>(target, call, translation, receiver);
         call.start(opened, new Metadata());
         call.request(Integer.MAX_VALUE);
         return opened;
@@ -63,20 +63,20 @@ final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
     /** gRPC flushes after the writer's current task if that is the event loop, otherwise after every message. */
     void sendAll(List<Q> messages) {
         if (!over) {
-            line.writer().execute(() -> messages.forEach(call::sendMessage));
+            target.writer().execute(() -> messages.forEach(call::sendMessage));
         }
     }
 
     void halfClose() {
         if (!over) {
-            line.writer().execute(call::halfClose);
+            target.writer().execute(call::halfClose);
         }
     }
 
     void close() {
         if (!over) {
             over = true;
-            line.writer().execute(() -> call.cancel("the client closed the stream", null));
+            target.writer().execute(() -> call.cancel("the client closed the stream", null));
         }
     }
 
@@ -89,7 +89,7 @@ final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
             call.cancel("the broker sent an invalid message: " + e.getMessage(), e);
             return;
         }
-        line.loop().execute(() -> {
+        target.loop().execute(() -> {
             if (!over) {
                 receiver.received(translated);
             }
@@ -98,8 +98,8 @@ final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-        line.channels().discardUnlessReady(line.broker());
-        line.loop().execute(() -> {
+        target.channels().discardUnlessReady(target.broker());
+        target.loop().execute(() -> {
             if (!over) {
                 over = true;
                 receiver.broken(StatusErrors.ofFailure(status.asRuntimeException(trailers)));

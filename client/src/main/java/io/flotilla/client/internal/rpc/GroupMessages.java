@@ -4,13 +4,13 @@ import io.flotilla.client.internal.group.GroupPartition;
 import io.flotilla.client.internal.group.GroupSettings;
 import io.flotilla.client.internal.group.GroupSubscription;
 import io.flotilla.client.internal.group.GroupTransport.Assignment;
-import io.flotilla.client.internal.group.GroupTransport.Author;
+import io.flotilla.client.internal.group.GroupTransport.CommitErrors;
 import io.flotilla.client.internal.group.GroupTransport.Committed;
+import io.flotilla.client.internal.group.GroupTransport.Committer;
 import io.flotilla.client.internal.group.GroupTransport.Heartbeat;
-import io.flotilla.client.internal.group.GroupTransport.Hello;
 import io.flotilla.client.internal.group.GroupTransport.JoinListener;
+import io.flotilla.client.internal.group.GroupTransport.JoinParams;
 import io.flotilla.client.internal.group.GroupTransport.Offsets;
-import io.flotilla.client.internal.group.GroupTransport.Refusals;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
@@ -53,11 +53,11 @@ final class GroupMessages {
     private GroupMessages() {}
 
     /** A decoded JoinResponse, ready to be delivered to the listener. */
-    interface Said {
+    interface JoinEvent {
         void to(JoinListener listener);
     }
 
-    static Said said(JoinResponse message) {
+    static JoinEvent joinEvent(JoinResponse message) {
         switch (message.getKindCase()) {
             case ASSIGNMENT -> {
                 Assignment assignment = assignment(message.getAssignment());
@@ -68,7 +68,7 @@ final class GroupMessages {
             }
             case ERROR -> {
                 FlotillaError error = Errors.ofMessage(message.getError());
-                return listener -> listener.refused(error);
+                return listener -> listener.rejected(error);
             }
             default -> throw new IllegalArgumentException("an empty JoinResponse");
         }
@@ -101,7 +101,7 @@ final class GroupMessages {
         return topic.build();
     }
 
-    static JoinRequest hello(Hello hello) {
+    static JoinRequest hello(JoinParams hello) {
         GroupSettings settings = hello.settings();
         GroupSettings.Place place = settings.place();
         JoinHello.Builder message = JoinHello.newBuilder()
@@ -158,7 +158,7 @@ final class GroupMessages {
         return message.build();
     }
 
-    static CommitOffsetsRequest commit(String group, Author author, List<OffsetToCommit> offsets) {
+    static CommitOffsetsRequest commit(String group, Committer author, List<OffsetToCommit> offsets) {
         return CommitOffsetsRequest.newBuilder()
                 .setGroup(group)
                 .setMemberId(author.memberId())
@@ -168,35 +168,36 @@ final class GroupMessages {
     }
 
     /** Extracts the errors. Results are normally in request order; otherwise they are matched by partition. */
-    static Refusals refusals(List<GroupPartition> asked, CommitOffsetsResponse answer) {
-        if (answer.getResultsCount() != asked.size()) {
-            throw new IllegalArgumentException(answer.getResultsCount() + " results for " + asked.size() + " offsets");
+    static CommitErrors commitErrors(List<GroupPartition> requested, CommitOffsetsResponse response) {
+        if (response.getResultsCount() != requested.size()) {
+            throw new IllegalArgumentException(
+                    response.getResultsCount() + " results for " + requested.size() + " offsets");
         }
         Map<GroupPartition, FlotillaError> errors = new TreeMap<>();
-        for (int i = 0; i < asked.size(); i++) {
-            CommitOffsetResult result = answer.getResults(i);
+        for (int i = 0; i < requested.size(); i++) {
+            CommitOffsetResult result = response.getResults(i);
             if (result.hasError()) {
-                errors.put(meant(asked, i, result), Errors.ofMessage(result.getError()));
+                errors.put(partitionOf(requested, i, result), Errors.ofMessage(result.getError()));
             }
         }
-        return new Refusals(errors);
+        return new CommitErrors(errors);
     }
 
-    private static GroupPartition meant(List<GroupPartition> asked, int place, CommitOffsetResult result) {
-        return isThe(asked.get(place), result.getTopic(), result.getPartition())
-                ? asked.get(place)
-                : asked.stream()
-                        .filter(partition -> isThe(partition, result.getTopic(), result.getPartition()))
+    private static GroupPartition partitionOf(List<GroupPartition> requested, int place, CommitOffsetResult result) {
+        return matches(requested.get(place), result.getTopic(), result.getPartition())
+                ? requested.get(place)
+                : requested.stream()
+                        .filter(partition -> matches(partition, result.getTopic(), result.getPartition()))
                         .findFirst()
                         .orElseThrow(
                                 () -> new IllegalArgumentException("a result for a partition that was not requested"));
     }
 
-    static Offsets offsets(Collection<GroupPartition> asked, FetchOffsetsResponse answer) {
+    static Offsets offsets(Collection<GroupPartition> requested, FetchOffsetsResponse response) {
         Map<PartitionName, CommittedOffset> found =
                 new TreeMap<>(Comparator.comparing(PartitionName::topic).thenComparingInt(PartitionName::partition));
         Map<String, TopicId> topicIds = new TreeMap<>();
-        for (CommittedOffset offset : answer.getOffsetsList()) {
+        for (CommittedOffset offset : response.getOffsetsList()) {
             if (!offset.getTopic().getId().isEmpty()) {
                 topicIds.put(
                         offset.getTopic().getName(), Ids.topic(offset.getTopic().getId()));
@@ -204,9 +205,9 @@ final class GroupMessages {
             found.put(new PartitionName(offset.getTopic().getName(), offset.getPartition()), offset);
         }
         Map<GroupPartition, Committed> committed = new TreeMap<>();
-        for (GroupPartition partition : asked) {
+        for (GroupPartition partition : requested) {
             CommittedOffset offset = found.get(partition.name());
-            if (offset != null && isThe(partition, offset.getTopic(), offset.getPartition())) {
+            if (offset != null && matches(partition, offset.getTopic(), offset.getPartition())) {
                 committed.put(partition, committed(offset));
             }
         }
@@ -220,11 +221,11 @@ final class GroupMessages {
                 offset.getMetadata());
     }
 
-    private static boolean isThe(GroupPartition partition, TopicRef topic, int number) {
-        boolean sameLife = topic.getId().isEmpty()
+    private static boolean matches(GroupPartition partition, TopicRef topic, int number) {
+        boolean sameTopicId = topic.getId().isEmpty()
                 || partition.topic().isEmpty()
                 || partition.topic().get().equals(Ids.topic(topic.getId()));
         boolean sameName = topic.getName().isEmpty() || partition.name().topic().equals(topic.getName());
-        return sameLife && sameName && partition.name().partition() == number;
+        return sameTopicId && sameName && partition.name().partition() == number;
     }
 }

@@ -1,8 +1,8 @@
 package io.flotilla.client.internal.rpc;
 
 import io.flotilla.client.internal.fetch.FetchTransport;
-import io.flotilla.client.internal.fetch.FetchTransport.FetchAnswer;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchCommand;
+import io.flotilla.client.internal.fetch.FetchTransport.FetchResult;
 import io.flotilla.client.internal.fetch.FetchTransport.StreamListener;
 import io.flotilla.client.internal.rpc.HotMethods.FetchFrame;
 import io.flotilla.model.error.FlotillaError;
@@ -20,26 +20,26 @@ import org.slf4j.LoggerFactory;
  * dropped and fetched again with the broker's check, so that the broker finds and repairs corruption (R19). Called by
  * the client's loop.
  */
-final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Receiver<FetchAnswer> {
+final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Receiver<FetchResult> {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcFetchStream.class);
 
     private final StreamListener listener;
     private final boolean checkCrcs;
-    private final BidiCall<FetchRequest, FetchFrame, FetchAnswer> call;
+    private final BidiCall<FetchRequest, FetchFrame, FetchResult> call;
 
     /** The fetches in flight that the broker need not verify, by correlation id. */
     private final Map<Long, FetchCommand> unverified = new HashMap<>();
 
-    GrpcFetchStream(BidiCall.Line line, StreamListener listener, boolean checkCrcs) {
+    GrpcFetchStream(BidiCall.Target target, StreamListener listener, boolean checkCrcs) {
         this.listener = listener;
         this.checkCrcs = checkCrcs;
-        this.call = BidiCall.open(line, HotMethods.FETCH, frame -> answer(frame, checkCrcs), this);
+        this.call = BidiCall.open(target, HotMethods.FETCH, frame -> response(frame, checkCrcs), this);
     }
 
     /** Runs on the event loop, while the bytes that it has just copied are in the processor's cache. */
-    private static FetchAnswer answer(FetchFrame frame, boolean checkCrcs) {
+    private static FetchResult response(FetchFrame frame, boolean checkCrcs) {
         FetchResponse fields = frame.fields();
-        return new FetchAnswer(
+        return new FetchResult(
                 fields.getCorrelationId(),
                 frame.batches(),
                 fields.getHighWatermark(),
@@ -56,10 +56,10 @@ final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Rece
     }
 
     @Override
-    public void received(FetchAnswer answer) {
-        FetchCommand command = unverified.remove(answer.correlationId());
-        if (command == null || answer.checked()) {
-            listener.answered(answer);
+    public void received(FetchResult response) {
+        FetchCommand command = unverified.remove(response.correlationId());
+        if (command == null || response.checked()) {
+            listener.onResponse(response);
             return;
         }
         LOG.warn(

@@ -40,7 +40,7 @@ public final class GrpcFetchTransport implements FetchTransport {
 
     @Override
     public FetchStream open(Endpoint broker, StreamListener listener) {
-        return new GrpcFetchStream(new BidiCall.Line(channels, broker, loop), listener, checkCrcs);
+        return new GrpcFetchStream(new BidiCall.Target(channels, broker, loop), listener, checkCrcs);
     }
 
     static FetchRequest request(FetchCommand command, boolean clientChecksCrcs) {
@@ -51,8 +51,8 @@ public final class GrpcFetchTransport implements FetchTransport {
                 .setOffset(command.offset())
                 .setLeaderEpoch(command.where().leaderEpoch())
                 .setMaxBytes(command.bytesMax())
-                .setMinBytes(command.patience().bytesMin())
-                .setMaxWaitMs(command.patience().waitMsMax())
+                .setMinBytes(command.maxWait().bytesMin())
+                .setMaxWaitMs(command.maxWait().waitMsMax())
                 .setMaxMessageBytes(command.messageBytesMax())
                 .setAcceptKafkaEncoding(true)
                 .setClientChecksCrcs(clientChecksCrcs)
@@ -64,20 +64,20 @@ public final class GrpcFetchTransport implements FetchTransport {
     }
 
     @Override
-    public void findOffsets(Endpoint leader, List<OffsetCall> questions, long timeoutMs) {
+    public void findOffsets(Endpoint leader, List<OffsetCall> queries, long timeoutMs) {
         ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
-        questions.forEach(call -> request.addQueries(query(call)));
+        queries.forEach(call -> request.addQueries(query(call)));
         UnaryCall.start(
-                new UnaryCall.Line(channels, leader, loop, timeoutMs),
+                new UnaryCall.Target(channels, leader, loop, timeoutMs),
                 LogServiceGrpc.getListOffsetsMethod(),
                 request.build(),
                 new UnaryCall.Receiver<ListOffsetsResponse>() {
                     @Override
-                    public void received(ListOffsetsResponse answer) {
-                        for (int i = 0; i < questions.size(); i++) {
-                            OffsetListener listener = questions.get(i).listener();
-                            if (i < answer.getResultsCount()) {
-                                tell(listener, answer.getResults(i));
+                    public void received(ListOffsetsResponse response) {
+                        for (int i = 0; i < queries.size(); i++) {
+                            OffsetListener listener = queries.get(i).listener();
+                            if (i < response.getResultsCount()) {
+                                report(listener, response.getResults(i));
                             } else {
                                 listener.failed(missing());
                             }
@@ -86,7 +86,7 @@ public final class GrpcFetchTransport implements FetchTransport {
 
                     @Override
                     public void failed(FlotillaError error) {
-                        questions.forEach(call -> call.listener().failed(error));
+                        queries.forEach(call -> call.listener().failed(error));
                     }
                 });
     }
@@ -95,13 +95,13 @@ public final class GrpcFetchTransport implements FetchTransport {
         return ListOffsetsQuery.newBuilder()
                 .setTopic(topic(call.where()))
                 .setPartition(call.where().partition())
-                .setSpec(spec(call.question().spec()))
-                .setTimestampMs(call.question().timestampMs())
+                .setSpec(spec(call.query().spec()))
+                .setTimestampMs(call.query().timestampMs())
                 .setLeaderEpoch(call.where().leaderEpoch())
                 .build();
     }
 
-    private static void tell(OffsetListener listener, ListOffsetsResult result) {
+    private static void report(OffsetListener listener, ListOffsetsResult result) {
         if (result.hasError()) {
             listener.failed(Errors.ofMessage(result.getError()));
         } else {
@@ -119,17 +119,17 @@ public final class GrpcFetchTransport implements FetchTransport {
                         .setLeaderEpoch(where.leaderEpoch()))
                 .build();
         UnaryCall.start(
-                line(where, timeoutMs),
+                target(where, timeoutMs),
                 LogServiceGrpc.getOffsetsForLeaderEpochMethod(),
                 request,
                 new UnaryCall.Receiver<OffsetsForLeaderEpochResponse>() {
                     @Override
-                    public void received(OffsetsForLeaderEpochResponse answer) {
-                        if (answer.getResultsCount() == 0) {
+                    public void received(OffsetsForLeaderEpochResponse response) {
+                        if (response.getResultsCount() == 0) {
                             listener.failed(missing());
                             return;
                         }
-                        EpochResult result = answer.getResults(0);
+                        EpochResult result = response.getResults(0);
                         if (result.hasError()) {
                             listener.failed(Errors.ofMessage(result.getError()));
                         } else {
@@ -144,8 +144,8 @@ public final class GrpcFetchTransport implements FetchTransport {
                 });
     }
 
-    private UnaryCall.Line line(Location where, long timeoutMs) {
-        return new UnaryCall.Line(channels, where.leader().endpoint(), loop, timeoutMs);
+    private UnaryCall.Target target(Location where, long timeoutMs) {
+        return new UnaryCall.Target(channels, where.leader().endpoint(), loop, timeoutMs);
     }
 
     private static FlotillaError missing() {

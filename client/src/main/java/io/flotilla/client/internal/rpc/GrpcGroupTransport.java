@@ -33,19 +33,19 @@ public final class GrpcGroupTransport implements GroupTransport {
     }
 
     /** Converts a response for the listener. An invalid response is reported as a failure. */
-    private record Translated<M, A>(Function<M, A> translation, AnswerListener<A> listener)
+    private record Translated<M, A>(Function<M, A> translation, ResponseListener<A> listener)
             implements UnaryCall.Receiver<M> {
         @Override
-        public void received(M answer) {
+        public void received(M response) {
             A translated;
             try {
-                translated = translation.apply(answer);
+                translated = translation.apply(response);
             } catch (IllegalArgumentException e) {
                 listener.failed(FlotillaError.unknown(
                         ErrorCode.UNKNOWN_SERVER_ERROR, "the broker sent an invalid response: " + e.getMessage()));
                 return;
             }
-            listener.answered(translated);
+            listener.onResponse(translated);
         }
 
         @Override
@@ -54,20 +54,20 @@ public final class GrpcGroupTransport implements GroupTransport {
         }
     }
 
-    private UnaryCall.Line line(Endpoint broker, long timeoutMs) {
-        return new UnaryCall.Line(channels, broker, loop, timeoutMs);
+    private UnaryCall.Target target(Endpoint broker, long timeoutMs) {
+        return new UnaryCall.Target(channels, broker, loop, timeoutMs);
     }
 
     @Override
-    public void findCoordinator(Endpoint broker, String group, long timeoutMs, AnswerListener<Endpoint> listener) {
+    public void findCoordinator(Endpoint broker, String group, long timeoutMs, ResponseListener<Endpoint> listener) {
         UnaryCall.start(
-                line(broker, timeoutMs),
+                target(broker, timeoutMs),
                 GroupsServiceGrpc.getFindCoordinatorsMethod(),
                 FindCoordinatorsRequest.newBuilder().addGroups(group).build(),
                 new UnaryCall.Receiver<FindCoordinatorsResponse>() {
                     @Override
-                    public void received(FindCoordinatorsResponse answer) {
-                        tell(answer.getCoordinatorsList(), listener);
+                    public void received(FindCoordinatorsResponse response) {
+                        report(response.getCoordinatorsList(), listener);
                     }
 
                     @Override
@@ -77,7 +77,7 @@ public final class GrpcGroupTransport implements GroupTransport {
                 });
     }
 
-    private static void tell(List<GroupCoordinator> coordinators, AnswerListener<Endpoint> listener) {
+    private static void report(List<GroupCoordinator> coordinators, ResponseListener<Endpoint> listener) {
         if (coordinators.isEmpty()) {
             listener.failed(FlotillaError.notApplied(
                     ErrorCode.COORDINATOR_NOT_AVAILABLE, "the broker's response has no coordinator"));
@@ -96,18 +96,18 @@ public final class GrpcGroupTransport implements GroupTransport {
                     ErrorCode.COORDINATOR_NOT_AVAILABLE, "invalid coordinator endpoint: " + e.getMessage()));
             return;
         }
-        listener.answered(endpoint);
+        listener.onResponse(endpoint);
     }
 
     @Override
-    public JoinStream join(Endpoint coordinator, Hello hello, JoinListener listener) {
-        BidiCall<JoinRequest, JoinResponse, GroupMessages.Said> call = BidiCall.open(
-                new BidiCall.Line(channels, coordinator, loop),
+    public JoinStream join(Endpoint coordinator, JoinParams hello, JoinListener listener) {
+        BidiCall<JoinRequest, JoinResponse, GroupMessages.JoinEvent> call = BidiCall.open(
+                new BidiCall.Target(channels, coordinator, loop),
                 GroupsServiceGrpc.getJoinMethod(),
-                GroupMessages::said,
+                GroupMessages::joinEvent,
                 new BidiCall.Receiver<>() {
                     @Override
-                    public void received(GroupMessages.Said message) {
+                    public void received(GroupMessages.JoinEvent message) {
                         message.to(listener);
                     }
 
@@ -138,26 +138,29 @@ public final class GrpcGroupTransport implements GroupTransport {
 
     @Override
     public void commit(
-            Call call, Author author, Map<GroupPartition, Committed> offsets, AnswerListener<Refusals> listener) {
+            Call call,
+            Committer author,
+            Map<GroupPartition, Committed> offsets,
+            ResponseListener<CommitErrors> listener) {
         List<Map.Entry<GroupPartition, Committed>> order = List.copyOf(offsets.entrySet());
         List<OffsetToCommit> messages = order.stream()
                 .map(entry -> GroupMessages.offset(entry.getKey(), entry.getValue()))
                 .toList();
         UnaryCall.start(
-                line(call.coordinator(), call.timeoutMs()),
+                target(call.coordinator(), call.timeoutMs()),
                 GroupsServiceGrpc.getCommitOffsetsMethod(),
                 GroupMessages.commit(call.group(), author, messages),
-                new Translated<CommitOffsetsResponse, Refusals>(
-                        answer -> GroupMessages.refusals(
-                                order.stream().map(Map.Entry::getKey).toList(), answer),
+                new Translated<CommitOffsetsResponse, CommitErrors>(
+                        response -> GroupMessages.commitErrors(
+                                order.stream().map(Map.Entry::getKey).toList(), response),
                         listener));
     }
 
     @Override
     public void fetchOffsets(
-            Call call, Collection<GroupPartition> partitions, boolean renew, AnswerListener<Offsets> listener) {
+            Call call, Collection<GroupPartition> partitions, boolean renew, ResponseListener<Offsets> listener) {
         UnaryCall.start(
-                line(call.coordinator(), call.timeoutMs()),
+                target(call.coordinator(), call.timeoutMs()),
                 GroupsServiceGrpc.getFetchOffsetsMethod(),
                 FetchOffsetsRequest.newBuilder()
                         .setGroup(call.group())
@@ -165,6 +168,6 @@ public final class GrpcGroupTransport implements GroupTransport {
                         .setRenew(renew)
                         .build(),
                 new Translated<FetchOffsetsResponse, Offsets>(
-                        answer -> GroupMessages.offsets(partitions, answer), listener));
+                        response -> GroupMessages.offsets(partitions, response), listener));
     }
 }

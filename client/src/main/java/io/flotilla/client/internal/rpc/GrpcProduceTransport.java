@@ -1,7 +1,7 @@
 package io.flotilla.client.internal.rpc;
 
 import io.flotilla.client.internal.batch.Acks;
-import io.flotilla.client.internal.batch.ProduceAnswer;
+import io.flotilla.client.internal.batch.ProduceResult;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.rpc.HotMethods.ProduceFrame;
 import io.flotilla.model.error.FlotillaError;
@@ -40,14 +40,14 @@ public final class GrpcProduceTransport implements ProduceTransport {
 
     @Override
     public ProduceStream open(Endpoint broker, StreamListener listener) {
-        BidiCall<ProduceFrame, ProduceResponse, ProduceAnswer> call = BidiCall.open(
-                new BidiCall.Line(channels, broker, loop, writer),
+        BidiCall<ProduceFrame, ProduceResponse, ProduceResult> call = BidiCall.open(
+                new BidiCall.Target(channels, broker, loop, writer),
                 HotMethods.PRODUCE,
-                GrpcProduceTransport::answer,
+                GrpcProduceTransport::response,
                 new BidiCall.Receiver<>() {
                     @Override
-                    public void received(ProduceAnswer answer) {
-                        listener.answered(answer);
+                    public void received(ProduceResult response) {
+                        listener.onResponse(response);
                     }
 
                     @Override
@@ -81,13 +81,13 @@ public final class GrpcProduceTransport implements ProduceTransport {
     @Override
     public void initProducer(Endpoint broker, long timeoutMs, IdentityListener listener) {
         UnaryCall.start(
-                new UnaryCall.Line(channels, broker, loop, timeoutMs),
+                new UnaryCall.Target(channels, broker, loop, timeoutMs),
                 LogServiceGrpc.getInitProducerMethod(),
                 InitProducerRequest.getDefaultInstance(),
                 new UnaryCall.Receiver<InitProducerResponse>() {
                     @Override
-                    public void received(InitProducerResponse answer) {
-                        listener.allocated(new Identity(answer.getProducerId(), answer.getProducerEpoch()));
+                    public void received(InitProducerResponse response) {
+                        listener.allocated(new Identity(response.getProducerId(), response.getProducerEpoch()));
                     }
 
                     @Override
@@ -121,8 +121,8 @@ public final class GrpcProduceTransport implements ProduceTransport {
         };
     }
 
-    static ProduceAnswer answer(ProduceResponse message) {
-        return new ProduceAnswer(
+    static ProduceResult response(ProduceResponse message) {
+        return new ProduceResult(
                 message.getCorrelationId(),
                 message.getBaseOffset(),
                 message.getLeaderEpoch(),

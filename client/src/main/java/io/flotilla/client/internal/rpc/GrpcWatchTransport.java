@@ -32,7 +32,7 @@ public final class GrpcWatchTransport implements WatchTransport {
     @Override
     public Watch open(Endpoint broker, Request request, Listener listener) {
         BidiCall<WatchRequest, WatchResponse, MetadataUpdate> call = BidiCall.open(
-                new BidiCall.Line(channels, broker, loop),
+                new BidiCall.Target(channels, broker, loop),
                 MetadataServiceGrpc.getWatchMethod(),
                 Views::update,
                 new BidiCall.Receiver<>() {
@@ -54,12 +54,12 @@ public final class GrpcWatchTransport implements WatchTransport {
     @Override
     public void probe(Endpoint broker, long timeoutMs, ProbeListener listener) {
         UnaryCall.start(
-                new UnaryCall.Line(channels, broker, loop, timeoutMs),
+                new UnaryCall.Target(channels, broker, loop, timeoutMs),
                 MetadataServiceGrpc.getDescribeMethod(),
                 MetadataServiceDescribeRequest.newBuilder().addTopics(NO_TOPIC).build(),
                 new UnaryCall.Receiver<MetadataServiceDescribeResponse>() {
                     @Override
-                    public void received(MetadataServiceDescribeResponse answer) {
+                    public void received(MetadataServiceDescribeResponse response) {
                         listener.alive();
                     }
 

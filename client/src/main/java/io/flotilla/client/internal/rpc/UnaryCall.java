@@ -14,50 +14,50 @@ import org.jspecify.annotations.Nullable;
 
 /** A unary call whose response or failure is delivered on the loop. */
 final class UnaryCall<A> extends ClientCall.Listener<A> {
-    private final Line line;
+    private final Target target;
     private final Receiver<A> receiver;
-    private @Nullable A answer;
+    private @Nullable A response;
 
     /** Receives the result on the loop. Exactly one method is called. */
     interface Receiver<A> {
-        void received(A answer);
+        void received(A response);
 
         void failed(FlotillaError error);
     }
 
     /** The broker to call, the executor for the result, and the timeout. */
-    record Line(BrokerChannels channels, Endpoint broker, Executor loop, long timeoutMs) {}
+    record Target(BrokerChannels channels, Endpoint broker, Executor loop, long timeoutMs) {}
 
-    private UnaryCall(Line line, Receiver<A> receiver) {
-        this.line = line;
+    private UnaryCall(Target target, Receiver<A> receiver) {
+        this.target = target;
         this.receiver = receiver;
     }
 
-    static <Q, A> void start(Line line, MethodDescriptor<Q, A> method, Q question, Receiver<A> receiver) {
-        CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(line.timeoutMs(), TimeUnit.MILLISECONDS);
-        ClientCall<Q, A> call = line.channels().to(line.broker()).newCall(method, options);
-        call.start(new UnaryCall<>(line, receiver), new Metadata());
+    static <Q, A> void start(Target target, MethodDescriptor<Q, A> method, Q query, Receiver<A> receiver) {
+        CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(target.timeoutMs(), TimeUnit.MILLISECONDS);
+        ClientCall<Q, A> call = target.channels().to(target.broker()).newCall(method, options);
+        call.start(new UnaryCall<>(target, receiver), new Metadata());
         call.request(2);
-        call.sendMessage(question);
+        call.sendMessage(query);
         call.halfClose();
     }
 
     @Override
     public void onMessage(A message) {
-        answer = message;
+        response = message;
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-        A received = answer;
+        A received = response;
         if (status.isOk() && received != null) {
-            line.loop().execute(() -> receiver.received(received));
+            target.loop().execute(() -> receiver.received(received));
             return;
         }
-        line.channels().discardUnlessReady(line.broker());
+        target.channels().discardUnlessReady(target.broker());
         Status failure =
                 status.isOk() ? Status.INTERNAL.withDescription("the call completed without a response") : status;
         FlotillaError error = StatusErrors.ofFailure(failure.asRuntimeException(trailers));
-        line.loop().execute(() -> receiver.failed(error));
+        target.loop().execute(() -> receiver.failed(error));
     }
 }

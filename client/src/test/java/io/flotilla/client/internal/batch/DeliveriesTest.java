@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class DeliveriesTest {
     private final SenderStory story = new SenderStory();
 
-    private static void assertMarks(Attempt attempt, long producerId, int sequence) {
+    private static void assertProducerAndSequence(Attempt attempt, long producerId, int sequence) {
         assertThat(List.of(attempt.producerId(), (long) attempt.sequence()))
                 .as("producer id and sequence")
                 .containsExactly(producerId, (long) sequence);
@@ -38,8 +38,8 @@ class DeliveriesTest {
         story.attempts();
         story.streamBreaks();
         List<Attempt> again = story.attempts();
-        assertMarks(again.get(0), 1, 1);
-        again.forEach(attempt -> story.refuse(attempt, code));
+        assertProducerAndSequence(again.get(0), 1, 1);
+        again.forEach(attempt -> story.reject(attempt, code));
         story.after(5_000);
         assertThat(sent).allMatch(Sent::isDone);
         assertThat(sent.stream().map(Sent::outcome)).containsOnly(Outcome.UNKNOWN);
@@ -53,7 +53,7 @@ class DeliveriesTest {
             story.after(100).send(1, 1);
             for (Attempt attempt : story.attempts()) {
                 if (attempt.command().destination().partition() == 0) {
-                    story.refuse(attempt, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+                    story.reject(attempt, ErrorCode.NOT_LEADER_OR_FOLLOWER);
                 } else {
                     story.acknowledge(attempt, i);
                 }
@@ -69,11 +69,11 @@ class DeliveriesTest {
         story.attempts();
         story.streamBreaks();
         story.leaderEpoch(1)
-                .refuse(story.attempts().get(0), ErrorCode.FENCED_LEADER_EPOCH)
+                .reject(story.attempts().get(0), ErrorCode.FENCED_LEADER_EPOCH)
                 .after(50);
         Attempt again = story.attempts().get(0);
         assertThat(again.epoch()).isEqualTo(1);
-        story.refuse(again, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER).after(50);
+        story.reject(again, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER).after(50);
         assertThat(sent.get(0).outcome()).isEqualTo(Outcome.UNKNOWN);
     }
 
@@ -81,11 +81,11 @@ class DeliveriesTest {
     void rejectedBatchesAreResentUnderNewProducerId() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(2);
-        story.attempts().forEach(attempt -> story.refuse(attempt, ErrorCode.UNKNOWN_PRODUCER_ID));
+        story.attempts().forEach(attempt -> story.reject(attempt, ErrorCode.UNKNOWN_PRODUCER_ID));
         story.after(50);
         List<Attempt> again = story.attempts();
-        assertMarks(again.get(0), 2, 0);
-        assertMarks(again.get(1), 2, 1);
+        assertProducerAndSequence(again.get(0), 2, 0);
+        assertProducerAndSequence(again.get(1), 2, 1);
         again.forEach(attempt -> story.acknowledge(attempt, 10 + attempt.sequence()));
         assertThat(sent.stream().map(Sent::offset)).containsExactly(10L, 11L);
     }
@@ -96,26 +96,26 @@ class DeliveriesTest {
         acknowledged(1);
         story.send(1);
         Attempt first = story.attempts().get(0);
-        story.refuse(first, ErrorCode.UNKNOWN_PRODUCER_ID).after(50);
-        assertMarks(story.attempts().get(0), 2, 0);
-        assertMarks(Attempt.of(first.command()), 1, 1);
+        story.reject(first, ErrorCode.UNKNOWN_PRODUCER_ID).after(50);
+        assertProducerAndSequence(story.attempts().get(0), 2, 0);
+        assertProducerAndSequence(Attempt.of(first.command()), 1, 1);
     }
 
     @Test
     void unknownBatchBehindRejectedBatchIsResentUnderNewProducerId() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(2);
-        story.refuse(story.attempts().get(0), ErrorCode.NOT_ENOUGH_REPLICAS);
+        story.reject(story.attempts().get(0), ErrorCode.NOT_ENOUGH_REPLICAS);
         story.streamBreaks();
         List<Attempt> again = story.attempts();
-        assertMarks(again.get(0), 1, 1);
-        assertMarks(again.get(1), 1, 2);
-        story.refuse(again.get(0), ErrorCode.UNKNOWN_PRODUCER_ID);
-        story.refuse(again.get(1), ErrorCode.UNKNOWN_PRODUCER_ID);
+        assertProducerAndSequence(again.get(0), 1, 1);
+        assertProducerAndSequence(again.get(1), 1, 2);
+        story.reject(again.get(0), ErrorCode.UNKNOWN_PRODUCER_ID);
+        story.reject(again.get(1), ErrorCode.UNKNOWN_PRODUCER_ID);
         story.after(50);
-        List<Attempt> anew = story.attempts();
-        assertMarks(anew.get(0), 2, 0);
-        assertMarks(anew.get(1), 2, 1);
+        List<Attempt> resent = story.attempts();
+        assertProducerAndSequence(resent.get(0), 2, 0);
+        assertProducerAndSequence(resent.get(1), 2, 1);
         assertThat(sent).noneMatch(Sent::isDone);
     }
 
@@ -123,17 +123,17 @@ class DeliveriesTest {
     void unknownBatchesBehindPermanentlyFailedBatchAreResentUnderNewProducerId() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(3);
-        story.refuse(story.attempts().get(0), ErrorCode.INVALID_RECORD);
+        story.reject(story.attempts().get(0), ErrorCode.INVALID_RECORD);
         assertThat(sent.get(0).outcome()).isEqualTo(Outcome.NOT_APPLIED);
         story.streamBreaks();
         story.leaderEpoch(1).after(50);
         List<Attempt> again = story.attempts();
         again.subList(again.size() - 2, again.size())
-                .forEach(attempt -> story.refuse(attempt, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER));
+                .forEach(attempt -> story.reject(attempt, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER));
         story.after(50);
-        List<Attempt> anew = story.attempts();
-        assertMarks(anew.get(0), 2, 0);
-        assertMarks(anew.get(1), 2, 1);
+        List<Attempt> resent = story.attempts();
+        assertProducerAndSequence(resent.get(0), 2, 0);
+        assertProducerAndSequence(resent.get(1), 2, 1);
         assertThat(sent.subList(1, 3)).noneMatch(Sent::isDone);
     }
 
@@ -142,15 +142,15 @@ class DeliveriesTest {
         acknowledged(1);
         List<Sent> sent = story.send(2);
         List<Attempt> first = story.attempts();
-        story.refuse(first.get(1), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        story.reject(first.get(1), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
         story.streamBreaks();
-        story.attempts().forEach(attempt -> story.refuse(attempt, ErrorCode.UNKNOWN_PRODUCER_ID));
+        story.attempts().forEach(attempt -> story.reject(attempt, ErrorCode.UNKNOWN_PRODUCER_ID));
         story.after(50);
         assertThat(sent.get(0).outcome()).isEqualTo(Outcome.UNKNOWN);
-        List<Attempt> anew = story.attempts();
-        assertThat(anew).hasSize(1);
-        assertMarks(anew.get(0), 2, 0);
-        story.acknowledge(anew.get(0), 7);
+        List<Attempt> resent = story.attempts();
+        assertThat(resent).hasSize(1);
+        assertProducerAndSequence(resent.get(0), 2, 0);
+        story.acknowledge(resent.get(0), 7);
         assertThat(sent.get(1).offset()).isEqualTo(7);
     }
 
@@ -158,11 +158,11 @@ class DeliveriesTest {
     void rejectionAfterSequenceResetIsNotApplied() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(2);
-        story.refuse(story.attempts().get(0), ErrorCode.NOT_ENOUGH_REPLICAS);
+        story.reject(story.attempts().get(0), ErrorCode.NOT_ENOUGH_REPLICAS);
         story.streamBreaks();
-        story.attempts().forEach(attempt -> story.refuse(attempt, ErrorCode.UNKNOWN_PRODUCER_ID));
+        story.attempts().forEach(attempt -> story.reject(attempt, ErrorCode.UNKNOWN_PRODUCER_ID));
         story.after(50);
-        story.attempts().forEach(attempt -> story.refuse(attempt, ErrorCode.INVALID_RECORD));
+        story.attempts().forEach(attempt -> story.reject(attempt, ErrorCode.INVALID_RECORD));
         assertThat(sent.stream().map(Sent::outcome)).containsOnly(Outcome.NOT_APPLIED);
     }
 
@@ -171,14 +171,14 @@ class DeliveriesTest {
         acknowledged(1);
         List<Sent> sent = story.send(3);
         List<Attempt> first = story.attempts();
-        story.answer(first.get(0), FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "appended, not replicated"));
+        story.respond(first.get(0), FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "appended, not replicated"));
         story.after(50);
-        story.refuse(first.get(1), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        story.reject(first.get(1), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
         story.acknowledge(first.get(2), 3);
         story.after(50);
         List<Attempt> again = story.attempts();
-        assertMarks(again.get(0), 1, 1);
-        assertMarks(again.get(1), 1, 2);
+        assertProducerAndSequence(again.get(0), 1, 1);
+        assertProducerAndSequence(again.get(1), 1, 2);
         story.acknowledge(again.get(0), 1).acknowledge(again.get(1), 2);
         assertThat(sent.stream().map(Sent::offset)).containsExactly(1L, 2L, 3L);
     }
@@ -195,11 +195,11 @@ class DeliveriesTest {
         }
         story.after(50);
         assertThat(story.attempts()).isEmpty();
-        story.answer(first.get(0), FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "appended, not replicated"));
+        story.respond(first.get(0), FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "appended, not replicated"));
         story.after(50);
         List<Attempt> again = story.attempts();
         assertThat(again).hasSize(1);
-        assertMarks(again.get(0), 1, 1);
+        assertProducerAndSequence(again.get(0), 1, 1);
         story.acknowledge(again.get(0), 1);
         assertThat(story.attempts()).hasSize(5);
         assertThat(sent.get(0).offset()).isEqualTo(1);
@@ -216,7 +216,7 @@ class DeliveriesTest {
         story.after(1_000);
         assertThat(old.get(0).outcome()).isEqualTo(Outcome.UNKNOWN);
         List<Attempt> attempts = story.attempts();
-        story.refuse(attempts.get(attempts.size() - 1), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        story.reject(attempts.get(attempts.size() - 1), ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
         story.after(50);
         assertThat(young.get(0).outcome()).isEqualTo(Outcome.UNKNOWN);
     }

@@ -34,8 +34,8 @@ class ExactlyOnceSimulationTest {
     /** Longer than any attempt can be in flight, as producer.id.expiration.ms guarantees. */
     private static final long PRODUCER_IDLE_MS = DELIVERY_TIMEOUT_MS + 2 * SimBrokers.LATE_MS_MAX;
 
-    private int startedOver;
-    private int givenUp;
+    private int sequenceResets;
+    private int failedAsUnknown;
     private int acknowledged;
 
     @Test
@@ -47,10 +47,10 @@ class ExactlyOnceSimulationTest {
             new Story(seed).run();
         }
         if (only == null) {
-            assertThat(startedOver)
+            assertThat(sequenceResets)
                     .as("partitions with more than one producer id")
                     .isGreaterThan(10);
-            assertThat(givenUp)
+            assertThat(failedAsUnknown)
                     .as("records failed as UNKNOWN after a sequence error")
                     .isGreaterThan(10);
             assertThat(acknowledged).as("records acknowledged").isGreaterThan(100 * (int) count);
@@ -58,7 +58,7 @@ class ExactlyOnceSimulationTest {
     }
 
     /** The run of one seed. */
-    private final class Story implements SimBrokers.Judge {
+    private final class Story implements SimBrokers.Observer {
         private final long seed;
         private final SimTime time;
         private final SimBrokers brokers;
@@ -81,22 +81,22 @@ class ExactlyOnceSimulationTest {
             }
 
             @Override
-            public void acknowledged(PendingRecord.Acknowledgement told) {
+            public void acknowledged(PendingRecord.Acknowledgement result) {
                 check(!isDone(), "completed twice");
-                offset = told.offset();
+                offset = result.offset();
             }
 
             @Override
-            public void failed(FlotillaError told) {
+            public void failed(FlotillaError result) {
                 check(!isDone(), "completed twice");
-                error = told;
+                error = result;
                 boolean certain = possible.getOrDefault(value, new TreeSet<>()).isEmpty();
                 check(
-                        !certain || told.outcome() == Outcome.NOT_APPLIED,
-                        "every attempt was rejected, but the outcome is unknown: " + told);
+                        !certain || result.outcome() == Outcome.NOT_APPLIED,
+                        "every attempt was rejected, but the outcome is unknown: " + result);
                 check(
-                        !isSequence(told) || told.outcome() == Outcome.UNKNOWN,
-                        "failed although it could have been resent: " + told);
+                        !isSequence(result) || result.outcome() == Outcome.UNKNOWN,
+                        "failed although it could have been resent: " + result);
             }
 
             boolean isDone() {
@@ -142,7 +142,7 @@ class ExactlyOnceSimulationTest {
         }
 
         @Override
-        public void refused(long correlationId) {
+        public void rejected(long correlationId) {
             attempts.get(correlationId)
                     .values()
                     .forEach(value -> possible.get(value).remove(correlationId));
@@ -248,14 +248,14 @@ class ExactlyOnceSimulationTest {
                     last = record.offset;
                     acknowledged++;
                 } else {
-                    boolean refused = record.error.outcome() == Outcome.NOT_APPLIED;
+                    boolean rejected = record.error.outcome() == Outcome.NOT_APPLIED;
                     record.check(
-                            !refused || !partition.everAppended.contains(record.value),
+                            !rejected || !partition.everAppended.contains(record.value),
                             "was appended, contrary to " + record.error);
-                    givenUp += isSequence(record.error) ? 1 : 0;
+                    failedAsUnknown += isSequence(record.error) ? 1 : 0;
                 }
             }
-            startedOver += identities.size() > 1 ? 1 : 0;
+            sequenceResets += identities.size() > 1 ? 1 : 0;
         }
     }
 

@@ -12,9 +12,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ProducerBatchTest {
-    private static final PendingRecord.Listener NOBODY = new PendingRecord.Listener() {
+    private static final PendingRecord.Listener NO_LISTENER = new PendingRecord.Listener() {
         @Override
-        public void acknowledged(PendingRecord.Acknowledgement told) {}
+        public void acknowledged(PendingRecord.Acknowledgement result) {}
 
         @Override
         public void failed(FlotillaError error) {}
@@ -28,7 +28,7 @@ class ProducerBatchTest {
         return new PendingRecord(
                 new PendingRecord.Target("songs", 0, 1_700_000_000_000L),
                 new PendingRecord.Content(null, value, List.of()),
-                NOBODY);
+                NO_LISTENER);
     }
 
     private int fullBatchBytes(int limit, int valueBytes, Codec codec) {

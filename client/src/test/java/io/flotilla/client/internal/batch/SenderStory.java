@@ -47,15 +47,15 @@ final class SenderStory {
         private FlotillaError error;
 
         @Override
-        public void acknowledged(PendingRecord.Acknowledgement told) {
+        public void acknowledged(PendingRecord.Acknowledgement result) {
             assertThat(isDone()).isFalse();
-            acknowledged = told;
+            acknowledged = result;
         }
 
         @Override
-        public void failed(FlotillaError told) {
+        public void failed(FlotillaError result) {
             assertThat(isDone()).isFalse();
-            error = told;
+            error = result;
         }
 
         boolean isDone() {
@@ -227,18 +227,18 @@ final class SenderStory {
     }
 
     SenderStory acknowledge(Attempt attempt, long offset) {
-        brokers.stream.answered(new ProduceAnswer(
+        brokers.stream.onResponse(new ProduceResult(
                 attempt.command().correlationId(), offset, attempt.epoch(), 0, Durability.SYNCED, false, null));
         advance();
         return this;
     }
 
-    SenderStory refuse(Attempt attempt, ErrorCode code) {
-        return answer(attempt, FlotillaError.notApplied(code, "injected rejection"));
+    SenderStory reject(Attempt attempt, ErrorCode code) {
+        return respond(attempt, FlotillaError.notApplied(code, "injected rejection"));
     }
 
-    SenderStory answer(Attempt attempt, FlotillaError error) {
-        brokers.stream.answered(new ProduceAnswer(
+    SenderStory respond(Attempt attempt, FlotillaError error) {
+        brokers.stream.onResponse(new ProduceResult(
                 attempt.command().correlationId(), -1, attempt.epoch(), 0, Durability.SYNCED, false, error));
         advance();
         return this;

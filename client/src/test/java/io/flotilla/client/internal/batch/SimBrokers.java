@@ -29,32 +29,32 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
     static final String TOPIC = "songs";
     static final long LATE_MS_MAX = 8_000;
     private static final TopicId TOPIC_ID = new TopicId(new UUID(0, 1));
-    private static final long TOLD_WITHIN_MS = 800;
+    private static final long METADATA_DELAY_MS_MAX = 800;
 
     final List<SimPartition> partitions = new ArrayList<>();
     /** Multiplies the probability of each fault; 0 disables faults. */
     double faults = 1;
 
     private final SimTime time;
-    private final Judge judge;
+    private final Observer judge;
     private final List<Stream> streams = new ArrayList<>();
     private final List<WatchTransport.Listener> watches = new ArrayList<>();
     private long nextProducerId = 1;
     private long revision = 1;
 
     /** Observes the client's attempts and their rejections. */
-    interface Judge {
+    interface Observer {
         void sent(long correlationId, Batch batch);
 
         /** The client received NOT_APPLIED for an attempt that it was still waiting for. */
-        void refused(long correlationId);
+        void rejected(long correlationId);
     }
 
-    SimBrokers(int partitionCount, SimTime time, Judge judge) {
+    SimBrokers(int partitionCount, SimTime time, Observer judge) {
         this.time = time;
         this.judge = judge;
         for (int number = 0; number < partitionCount; number++) {
-            partitions.add(new SimPartition(number, time, this::tellWatches));
+            partitions.add(new SimPartition(number, time, this::notifyWatches));
         }
     }
 
@@ -123,19 +123,19 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
         /** Decodes on arrival, to detect a client that modifies a buffer after sending it. */
         private void serve(ProduceCommand command) {
             if (!lost) {
-                SimBrokers.this.serve(broker, command, decoded(command), new Answers(this, command));
+                SimBrokers.this.serve(broker, command, decoded(command), new Responder(this, command));
             }
         }
 
-        void answer(ProduceCommand command, ProduceAnswer answer) {
+        void respond(ProduceCommand command, ProduceResult response) {
             answersMs = Math.max(answersMs, time.ms() + 1 + time.random.nextLong(fault(0.02) ? 1_500 : 10));
             time.after(answersMs - time.ms(), () -> {
                 if (!broken) {
-                    FlotillaError error = answer.error();
+                    FlotillaError error = response.error();
                     if (error != null && error.outcome() == Outcome.NOT_APPLIED && isAwaited(command)) {
-                        judge.refused(answer.correlationId());
+                        judge.rejected(response.correlationId());
                     }
-                    listener.answered(answer);
+                    listener.onResponse(response);
                 }
             });
         }
@@ -161,12 +161,12 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
     }
 
     /** Sends the response to one append, at most once. */
-    private final class Answers implements SimReplica.Replies {
+    private final class Responder implements SimReplica.Replies {
         private final Stream stream;
         private final ProduceCommand command;
         private boolean done;
 
-        Answers(Stream stream, ProduceCommand command) {
+        Responder(Stream stream, ProduceCommand command) {
             this.stream = stream;
             this.command = command;
         }
@@ -175,9 +175,9 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
         public void acknowledged(Entry entry, boolean duplicate) {
             if (!done) {
                 done = true;
-                stream.answer(
+                stream.respond(
                         command,
-                        new ProduceAnswer(
+                        new ProduceResult(
                                 command.correlationId(),
                                 entry.offset(),
                                 entry.epoch(),
@@ -192,9 +192,9 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
         public void failed(FlotillaError error) {
             if (!done) {
                 done = true;
-                stream.answer(
+                stream.respond(
                         command,
-                        new ProduceAnswer(command.correlationId(), -1, -1, -1, Durability.SYNCED, false, error));
+                        new ProduceResult(command.correlationId(), -1, -1, -1, Durability.SYNCED, false, error));
             }
         }
     }
@@ -231,20 +231,20 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
 
     private FlotillaError refusal(SimPartition partition, SimReplica replica, int epoch) {
         if (!replica.leads) {
-            return hinted(SimReplica.refused(ErrorCode.NOT_LEADER_OR_FOLLOWER), partition);
+            return hinted(SimReplica.rejected(ErrorCode.NOT_LEADER_OR_FOLLOWER), partition);
         }
         if (epoch != replica.epoch) {
             return epoch < replica.epoch
-                    ? hinted(SimReplica.refused(ErrorCode.FENCED_LEADER_EPOCH), partition)
-                    : SimReplica.refused(ErrorCode.UNKNOWN_LEADER_EPOCH);
+                    ? hinted(SimReplica.rejected(ErrorCode.FENCED_LEADER_EPOCH), partition)
+                    : SimReplica.rejected(ErrorCode.UNKNOWN_LEADER_EPOCH);
         }
         if (fault(0.03)) {
-            return SimReplica.refused(ErrorCode.OVERLOADED).withRetryAfterMs(20);
+            return SimReplica.rejected(ErrorCode.OVERLOADED).withRetryAfterMs(20);
         }
         if (fault(0.02)) {
-            return SimReplica.refused(ErrorCode.NOT_ENOUGH_REPLICAS);
+            return SimReplica.rejected(ErrorCode.NOT_ENOUGH_REPLICAS);
         }
-        return fault(0.004) ? SimReplica.refused(ErrorCode.INVALID_RECORD) : null;
+        return fault(0.004) ? SimReplica.rejected(ErrorCode.INVALID_RECORD) : null;
     }
 
     private FlotillaError hinted(FlotillaError error, SimPartition partition) {
@@ -268,7 +268,7 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
     @Override
     public Watch open(Endpoint broker, Request request, WatchTransport.Listener listener) {
         watches.add(listener);
-        time.within(20, () -> tell(listener));
+        time.within(20, () -> publish(listener));
         return () -> watches.remove(listener);
     }
 
@@ -277,12 +277,12 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
         time.within(20, listener::alive);
     }
 
-    private void tellWatches() {
+    private void notifyWatches() {
         revision++;
-        watches.forEach(watch -> time.within(TOLD_WITHIN_MS, () -> tell(watch)));
+        watches.forEach(watch -> time.within(METADATA_DELAY_MS_MAX, () -> publish(watch)));
     }
 
-    private void tell(WatchTransport.Listener listener) {
+    private void publish(WatchTransport.Listener listener) {
         if (watches.contains(listener)) {
             listener.updated(new MetadataUpdate(
                     new MetadataUpdate.Point("history", revision),

@@ -68,8 +68,8 @@ final class SimReplica {
         Producer known = producers.get(batch.producerId());
         if (known == null && batch.sequence() != 0) {
             return batch.producerId() <= forgottenMax
-                    ? refused(ErrorCode.UNKNOWN_PRODUCER_ID)
-                    : refused(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+                    ? rejected(ErrorCode.UNKNOWN_PRODUCER_ID)
+                    : rejected(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
         }
         if (known != null) {
             for (int place : known.places) {
@@ -79,7 +79,7 @@ final class SimReplica {
                 }
             }
             if (known.nextSequence != batch.sequence()) {
-                return refused(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+                return rejected(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
             }
         }
         take(new Entry(batch.producerId(), batch.sequence(), batch.values(), epoch, logEnd(), nowMs));
@@ -87,7 +87,7 @@ final class SimReplica {
         return null;
     }
 
-    static FlotillaError refused(ErrorCode code) {
+    static FlotillaError rejected(ErrorCode code) {
         return FlotillaError.notApplied(code, "injected rejection");
     }
 

@@ -44,7 +44,7 @@ class FetcherTest {
     }
 
     private void led(int leaderEpoch) {
-        watches.tell("songs", ID, 1, leaderEpoch);
+        watches.publish("songs", ID, 1, leaderEpoch);
     }
 
     /** The watch stays open but delivers nothing, as if its broker were partitioned from the controller. */
@@ -67,12 +67,12 @@ class FetcherTest {
         after(0);
         led(0);
         after(0);
-        leaders.questions().get(0).listener().failed(failure());
+        leaders.queries().get(0).listener().failed(failure());
         after(0);
         after(2_000);
 
-        assertThat(leaders.questions()).hasSize(2);
-        leaders.questions().get(1).listener().found(new FoundOffset(9, -1, -1));
+        assertThat(leaders.queries()).hasSize(2);
+        leaders.queries().get(1).listener().found(new FoundOffset(9, -1, -1));
         assertThat(buffer.take()).isEqualTo(new FetchEvent.Positioned(SONGS_0, 1, 9, Cursor.NO_EPOCH));
     }
 
@@ -98,7 +98,7 @@ class FetcherTest {
         fetcher.assign(SONGS_0, 1, 0);
         fetcher.assign(new PartitionName("songs", 1), 1, 0);
         after(0);
-        watches.tell("songs", ID, 2, 0);
+        watches.publish("songs", ID, 2, 0);
         FlotillaError notLeader = FlotillaError.notApplied(ErrorCode.NOT_LEADER_OR_FOLLOWER, "isolated");
         for (int i = 0; i < 40; i++) {
             after(100);

@@ -38,7 +38,7 @@ class OffsetLookupTest {
         lookup.advance(nowNanos);
     }
 
-    private void askForAll() {
+    private void lookUpAll() {
         for (int partition = 0; partition < PARTITIONS; partition++) {
             lookup.ask(
                     new PartitionName("songs", partition),
@@ -61,15 +61,15 @@ class OffsetLookupTest {
     /** Retried one by one, they would flood a broker that is starting. */
     @Test
     void lookupsThatFailTogetherAreRetriedInOneRequest() {
-        askForAll();
+        lookUpAll();
         after(0);
-        watch.tell("songs", new TopicId(new UUID(0, 1)), PARTITIONS, 0);
-        for (int refusals = 0; refusals < 5; refusals++) {
-            while (leaders.calls().size() <= refusals) {
+        watch.publish("songs", new TopicId(new UUID(0, 1)), PARTITIONS, 0);
+        for (int rejections = 0; rejections < 5; rejections++) {
+            while (leaders.calls().size() <= rejections) {
                 after(1);
             }
-            assertThat(leaders.calls().get(refusals)).hasSize(PARTITIONS);
-            for (OffsetCall call : leaders.calls().get(refusals)) {
+            assertThat(leaders.calls().get(rejections)).hasSize(PARTITIONS);
+            for (OffsetCall call : leaders.calls().get(rejections)) {
                 call.listener().failed(FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "starting"));
             }
         }

@@ -21,16 +21,16 @@ final class ScriptedWatch implements WatchTransport {
     private int opened;
 
     @Override
-    public Watch open(Endpoint broker, Request request, Listener heard) {
-        listener = heard;
+    public Watch open(Endpoint broker, Request request, Listener received) {
+        listener = received;
         opened++;
         return () -> {};
     }
 
     @Override
-    public void probe(Endpoint broker, long timeoutMs, ProbeListener heard) {
+    public void probe(Endpoint broker, long timeoutMs, ProbeListener received) {
         probes++;
-        heard.alive();
+        received.alive();
     }
 
     int opened() {
@@ -42,7 +42,7 @@ final class ScriptedWatch implements WatchTransport {
     }
 
     /** Publishes a snapshot in which the broker leads all partitions of the topic. */
-    void tell(String topic, TopicId id, int partitions, int leaderEpoch) {
+    void publish(String topic, TopicId id, int partitions, int leaderEpoch) {
         PartitionView led = new PartitionView(1, leaderEpoch, leaderEpoch, List.of(1), List.of(1), List.of());
         listener.updated(new MetadataUpdate(
                 new Point("history", 5 + leaderEpoch),

@@ -29,8 +29,8 @@ final class SilentLeaders implements FetchTransport {
     }
 
     @Override
-    public void findOffsets(Endpoint leader, List<OffsetCall> questions, long timeoutMs) {
-        calls.add(questions);
+    public void findOffsets(Endpoint leader, List<OffsetCall> queries, long timeoutMs) {
+        calls.add(queries);
     }
 
     @Override
@@ -44,7 +44,7 @@ final class SilentLeaders implements FetchTransport {
     }
 
     /** The offset lookups of all requests. */
-    List<OffsetCall> questions() {
+    List<OffsetCall> queries() {
         return calls.stream().flatMap(List::stream).toList();
     }
 
@@ -55,7 +55,7 @@ final class SilentLeaders implements FetchTransport {
     /** Responds without records; the error may be null. */
     void respond(FetchCommand read, FlotillaError error) {
         reads.remove(read);
-        stream.answered(new FetchAnswer(read.correlationId(), ByteBuffer.allocate(0), 0, error));
+        stream.onResponse(new FetchResult(read.correlationId(), ByteBuffer.allocate(0), 0, error));
     }
 
     List<FetchCommand> reads() {

@@ -68,7 +68,7 @@ final class GroupStory {
     /** Subscribes, joins, receives these partitions and reports them as owned. */
     GroupStory holding(int memberEpoch, int... numbers) {
         subscribed("songs");
-        brokers.lastFind().listener().answered(SimCoordinators.ONE);
+        brokers.lastFind().listener().onResponse(SimCoordinators.ONE);
         after(0);
         brokers.lastStream().assign(memberEpoch, numbers);
         own(numbers);
@@ -78,7 +78,7 @@ final class GroupStory {
     }
 
     void own(int... numbers) {
-        core.membership().own(snapshot().life(), snapshot().revision(), SimCoordinators.partitions(numbers));
+        core.membership().own(snapshot().incarnation(), snapshot().revision(), SimCoordinators.partitions(numbers));
     }
 
     /** Advances the time while the coordinator responds to each heartbeat. */
@@ -94,12 +94,12 @@ final class GroupStory {
     }
 
     /** Commits an offset for partition 0. The returned list receives the errors when the commit completes. */
-    List<Map<GroupPartition, FlotillaError>> commit(int life, long offset) {
+    List<Map<GroupPartition, FlotillaError>> commit(int incarnation, long offset) {
         List<Map<GroupPartition, FlotillaError>> ended = new ArrayList<>();
         Map<GroupPartition, Committed> offsets = new TreeMap<>();
         SimCoordinators.partitions(0)
                 .forEach(partition -> offsets.put(partition, new Committed(offset, OptionalInt.empty(), "")));
-        core.commits().commit(life, offsets, 30_000, ended::add);
+        core.commits().commit(incarnation, offsets, 30_000, ended::add);
         after(0);
         return ended;
     }

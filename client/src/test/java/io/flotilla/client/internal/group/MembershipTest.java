@@ -33,7 +33,7 @@ class MembershipTest {
     @Test
     void joinsAtTheCoordinatorWithEpochZero() {
         story.subscribed("songs");
-        brokers.lastFind().listener().answered(TWO);
+        brokers.lastFind().listener().onResponse(TWO);
         story.after(0);
         assertThat(stream().coordinator).isEqualTo(TWO);
         assertThat(stream().hello.memberEpoch()).isZero();
@@ -67,7 +67,7 @@ class MembershipTest {
     void incrementalRevocationKeepsTheMembership() {
         story.holding(1, 0, 1, 2);
         stream().assign(2, 0, 1);
-        assertThat(story.snapshot().life()).isZero();
+        assertThat(story.snapshot().incarnation()).isZero();
         assertThat(story.snapshot().target()).isEqualTo(partitions(0, 1));
         story.own(0, 1);
         story.after(0);
@@ -133,9 +133,9 @@ class MembershipTest {
     @Test
     void unreleasedInstanceIdWithRetryDelayIsRetried() {
         story.subscribed("songs");
-        brokers.lastFind().listener().answered(ONE);
+        brokers.lastFind().listener().onResponse(ONE);
         story.after(0);
-        stream().listener.refused(refusal(ErrorCode.UNRELEASED_INSTANCE_ID).withRetryAfterMs(500));
+        stream().listener.rejected(refusal(ErrorCode.UNRELEASED_INSTANCE_ID).withRetryAfterMs(500));
         story.after(400);
         assertThat(brokers.streams).hasSize(1);
         story.after(200);
@@ -154,7 +154,7 @@ class MembershipTest {
         assertThat(stream().hello.memberEpoch()).isEqualTo(4);
         assertThat(stream().hello.memberId()).isEqualTo("member");
         assertThat(stream().hello.owned()).containsExactlyElementsOf(partitions(0, 1));
-        assertThat(story.snapshot().life()).isZero();
+        assertThat(story.snapshot().incarnation()).isZero();
     }
 
     @Test
@@ -169,20 +169,20 @@ class MembershipTest {
         brokers.lastFind().listener().failed(refusal(ErrorCode.COORDINATOR_NOT_AVAILABLE));
         story.after(30);
         assertThat(brokers.finds).hasSize(2 + 1);
-        brokers.lastFind().listener().answered(TWO);
+        brokers.lastFind().listener().onResponse(TWO);
         story.after(0);
         assertThat(stream().coordinator).isEqualTo(TWO);
         assertThat(stream().hello.memberEpoch()).isEqualTo(4);
         stream().assign(4, 0);
-        assertThat(story.snapshot().life()).isZero();
+        assertThat(story.snapshot().incarnation()).isZero();
     }
 
     @Test
     void coordinatorHintAvoidsLookup() {
         story.subscribed("songs");
-        brokers.lastFind().listener().answered(ONE);
+        brokers.lastFind().listener().onResponse(ONE);
         story.after(0);
-        stream().listener.refused(refusal(ErrorCode.NOT_COORDINATOR).withLeader(new LeaderHint(2, "two:2", 7)));
+        stream().listener.rejected(refusal(ErrorCode.NOT_COORDINATOR).withLeader(new LeaderHint(2, "two:2", 7)));
         story.after(0);
         assertThat(stream().coordinator).isEqualTo(TWO);
         assertThat(brokers.finds).hasSize(1);
@@ -191,12 +191,12 @@ class MembershipTest {
     @Test
     void loadingCoordinatorIsRetriedAfterBackoff() {
         story.subscribed("songs");
-        brokers.lastFind().listener().answered(ONE);
+        brokers.lastFind().listener().onResponse(ONE);
         story.after(0);
         for (int attempt = 1; attempt < 10; attempt++) {
             stream()
                     .listener
-                    .refused(refusal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS).withRetryAfterMs(50));
+                    .rejected(refusal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS).withRetryAfterMs(50));
             story.after(10);
             assertThat(brokers.streams).as("too early").hasSize(attempt);
             story.after(200);
@@ -221,8 +221,8 @@ class MembershipTest {
     @Test
     void fencedMemberLosesPartitionsAndRejoins() {
         story.holding(4, 0, 1);
-        stream().listener.refused(refusal(ErrorCode.FENCED_MEMBER_EPOCH));
-        assertThat(story.snapshot().life()).isEqualTo(1);
+        stream().listener.rejected(refusal(ErrorCode.FENCED_MEMBER_EPOCH));
+        assertThat(story.snapshot().incarnation()).isEqualTo(1);
         assertThat(story.snapshot().target()).isNull();
         assertThat(story.core.membership().epochIn(0)).isEmpty();
         story.after(0);
@@ -247,17 +247,17 @@ class MembershipTest {
             story.after(500);
             brokers.lastFind().listener().failed(GONE);
         }
-        assertThat(story.snapshot().life()).isZero();
+        assertThat(story.snapshot().incarnation()).isZero();
         story.after(1_000);
-        assertThat(story.snapshot().life()).isEqualTo(1);
+        assertThat(story.snapshot().incarnation()).isEqualTo(1);
     }
 
     @Test
     void fatalErrorIsReportedUntilNextSubscribe() {
         story.subscribed("songs");
-        brokers.lastFind().listener().answered(ONE);
+        brokers.lastFind().listener().onResponse(ONE);
         story.after(0);
-        stream().listener.refused(refusal(ErrorCode.UNRELEASED_INSTANCE_ID));
+        stream().listener.rejected(refusal(ErrorCode.UNRELEASED_INSTANCE_ID));
         assertThat(story.snapshot().failure().code()).isEqualTo(ErrorCode.UNRELEASED_INSTANCE_ID);
         story.after(60_000);
         assertThat(brokers.streams).hasSize(1);
@@ -310,12 +310,12 @@ class MembershipTest {
         story.alive(2_000);
         assertThat(stream().left).isTrue();
         assertThat(story.snapshot().idle()).isTrue();
-        assertThat(story.snapshot().life()).isEqualTo(1);
+        assertThat(story.snapshot().incarnation()).isEqualTo(1);
         stream().listener.broken(GONE);
         story.after(10_000);
         assertThat(brokers.streams).hasSize(1);
         story.polls.entered();
-        story.core.membership().comeBack();
+        story.core.membership().rejoin();
         story.after(0);
         assertThat(brokers.streams).hasSize(2);
         assertThat(story.snapshot().idle()).isFalse();

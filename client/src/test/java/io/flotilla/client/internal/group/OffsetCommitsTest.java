@@ -7,10 +7,10 @@ import static io.flotilla.client.internal.group.SimCoordinators.partitions;
 import static io.flotilla.client.internal.group.SimCoordinators.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.client.internal.group.GroupTransport.Author;
+import io.flotilla.client.internal.group.GroupTransport.CommitErrors;
 import io.flotilla.client.internal.group.GroupTransport.Committed;
+import io.flotilla.client.internal.group.GroupTransport.Committer;
 import io.flotilla.client.internal.group.GroupTransport.Offsets;
-import io.flotilla.client.internal.group.GroupTransport.Refusals;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
 class OffsetCommitsTest {
-    private static final Refusals NONE = new Refusals(Map.of());
+    private static final CommitErrors NONE = new CommitErrors(Map.of());
 
     private final GroupStory story = new GroupStory();
     private final SimCoordinators brokers = story.brokers;
@@ -29,8 +29,8 @@ class OffsetCommitsTest {
         return commit.offsets().values().iterator().next().offset();
     }
 
-    private static Refusals refused(ErrorCode code) {
-        return new Refusals(Map.of(partitions(0).first(), refusal(code)));
+    private static CommitErrors rejected(ErrorCode code) {
+        return new CommitErrors(Map.of(partitions(0).first(), refusal(code)));
     }
 
     private static ErrorCode code(List<Map<GroupPartition, FlotillaError>> ended) {
@@ -41,19 +41,19 @@ class OffsetCommitsTest {
     void aMemberCommitsInItsEpoch() {
         story.holding(4, 0);
         var ended = story.commit(0, 17);
-        assertThat(brokers.lastCommit().author()).isEqualTo(new Author("member", 4));
+        assertThat(brokers.lastCommit().author()).isEqualTo(new Committer("member", 4));
         assertThat(brokers.lastCommit().call().coordinator()).isEqualTo(ONE);
-        brokers.lastCommit().listener().answered(NONE);
+        brokers.lastCommit().listener().onResponse(NONE);
         assertThat(ended).containsExactly(Map.of());
     }
 
     @Test
     void nonMemberCommitsWithoutMemberId() {
-        var ended = story.commit(OffsetCommits.NO_LIFE, 17);
-        brokers.lastFind().listener().answered(TWO);
+        var ended = story.commit(OffsetCommits.NO_INCARNATION, 17);
+        brokers.lastFind().listener().onResponse(TWO);
         story.after(0);
-        assertThat(brokers.lastCommit().author()).isEqualTo(Author.OUTSIDE);
-        brokers.lastCommit().listener().answered(NONE);
+        assertThat(brokers.lastCommit().author()).isEqualTo(Committer.OUTSIDE);
+        brokers.lastCommit().listener().onResponse(NONE);
         assertThat(ended).hasSize(1);
     }
 
@@ -65,10 +65,10 @@ class OffsetCommitsTest {
         assertThat(brokers.commits).hasSize(1);
         brokers.lastCommit().listener().failed(GONE);
         story.after(100);
-        brokers.lastFind().listener().answered(TWO);
+        brokers.lastFind().listener().onResponse(TWO);
         story.after(100);
         assertThat(offset(brokers.lastCommit())).isEqualTo(1);
-        brokers.lastCommit().listener().answered(NONE);
+        brokers.lastCommit().listener().onResponse(NONE);
         story.after(0);
         assertThat(first).hasSize(1);
         assertThat(second).isEmpty();
@@ -83,14 +83,14 @@ class OffsetCommitsTest {
         brokers.lastStream().assign(5, 0);
         story.after(100);
         assertThat(brokers.lastCommit().author().memberEpoch()).isEqualTo(5);
-        brokers.lastCommit().listener().answered(NONE);
+        brokers.lastCommit().listener().onResponse(NONE);
         assertThat(ended).containsExactly(Map.of());
     }
 
     @Test
     void commitFromBeforeFencingIsNotSent() {
         story.holding(4, 0);
-        brokers.lastStream().listener.refused(refusal(ErrorCode.FENCED_MEMBER_EPOCH));
+        brokers.lastStream().listener.rejected(refusal(ErrorCode.FENCED_MEMBER_EPOCH));
         story.after(0);
         brokers.lastStream().assign(6, 0);
         var ended = story.commit(0, 17);
@@ -103,7 +103,7 @@ class OffsetCommitsTest {
         story.holding(4, 0);
         var first = story.commit(0, 1);
         story.commit(0, 2);
-        brokers.lastCommit().listener().answered(refused(ErrorCode.OFFSET_METADATA_TOO_LARGE));
+        brokers.lastCommit().listener().onResponse(rejected(ErrorCode.OFFSET_METADATA_TOO_LARGE));
         story.after(0);
         assertThat(code(first)).isEqualTo(ErrorCode.OFFSET_METADATA_TOO_LARGE);
         assertThat(offset(brokers.lastCommit())).isEqualTo(2);
@@ -114,7 +114,7 @@ class OffsetCommitsTest {
         story.holding(4, 0);
         var late = story.commit(0, 1);
         story.commit(0, 2);
-        brokers.lastCommit().listener().answered(refused(ErrorCode.STALE_MEMBER_EPOCH));
+        brokers.lastCommit().listener().onResponse(rejected(ErrorCode.STALE_MEMBER_EPOCH));
         story.after(0);
         assertThat(code(late)).isEqualTo(ErrorCode.STALE_MEMBER_EPOCH);
         assertThat(offset(brokers.lastCommit())).isEqualTo(2);
@@ -124,7 +124,7 @@ class OffsetCommitsTest {
     void retriablePartitionErrorIsRetried() {
         story.holding(4, 0);
         var ended = story.commit(0, 1);
-        brokers.lastCommit().listener().answered(refused(ErrorCode.NOT_ENOUGH_REPLICAS));
+        brokers.lastCommit().listener().onResponse(rejected(ErrorCode.NOT_ENOUGH_REPLICAS));
         assertThat(ended).isEmpty();
         story.after(200);
         assertThat(brokers.commits).hasSize(2);
@@ -140,11 +140,11 @@ class OffsetCommitsTest {
 
     @Test
     void offsetFetchIsRetriedAtNewCoordinator() {
-        List<Offsets> answers = new ArrayList<>();
-        story.core.offsets().ask(partitions(0, 1), 10_000, new GroupTransport.AnswerListener<>() {
+        List<Offsets> responses = new ArrayList<>();
+        story.core.offsets().ask(partitions(0, 1), 10_000, new GroupTransport.ResponseListener<>() {
             @Override
-            public void answered(Offsets answer) {
-                answers.add(answer);
+            public void onResponse(Offsets response) {
+                responses.add(response);
             }
 
             @Override
@@ -153,18 +153,18 @@ class OffsetCommitsTest {
             }
         });
         story.after(0);
-        brokers.lastFind().listener().answered(ONE);
+        brokers.lastFind().listener().onResponse(ONE);
         story.after(0);
         brokers.fetches.get(0).listener().failed(refusal(ErrorCode.NOT_COORDINATOR));
         story.after(100);
-        brokers.lastFind().listener().answered(TWO);
+        brokers.lastFind().listener().onResponse(TWO);
         story.after(0);
         Committed committed = new Committed(5, OptionalInt.of(2), "m");
         brokers.fetches
                 .get(1)
                 .listener()
-                .answered(new Offsets(Map.of(partitions(1).first(), committed), Map.of()));
-        assertThat(answers).hasSize(1);
-        assertThat(answers.get(0).committed()).containsOnlyKeys(partitions(1).first());
+                .onResponse(new Offsets(Map.of(partitions(1).first(), committed), Map.of()));
+        assertThat(responses).hasSize(1);
+        assertThat(responses.get(0).committed()).containsOnlyKeys(partitions(1).first());
     }
 }

@@ -28,25 +28,28 @@ final class SimCoordinators implements GroupTransport {
     final List<Fetch> fetches = new ArrayList<>();
 
     /** A FindCoordinators request. */
-    record Find(Endpoint asked, AnswerListener<Endpoint> listener) {}
+    record Find(Endpoint asked, ResponseListener<Endpoint> listener) {}
 
     /** A CommitOffsets request. */
     record Commit(
-            Call call, Author author, Map<GroupPartition, Committed> offsets, AnswerListener<Refusals> listener) {}
+            Call call,
+            Committer author,
+            Map<GroupPartition, Committed> offsets,
+            ResponseListener<CommitErrors> listener) {}
 
     /** A FetchOffsets request. */
-    record Fetch(Call call, Collection<GroupPartition> partitions, AnswerListener<Offsets> listener) {}
+    record Fetch(Call call, Collection<GroupPartition> partitions, ResponseListener<Offsets> listener) {}
 
     /** A member's stream. */
     static final class Stream implements JoinStream {
         final Endpoint coordinator;
-        final Hello hello;
+        final JoinParams hello;
         final JoinListener listener;
         final List<Heartbeat> heartbeats = new ArrayList<>();
         boolean left;
         boolean closed;
 
-        Stream(Endpoint coordinator, Hello hello, JoinListener listener) {
+        Stream(Endpoint coordinator, JoinParams hello, JoinListener listener) {
             this.coordinator = coordinator;
             this.hello = hello;
             this.listener = listener;
@@ -90,12 +93,12 @@ final class SimCoordinators implements GroupTransport {
     }
 
     @Override
-    public void findCoordinator(Endpoint broker, String group, long timeoutMs, AnswerListener<Endpoint> listener) {
+    public void findCoordinator(Endpoint broker, String group, long timeoutMs, ResponseListener<Endpoint> listener) {
         finds.add(new Find(broker, listener));
     }
 
     @Override
-    public JoinStream join(Endpoint coordinator, Hello hello, JoinListener listener) {
+    public JoinStream join(Endpoint coordinator, JoinParams hello, JoinListener listener) {
         Stream stream = new Stream(coordinator, hello, listener);
         streams.add(stream);
         return stream;
@@ -103,13 +106,16 @@ final class SimCoordinators implements GroupTransport {
 
     @Override
     public void commit(
-            Call call, Author author, Map<GroupPartition, Committed> offsets, AnswerListener<Refusals> listener) {
+            Call call,
+            Committer author,
+            Map<GroupPartition, Committed> offsets,
+            ResponseListener<CommitErrors> listener) {
         commits.add(new Commit(call, author, offsets, listener));
     }
 
     @Override
     public void fetchOffsets(
-            Call call, Collection<GroupPartition> partitions, boolean renew, AnswerListener<Offsets> listener) {
+            Call call, Collection<GroupPartition> partitions, boolean renew, ResponseListener<Offsets> listener) {
         fetches.add(new Fetch(call, partitions, listener));
     }
 

@@ -35,16 +35,16 @@ class MetadataFollowerTest {
         private int closed;
 
         @Override
-        public Watch open(Endpoint broker, Request request, Listener heard) {
+        public Watch open(Endpoint broker, Request request, Listener received) {
             opened.add(broker);
             requests.add(request);
-            listener = heard;
+            listener = received;
             return () -> closed++;
         }
 
         @Override
-        public void probe(Endpoint broker, long timeoutMs, ProbeListener heard) {
-            probes.add(heard);
+        public void probe(Endpoint broker, long timeoutMs, ProbeListener received) {
+            probes.add(received);
         }
 
         private Request lastRequest() {
@@ -165,7 +165,7 @@ class MetadataFollowerTest {
     void suspectWatchIsProbedAndMovesIfProbeFails() {
         following();
         after(1_000);
-        follower.doubt(now);
+        follower.suspectStale(now);
         after(0);
         assertThat(brokers.probes).hasSize(1);
         brokers.probes.get(0).silent();
@@ -177,7 +177,7 @@ class MetadataFollowerTest {
     @Test
     void watchThatStaysSuspectMovesEvenIfProbesSucceed() {
         following();
-        follower.doubt(now);
+        follower.suspectStale(now);
         for (int i = 0; i < 8; i++) {
             after(500);
             brokers.probes.forEach(WatchTransport.ProbeListener::alive);
@@ -190,8 +190,8 @@ class MetadataFollowerTest {
     @Test
     void watchThatIsNotSuspectIsNeitherProbedNorMoved() {
         following();
-        follower.doubt(now);
-        follower.trust();
+        follower.suspectStale(now);
+        follower.clearSuspicion();
         after(60_000);
         assertThat(brokers.probes).isEmpty();
         assertThat(brokers.opened).hasSize(1);
@@ -236,7 +236,7 @@ class MetadataFollowerTest {
         follower.hint(ID, 0, new io.flotilla.model.error.LeaderHint(2, "two:2", 3));
         assertThat(follower.view().partition(ID, 0).leader()).isEqualTo(1);
         follower.hint(ID, 0, new io.flotilla.model.error.LeaderHint(9, "nine:9", 4));
-        assertThat(follower.view().whomToAsk(ID, 0, 0))
+        assertThat(follower.view().brokerFor(ID, 0, 0))
                 .isEqualTo(new BrokerNode(9, new Endpoint("nine", 9), "", false));
     }
 
@@ -245,16 +245,16 @@ class MetadataFollowerTest {
     void leaderlessPartitionWithEmptyIsrRotatesThroughReplicas() {
         following();
         brokers.listener.updated(update(6, false, leaderless(List.of())));
-        assertThat(follower.view().whomToAsk(ID, 0, 0)).isEqualTo(new BrokerNode(1, ONE, "", false));
-        assertThat(follower.view().whomToAsk(ID, 0, 1)).isEqualTo(new BrokerNode(2, TWO, "", false));
-        assertThat(follower.view().whomToAsk(ID, 0, 2)).isEqualTo(new BrokerNode(1, ONE, "", false));
+        assertThat(follower.view().brokerFor(ID, 0, 0)).isEqualTo(new BrokerNode(1, ONE, "", false));
+        assertThat(follower.view().brokerFor(ID, 0, 1)).isEqualTo(new BrokerNode(2, TWO, "", false));
+        assertThat(follower.view().brokerFor(ID, 0, 2)).isEqualTo(new BrokerNode(1, ONE, "", false));
     }
 
     @Test
     void leaderlessPartitionWithIsrMemberIsNotRouted() {
         following();
         brokers.listener.updated(update(6, false, leaderless(List.of(1))));
-        assertThat(follower.view().whomToAsk(ID, 0, 0)).isNull();
+        assertThat(follower.view().brokerFor(ID, 0, 0)).isNull();
     }
 
     /** The ELR member's broker is restarting and will lead again. */
@@ -262,7 +262,7 @@ class MetadataFollowerTest {
     void leaderlessPartitionWithElrMemberIsNotRouted() {
         following();
         brokers.listener.updated(update(6, false, leaderless(List.of(), List.of(1))));
-        assertThat(follower.view().whomToAsk(ID, 0, 0)).isNull();
+        assertThat(follower.view().brokerFor(ID, 0, 0)).isNull();
     }
 
     @Test
@@ -274,7 +274,7 @@ class MetadataFollowerTest {
                 true,
                 new MetadataUpdate.Brokers(List.of(new BrokerNode(1, ONE, "", true)), List.of()),
                 new MetadataUpdate.Topics(List.of(leaderless(List.of())), List.of())));
-        assertThat(follower.view().whomToAsk(ID, 0, 0)).isEqualTo(new BrokerNode(2, TWO, "", false));
+        assertThat(follower.view().brokerFor(ID, 0, 0)).isEqualTo(new BrokerNode(2, TWO, "", false));
         assertThat(follower.view().locate(new PartitionName("songs", 0), 1))
                 .isEqualTo(new Location(ID, 0, new BrokerNode(2, TWO, "", false), 4));
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param duplicate whether an earlier attempt had already appended it
  * @param error set on failure, in which case only the correlation id is valid
  */
-public record ProduceAnswer(
+public record ProduceResult(
         long correlationId,
         long baseOffset,
         int leaderEpoch,

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The batches of one partition, in order. After a failed attempt nothing is sent until all in-flight batches have
  * completed. The failed batches are then retried in their original order. Owned by the producer's loop.
  */
-final class Lane {
+final class PartitionQueue {
     private static final long NO_GAP = Long.MAX_VALUE;
 
     private final Key key;
@@ -35,13 +35,13 @@ final class Lane {
     private boolean draining;
 
     private long notBeforeNanos = Long.MIN_VALUE;
-    /** A backoff that starts at the next {@link #nextInTurn}: callbacks do not know the time. */
+    /** A backoff that starts at the next {@link #nextToSend}: callbacks do not know the time. */
     private long pauseNanos;
 
     private boolean misrouted;
 
     /** The error that requires a new producer id; null if there is none. */
-    private @Nullable FlotillaError startOverReason;
+    private @Nullable FlotillaError sequenceResetReason;
     /** The first batch that failed without ever being appended. No log accepts a later batch of its producer id. */
     private long gapOrdinal = NO_GAP;
 
@@ -55,7 +55,7 @@ final class Lane {
         }
     }
 
-    Lane(Key key, ProducerSettings settings, Backoff backoff, BatchBuffers buffers) {
+    PartitionQueue(Key key, ProducerSettings settings, Backoff backoff, BatchBuffers buffers) {
         this.buffers = buffers;
         this.key = key;
         this.settings = settings;
@@ -92,7 +92,7 @@ final class Lane {
      * limited, counting acknowledged batches too, because the leader deduplicates only a producer's last few batches.
      */
     @Nullable
-    ProducerBatch nextInTurn(long nowNanos) {
+    ProducerBatch nextToSend(long nowNanos) {
         if (pauseNanos > 0) {
             notBeforeNanos = nowNanos + pauseNanos;
             pauseNanos = 0;
@@ -110,7 +110,7 @@ final class Lane {
     }
 
     /** Whether a batch should be sent without waiting for more records. */
-    boolean isRipe(ProducerBatch batch, long nowNanos, boolean hurry) {
+    boolean isReady(ProducerBatch batch, long nowNanos, boolean hurry) {
         return hurry || !canGrow(batch) || lingerLeftNanos(batch, nowNanos) <= 0;
     }
 
@@ -139,14 +139,14 @@ final class Lane {
 
     /** Encodes a batch, with producer id and sequence if the producer is idempotent, and marks it in flight. */
     ByteBuffer launch(ProducerBatch batch, long nowNanos) {
-        Identity marks = identity;
+        Identity producer = identity;
         ByteBuffer entry;
-        if (marks == null) {
+        if (producer == null) {
             entry = batch.close();
-        } else if (marks.equals(batch.identity())) {
+        } else if (producer.equals(batch.identity())) {
             entry = batch.entry();
         } else {
-            entry = batch.close(marks, nextSequence);
+            entry = batch.close(producer, nextSequence);
             nextSequence = ProducerBatch.sequenceAfter(nextSequence, batch.sequences());
         }
         waiting.remove(batch.ordinal);
@@ -156,7 +156,7 @@ final class Lane {
     }
 
     /** Removes a batch from those in flight. Returns false if it was not in flight. */
-    boolean land(ProducerBatch batch) {
+    boolean removeInFlight(ProducerBatch batch) {
         return inFlight.remove(batch.ordinal, batch);
     }
 
@@ -167,7 +167,7 @@ final class Lane {
         }
         misrouted = false;
         backoff.reset();
-        startOverReason = null;
+        sequenceResetReason = null;
     }
 
     void markMisrouted() {
@@ -180,7 +180,7 @@ final class Lane {
     }
 
     /** Records that a batch, already removed, has failed permanently. */
-    void gaveUp(ProducerBatch batch) {
+    void failedPermanently(ProducerBatch batch) {
         if (batch.identity() != null && !batch.mayBeAppended()) {
             gapOrdinal = Math.min(gapOrdinal, batch.ordinal);
         }
@@ -206,26 +206,26 @@ final class Lane {
                 && inFlight.headMap(batch.ordinal).isEmpty();
     }
 
-    /** Requests a {@link #startOver} for when nothing is in flight. */
-    void askToStartOver(FlotillaError reason) {
-        startOverReason = reason;
+    /** Requests a {@link #resetSequence} for when nothing is in flight. */
+    void requestSequenceReset(FlotillaError reason) {
+        sequenceResetReason = reason;
     }
 
     /** The error that requires a sequence reset now; null if there is none or batches are still in flight. */
     @Nullable
-    FlotillaError startOverReason() {
-        return inFlight.isEmpty() ? startOverReason : null;
+    FlotillaError sequenceResetReason() {
+        return inFlight.isEmpty() ? sequenceResetReason : null;
     }
 
     /** The producer id that a sequence reset retired, and the batches that may be in the log under it. */
-    record StartOver(FlotillaError reason, @Nullable Identity identity, List<ProducerBatch> inDoubt) {}
+    record SequenceReset(FlotillaError reason, @Nullable Identity identity, List<ProducerBatch> inDoubt) {}
 
     /**
      * Drops the producer id and removes the batches that may be in the log. The others are renumbered from sequence 0
      * under the next id. They are in no log: the leader appends a producer's batches only in order, so no batch behind
      * one that was never appended can be there, whatever the outcome of its own attempts.
      */
-    StartOver startOver(FlotillaError reason) {
+    SequenceReset resetSequence(FlotillaError reason) {
         List<ProducerBatch> inDoubt = new ArrayList<>();
         while (!waiting.isEmpty()
                 && waiting.firstKey() < gapOrdinal
@@ -233,9 +233,9 @@ final class Lane {
             inDoubt.add(waiting.pollFirstEntry().getValue());
         }
         waiting.values().forEach(ProducerBatch::loseIdentity);
-        StartOver given = new StartOver(reason, identity, inDoubt);
+        SequenceReset given = new SequenceReset(reason, identity, inDoubt);
         identity = null;
-        startOverReason = null;
+        sequenceResetReason = null;
         gapOrdinal = NO_GAP;
         return given;
     }
