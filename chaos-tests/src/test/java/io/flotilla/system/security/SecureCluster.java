@@ -61,15 +61,10 @@ final class SecureCluster implements BeforeAllCallback, AfterAllCallback, TestEx
                     "target", "process", UUID.randomUUID().toString().substring(0, 8))
             .toAbsolutePath();
     private final Path home = folder.resolve("cluster");
-    private final int basePort = consecutivePorts();
+    private final int basePort = FreePorts.takeConsecutive(PORTS);
     private @Nullable RSAKey signingKey;
     private @Nullable Admin admin;
     private boolean failed;
-
-    private static int consecutivePorts() {
-        List<Integer> ports = FreePorts.take(PORTS);
-        return ports.get(PORTS - 1) - ports.get(0) == PORTS - 1 ? ports.get(0) : consecutivePorts();
-    }
 
     @Override
     public void beforeAll(ExtensionContext context) throws Exception {

@@ -35,6 +35,12 @@ public final class FreePorts {
         return ports;
     }
 
+    /** The first of {@code count} consecutive ports that were free a moment ago. */
+    public static int takeConsecutive(int count) {
+        List<Integer> ports = take(count);
+        return ports.get(count - 1) - ports.get(0) == count - 1 ? ports.get(0) : takeConsecutive(count);
+    }
+
     private static boolean isFree(int port) {
         try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
             return socket.isBound();
