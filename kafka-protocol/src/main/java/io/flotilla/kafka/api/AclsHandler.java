@@ -39,7 +39,8 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
         return switch (request.api()) {
             case CREATE_ACLS -> create(request.body(CreateAclsRequestData.class));
             case DELETE_ACLS -> delete(request.body(DeleteAclsRequestData.class));
-            default -> describe(request.body(DescribeAclsRequestData.class));
+            case DESCRIBE_ACLS -> describe(request.body(DescribeAclsRequestData.class));
+            default -> throw request.noHandler();
         };
     }
 

@@ -70,7 +70,8 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
             case DESCRIBE_CONFIGS -> describe(request.body(DescribeConfigsRequestData.class));
             case LIST_CONFIG_RESOURCES -> list(request.body(ListConfigResourcesRequestData.class));
             case ALTER_CONFIGS -> replace(request.body(AlterConfigsRequestData.class));
-            default -> alter(request.body(IncrementalAlterConfigsRequestData.class));
+            case INCREMENTAL_ALTER_CONFIGS -> alter(request.body(IncrementalAlterConfigsRequestData.class));
+            default -> throw request.noHandler();
         };
     }
 

@@ -22,8 +22,9 @@ final class DisabledApisHandler {
             case LIST_TRANSACTIONS -> new ListTransactionsResponseData();
             case DESCRIBE_PRODUCERS ->
                 request.errorResponse(Errors.UNSUPPORTED_VERSION, "Flotilla does not describe producers");
-            default ->
+            case CREATE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, EXPIRE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN ->
                 request.errorResponse(Errors.DELEGATION_TOKEN_AUTH_DISABLED, "Flotilla has no delegation tokens");
+            default -> throw request.noHandler();
         };
     }
 }

@@ -97,39 +97,34 @@ public final class KafkaApis {
                         request,
                         KafkaErrors::ofCoordinator,
                         () -> new GroupOffsetsHandler(context).delete(request, caller));
-            case ADD_PARTITIONS_TO_TXN,
-                    ADD_OFFSETS_TO_TXN,
-                    END_TXN,
-                    TXN_OFFSET_COMMIT,
-                    CREATE_DELEGATION_TOKEN,
-                    RENEW_DELEGATION_TOKEN,
-                    EXPIRE_DELEGATION_TOKEN,
-                    DESCRIBE_DELEGATION_TOKEN,
-                    DESCRIBE_PRODUCERS,
-                    DESCRIBE_TRANSACTIONS,
-                    LIST_TRANSACTIONS ->
-                PendingResponse.of(CompletableFuture.completedFuture(DisabledApisHandler.handle(request)));
-            default -> orError(request, KafkaErrors::ofAdmin, () -> administer(request, caller));
+            case CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, DELETE_RECORDS ->
+                admin(request, new TopicsHandler(context, request, caller)::handle);
+            case DESCRIBE_TOPIC_PARTITIONS -> admin(request, new TopicPartitionsHandler(context, request, caller)::handle);
+            case DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS, LIST_CONFIG_RESOURCES ->
+                admin(request, new ConfigsHandler(context, request, caller)::handle);
+            case ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, LIST_PARTITION_REASSIGNMENTS ->
+                admin(request, new ReplicasHandler(context, request, caller)::handle);
+            case DESCRIBE_LOG_DIRS, ALTER_REPLICA_LOG_DIRS -> admin(request, new LogDirsHandler(context, request, caller)::handle);
+            case DESCRIBE_QUORUM -> admin(request, () -> new QuorumHandler(context).describe(request, caller));
+            case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS -> admin(request, new AclsHandler(context, request, caller)::handle);
+            case DESCRIBE_USER_SCRAM_CREDENTIALS, ALTER_USER_SCRAM_CREDENTIALS ->
+                admin(request, new UsersHandler(context, request, caller)::handle);
+            case DESCRIBE_CLIENT_QUOTAS, ALTER_CLIENT_QUOTAS -> admin(request, new QuotasHandler(context, request, caller)::handle);
+            case ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT -> disabled(request);
+            case DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS -> disabled(request);
+            case CREATE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, EXPIRE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN ->
+                disabled(request);
+            case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE -> throw request.noHandler(); // see KafkaConnection
         };
     }
 
-    private CompletionStage<? extends ApiMessage> administer(KafkaRequest request, CallContext caller) {
-        return switch (request.api()) {
-            case CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, DELETE_RECORDS ->
-                new TopicsHandler(context, request, caller).handle();
-            case DESCRIBE_TOPIC_PARTITIONS -> new TopicPartitionsHandler(context, request, caller).handle();
-            case DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS, LIST_CONFIG_RESOURCES ->
-                new ConfigsHandler(context, request, caller).handle();
-            case ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, LIST_PARTITION_REASSIGNMENTS ->
-                new ReplicasHandler(context, request, caller).handle();
-            case DESCRIBE_LOG_DIRS, ALTER_REPLICA_LOG_DIRS -> new LogDirsHandler(context, request, caller).handle();
-            case DESCRIBE_QUORUM -> new QuorumHandler(context).describe(request, caller);
-            case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS -> new AclsHandler(context, request, caller).handle();
-            case DESCRIBE_USER_SCRAM_CREDENTIALS, ALTER_USER_SCRAM_CREDENTIALS ->
-                new UsersHandler(context, request, caller).handle();
-            case DESCRIBE_CLIENT_QUOTAS, ALTER_CLIENT_QUOTAS -> new QuotasHandler(context, request, caller).handle();
-            default -> throw new IllegalStateException(request.api() + " has no handler here");
-        };
+    private static PendingResponse admin(
+            KafkaRequest request, Supplier<CompletionStage<? extends ApiMessage>> handler) {
+        return orError(request, KafkaErrors::ofAdmin, handler);
+    }
+
+    private static PendingResponse disabled(KafkaRequest request) {
+        return PendingResponse.of(CompletableFuture.completedFuture(DisabledApisHandler.handle(request)));
     }
 
     /** Turns the failure of a whole request into its error response. */

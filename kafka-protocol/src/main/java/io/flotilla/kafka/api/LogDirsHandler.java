@@ -31,9 +31,11 @@ import org.apache.kafka.common.protocol.Errors;
 /** Describes this broker's log directories, and moves replicas between them. */
 record LogDirsHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     CompletionStage<? extends ApiMessage> handle() {
-        return request.api() == SupportedApi.DESCRIBE_LOG_DIRS
-                ? describe(request.body(DescribeLogDirsRequestData.class))
-                : alter(request.body(AlterReplicaLogDirsRequestData.class));
+        return switch (request.api()) {
+case DESCRIBE_LOG_DIRS -> describe(request.body(DescribeLogDirsRequestData.class));
+case ALTER_REPLICA_LOG_DIRS -> alter(request.body(AlterReplicaLogDirsRequestData.class));
+default -> throw request.noHandler();
+};
     }
 
     private CompletionStage<DescribeLogDirsResponseData> describe(DescribeLogDirsRequestData body) {

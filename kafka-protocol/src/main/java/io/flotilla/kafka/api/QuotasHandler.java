@@ -34,9 +34,11 @@ record QuotasHandler(KafkaContext context, KafkaRequest request, CallContext cal
     private static final byte MATCH_DEFAULT = 1;
 
     CompletionStage<? extends ApiMessage> handle() {
-        return request.api() == SupportedApi.DESCRIBE_CLIENT_QUOTAS
-                ? describe(request.body(DescribeClientQuotasRequestData.class))
-                : alter(request.body(AlterClientQuotasRequestData.class));
+        return switch (request.api()) {
+case DESCRIBE_CLIENT_QUOTAS -> describe(request.body(DescribeClientQuotasRequestData.class));
+case ALTER_CLIENT_QUOTAS -> alter(request.body(AlterClientQuotasRequestData.class));
+default -> throw request.noHandler();
+};
     }
 
     private CompletionStage<DescribeClientQuotasResponseData> describe(DescribeClientQuotasRequestData body) {

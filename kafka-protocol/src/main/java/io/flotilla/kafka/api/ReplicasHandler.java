@@ -53,7 +53,8 @@ record ReplicasHandler(KafkaContext context, KafkaRequest request, CallContext c
         return switch (request.api()) {
             case ELECT_LEADERS -> elect(request.body(ElectLeadersRequestData.class));
             case ALTER_PARTITION_REASSIGNMENTS -> reassign(request.body(AlterPartitionReassignmentsRequestData.class));
-            default -> list(request.body(ListPartitionReassignmentsRequestData.class));
+            case LIST_PARTITION_REASSIGNMENTS -> list(request.body(ListPartitionReassignmentsRequestData.class));
+            default -> throw request.noHandler();
         };
     }
 

@@ -63,7 +63,8 @@ record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext cal
                         .thenCompose(image -> create(request.body(CreateTopicsRequestData.class), image));
             case DELETE_TOPICS -> delete(request.body(DeleteTopicsRequestData.class));
             case CREATE_PARTITIONS -> extend(request.body(CreatePartitionsRequestData.class));
-            default -> deleteRecords(request.body(DeleteRecordsRequestData.class));
+            case DELETE_RECORDS -> deleteRecords(request.body(DeleteRecordsRequestData.class));
+            default -> throw request.noHandler();
         };
     }
 

@@ -30,9 +30,11 @@ import org.apache.kafka.common.protocol.Errors;
 record UsersHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     CompletionStage<? extends ApiMessage> handle() {
         return context.currentImage(caller)
-                .thenCompose(image -> request.api() == SupportedApi.DESCRIBE_USER_SCRAM_CREDENTIALS
-                        ? describe(request.body(DescribeUserScramCredentialsRequestData.class))
-                        : alter(request.body(AlterUserScramCredentialsRequestData.class)));
+                .thenCompose(image -> switch (request.api()) {
+case DESCRIBE_USER_SCRAM_CREDENTIALS -> describe(request.body(DescribeUserScramCredentialsRequestData.class));
+case ALTER_USER_SCRAM_CREDENTIALS -> alter(request.body(AlterUserScramCredentialsRequestData.class));
+default -> throw request.noHandler();
+});
     }
 
     private CompletionStage<ApiMessage> describe(DescribeUserScramCredentialsRequestData body) {

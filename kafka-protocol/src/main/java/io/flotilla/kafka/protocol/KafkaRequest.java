@@ -67,6 +67,11 @@ public record KafkaRequest(
                 : message;
     }
 
+    /** The exception for a request that was dispatched to a handler of other APIs, which is a bug. */
+    public IllegalStateException noHandler() {
+        return new IllegalStateException(api + " has no handler here");
+    }
+
     /** The response that Kafka gives when the whole request fails; may throw {@link InvalidFrameException}. */
     public ApiMessage errorResponse(Errors error, String message) {
         if (body instanceof DescribeUserScramCredentialsRequestData describe && describe.users() == null) {

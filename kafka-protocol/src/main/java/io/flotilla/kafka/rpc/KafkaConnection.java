@@ -320,7 +320,8 @@ final class KafkaConnection extends ChannelDuplexHandler {
             case SASL_AUTHENTICATE ->
                 session.authenticate(
                         request.body(SaslAuthenticateRequestData.class).authBytes());
-            default -> CompletableFuture.completedFuture(apis.apiVersions(request));
+            case API_VERSIONS -> CompletableFuture.completedFuture(apis.apiVersions(request));
+            default -> throw request.noHandler();
         };
     }
 
