@@ -379,6 +379,30 @@ class AppendTest {
     }
 
     @Test
+    void r20ProducerContinuesOnTheNextLeaderAfterAPowerLoss() {
+        var leader = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
+        for (int sequence = 0; sequence < 100; sequence++) {
+            leader.produce(Acks.ALL, TestBatches.idempotent(5, sequence, sequence));
+        }
+        var follower = PartitionFixture.synced().follows(2, EPOCH);
+        while (follower.log().logEnd() < 100) {
+            var response = leader.fetchedBy(2, follower.log().logEnd(), follower.log().lastEpoch());
+            try (var records = response.get().records()) {
+                follower.answered(2, 100, records.copy());
+            }
+            assertThat(follower.events).as("no response is discarded").isEmpty();
+        }
+        assertThat(leader.log().view().extents()).hasSizeGreaterThan(1);
+
+        var next = PartitionFixture.restartedFrom(follower).leadsWith(EPOCH + 1, 1, 1, 1);
+        var retry = next.produce(Acks.ALL, TestBatches.idempotent(5, 99, 99));
+        var successor = next.produce(Acks.ALL, TestBatches.idempotent(5, 100, 100));
+
+        assertThat(retry.get().duplicate()).isTrue();
+        assertThat(successor.get().baseOffset()).isEqualTo(100);
+    }
+
+    @Test
     void replicatedLogIsFsyncedAtTheDirectorysUnsyncedBytesLimit() {
         var partition = PartitionFixture.replicated().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1).get();

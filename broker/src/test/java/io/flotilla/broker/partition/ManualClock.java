@@ -28,10 +28,6 @@ final class ManualClock implements Clock {
         untrustedMs += ms;
     }
 
-    void passNanos(long span) {
-        nanos += span;
-    }
-
     void passMs(long ms) {
         nanos += ms * MS;
     }

@@ -80,17 +80,4 @@ final class TestBatches {
         }
         return times;
     }
-
-    /** Copies of the stored batches in [from, to). */
-    static List<BatchView> stored(LogView log, long from, long to) {
-        List<BatchView> batches = new ArrayList<>();
-        long offset = from;
-        while (offset < to) {
-            try (var slice = log.read(offset, 1 << 16, to)) {
-                BatchRegion.of(slice.copy()).forEach(batches::add);
-                offset = slice.nextOffset();
-            }
-        }
-        return batches;
-    }
 }
