@@ -1,6 +1,5 @@
 package io.flotilla.broker.log;
 
-import io.flotilla.broker.log.compact.Sieve;
 import io.flotilla.broker.log.file.LogFileNames;
 import io.flotilla.broker.log.segment.LogSegment;
 import io.flotilla.model.disk.DiskFile;
@@ -56,9 +55,8 @@ public final class CleanedSegment {
         return segment.sizeBytes() + (filler == null ? 0L : filler.sizeBytes());
     }
 
-    /** Appends the retained part of the next batch. */
-    public void add(BatchView batch, Sieve.Sifted sifted) {
-        var entry = sifted.entry();
+    /** Appends {@code entry}, the retained part of the next batch, or a filler for its offsets if that is null. */
+    public void add(BatchView batch, @Nullable ByteBuffer entry) {
         if (entry == null) {
             replaceWithFiller(batch);
         } else {

@@ -1,6 +1,5 @@
 package io.flotilla.broker.log;
 
-import io.flotilla.broker.log.compact.CompactionRules;
 import io.flotilla.broker.log.producer.ProducerLimits;
 import io.flotilla.model.image.LogSettings;
 

@@ -1,7 +1,7 @@
 package io.flotilla.broker.verification;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.log.compact.KeyOffsets;
+import io.flotilla.broker.log.cleaner.OffsetMap;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.DecompressionLimit;
 import io.flotilla.broker.log.segment.LogCorruption;
@@ -113,7 +113,7 @@ public final class ReplicaDigester {
     /** The last record of each key in a range. */
     private static final class LastRecords extends Digest {
         private final DigestRange range;
-        private final KeyOffsets latest = new KeyOffsets(KEYS_MAX);
+        private final OffsetMap latest = new OffsetMap(KEYS_MAX);
 
         LastRecords(DigestRange range) {
             this.range = range;

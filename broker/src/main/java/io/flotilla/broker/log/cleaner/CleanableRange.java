@@ -1,6 +1,6 @@
 package io.flotilla.broker.log.cleaner;
 
-import io.flotilla.broker.log.compact.CompactionRules;
+import io.flotilla.broker.log.CompactionRules;
 import io.flotilla.broker.log.segment.SegmentExtent;
 import java.util.List;
 

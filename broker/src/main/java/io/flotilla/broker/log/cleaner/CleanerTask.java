@@ -4,9 +4,7 @@ import io.flotilla.broker.log.CleanedSegment;
 import io.flotilla.broker.log.CompactionState;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.ProducerStateLoader;
-import io.flotilla.broker.log.compact.CompactionRules;
-import io.flotilla.broker.log.compact.KeyOffsets;
-import io.flotilla.broker.log.compact.Sieve;
+import io.flotilla.broker.log.CompactionRules;
 import io.flotilla.broker.log.directory.DirectorySpace;
 import io.flotilla.broker.log.segment.BatchCursor;
 import io.flotilla.broker.log.segment.CorruptLogException;
@@ -121,7 +119,7 @@ final class CleanerTask {
         if (!segments.stream().allMatch(this::hasRoomFor)) { // fail before reading anything
             return CleanerStats.aborted(CleanerStats.Outcome.NO_SPACE);
         }
-        var keys = new KeyOffsets(keysIn(segments));
+        var keys = new OffsetMap(keysIn(segments));
         long end = buildOffsetMap(segments, keys);
         if (abortReason == null && end <= part.from()) {
             abortReason = CleanerStats.Outcome.KEYS_DO_NOT_FIT;
@@ -129,11 +127,11 @@ final class CleanerTask {
         if (abortReason != null) {
             return CleanerStats.aborted(abortReason);
         }
-        var sieve = new Sieve(
+        var filter = new CompactionFilter(
                 keys,
-                new Sieve.Scope(claim.checkpointedStart(), end, nowMs, expiryMs, rules.deleteRetentionMs()),
+                new CompactionFilter.Scope(claim.checkpointedStart(), end, nowMs, expiryMs, rules.deleteRetentionMs()),
                 retainedProducerBatches(segments)::contains);
-        write(segments.stream().filter(segment -> segment.baseOffset() < end).toList(), sieve);
+        write(segments.stream().filter(segment -> segment.baseOffset() < end).toList(), filter);
         if (abortReason != null) {
             return CleanerStats.aborted(abortReason);
         }
@@ -144,10 +142,10 @@ final class CleanerTask {
                 end,
                 bytesBefore,
                 bytesAfter,
-                sieve.recordsRead(),
-                sieve.recordsKept(),
-                sieve.keyless(),
-                sieve.unreadable(),
+                filter.recordsRead(),
+                filter.recordsKept(),
+                filter.keyless(),
+                filter.unreadable(),
                 keys.size(),
                 keys.memoryBytes());
     }
@@ -185,7 +183,7 @@ final class CleanerTask {
     }
 
     /** Fills the offset map and returns the first offset that it does not cover. */
-    private long buildOffsetMap(List<LogSegment> segments, KeyOffsets keys) {
+    private long buildOffsetMap(List<LogSegment> segments, OffsetMap keys) {
         long[] end = {part.from()};
         for (var segment : segments) {
             if (segment.nextOffset() > part.from()) {
@@ -208,7 +206,7 @@ final class CleanerTask {
     }
 
     /** Returns false if the map is full. */
-    private boolean buildOffsetMap(BatchView batch, KeyOffsets keys) {
+    private boolean buildOffsetMap(BatchView batch, OffsetMap keys) {
         if (batch.isControl() || batch.recordCount() == 0) {
             return true;
         }
@@ -230,15 +228,15 @@ final class CleanerTask {
         return true;
     }
 
-    private void write(List<LogSegment> segments, Sieve sieve) {
+    private void write(List<LogSegment> segments, CompactionFilter filter) {
         int first = 0;
         while (first < segments.size() && abortReason == null) {
-            first += writeGroup(segments.subList(first, segments.size()), sieve);
+            first += writeGroup(segments.subList(first, segments.size()), filter);
         }
     }
 
     /** Cleans as many segments as fit into one file, swaps it in, and returns their number. */
-    private int writeGroup(List<LogSegment> segments, Sieve sieve) {
+    private int writeGroup(List<LogSegment> segments, CompactionFilter filter) {
         if (!hasRoomFor(segments.get(0))) {
             abortReason = CleanerStats.Outcome.NO_SPACE;
             return 0;
@@ -253,7 +251,7 @@ final class CleanerTask {
             int count = 0;
             while (count < segments.size() && (count == 0 || fits(file, segments.get(count)))) {
                 var segment = segments.get(count);
-                if (!scan(segment, batch -> addTo(file, batch, sieve))) {
+                if (!scan(segment, batch -> addTo(file, batch, filter))) {
                     return count;
                 }
                 bytesBefore += segment.sizeBytes();
@@ -288,16 +286,15 @@ final class CleanerTask {
                 && next.nextOffset() - file.baseOffset() <= Integer.MAX_VALUE;
     }
 
-    private boolean addTo(CleanedSegment file, BatchView batch, Sieve sieve) {
+    private boolean addTo(CleanedSegment file, BatchView batch, CompactionFilter filter) {
         long before = file.sizeBytes();
-        var sifted = DecompressionLimit.run(batch, () -> sieve.sift(batch));
-        var entry = sifted.entry();
+        var entry = DecompressionLimit.run(batch, () -> filter.filter(batch));
         // A rewritten batch can grow: it may change its encoding, and is compressed at the broker's level.
         if (before + (entry == null ? 0 : entry.remaining()) > limits.cleanedBytesMax()) {
             abortReason = CleanerStats.Outcome.SEGMENT_TOO_LARGE;
             return false;
         }
-        file.add(batch, sifted);
+        file.add(batch, entry);
         long added = file.sizeBytes() - before;
         space.onAppended(added);
         return acquire((int) added);

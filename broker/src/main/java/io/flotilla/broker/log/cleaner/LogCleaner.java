@@ -2,7 +2,6 @@ package io.flotilla.broker.log.cleaner;
 
 import io.flotilla.broker.log.CompactionState;
 import io.flotilla.broker.log.PartitionLog;
-import io.flotilla.broker.log.compact.KeyOffsets;
 import io.flotilla.broker.log.directory.LogDirectory;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.model.disk.DiskException;
@@ -39,7 +38,7 @@ public final class LogCleaner {
 
     /** @param keyBytes offset map memory per cleaner thread */
     public LogCleaner(List<LogDirectory> directories, long keyBytes, CleanerThrottler pace, Clock clock) {
-        this(directories, new CleanerTask.Limits(KeyOffsets.keysIn(keyBytes), CLEANED_BYTES_MAX), pace, clock);
+        this(directories, new CleanerTask.Limits(OffsetMap.keysIn(keyBytes), CLEANED_BYTES_MAX), pace, clock);
     }
 
     LogCleaner(List<LogDirectory> directories, CleanerTask.Limits limits, CleanerThrottler pace, Clock clock) {

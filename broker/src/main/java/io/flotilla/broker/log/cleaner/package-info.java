@@ -1,5 +1,5 @@
 /**
- * The log cleaner, which selects logs and rewrites their segments. Knows nothing of replication or cluster metadata.
+ * The log cleaner, which selects logs and compacts their segments. Knows nothing of replication or cluster metadata.
  */
 @NullMarked
 package io.flotilla.broker.log.cleaner;

@@ -2,7 +2,7 @@ package io.flotilla.broker.log.cleaner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.log.compact.CompactionRules;
+import io.flotilla.broker.log.CompactionRules;
 import io.flotilla.broker.log.segment.SegmentExtent;
 import io.flotilla.model.image.CleanupPolicy;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.flotilla.broker.log.LogConfig;
 import io.flotilla.broker.log.LogOnDisk;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.RetentionPolicy;
-import io.flotilla.broker.log.compact.CompactionRules;
+import io.flotilla.broker.log.CompactionRules;
 import io.flotilla.broker.log.directory.DirectorySettings;
 import io.flotilla.broker.log.directory.LogDirectory;
 import io.flotilla.broker.log.dump.LogVerification;

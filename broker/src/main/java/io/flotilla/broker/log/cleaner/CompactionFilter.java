@@ -1,4 +1,4 @@
-package io.flotilla.broker.log.compact;
+package io.flotilla.broker.log.cleaner;
 
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * Filters the batches of one cleaning. Retains the latest record of each key, and tombstones until their delete
  * horizon. Removes records without a key. Not thread-safe.
  */
-public final class Sieve {
-    private final KeyOffsets latest;
+final class CompactionFilter {
+    private final OffsetMap latest;
     private final Scope scope;
-    private final LongPredicate isRemembered;
+    private final LongPredicate isNeededByProducerState;
 
     private long recordsRead;
     private long recordsKept;
@@ -32,45 +32,36 @@ public final class Sieve {
      * @param expiryMs tombstones whose delete horizon is at or before this time are removed
      * @param deleteRetentionMs added to {@code nowMs} to set a new delete horizon
      */
-    public record Scope(long start, long end, long nowMs, long expiryMs, long deleteRetentionMs) {
+    record Scope(long start, long end, long nowMs, long expiryMs, long deleteRetentionMs) {
         long horizonMs() {
             long horizon = nowMs + deleteRetentionMs;
             return horizon < nowMs ? Long.MAX_VALUE : horizon;
         }
     }
 
-    /**
-     * The result for one batch.
-     *
-     * @param entry the retained batch; null if only its offsets remain
-     */
-    public record Sifted(@Nullable ByteBuffer entry) {
-        private static final Sifted GONE = new Sifted(null);
-    }
-
-    /** @param isRemembered whether the producer state needs the batch with this base offset */
-    public Sieve(KeyOffsets latest, Scope scope, LongPredicate isRemembered) {
+    /** @param isNeededByProducerState whether the producer state needs the batch with this base offset */
+    CompactionFilter(OffsetMap latest, Scope scope, LongPredicate isNeededByProducerState) {
         this.latest = latest;
         this.scope = scope;
-        this.isRemembered = isRemembered;
+        this.isNeededByProducerState = isNeededByProducerState;
     }
 
-    /** Filters the next batch of the log. */
-    public Sifted sift(BatchView batch) {
+    /** Returns the retained part of the next batch, or null if only its offsets remain. */
+    @Nullable ByteBuffer filter(BatchView batch) {
         if (batch.baseOffset() >= scope.end || batch.isControl()) {
             recordsRead += batch.recordCount();
             recordsKept += batch.recordCount();
-            return asItIs(batch);
+            return batch.entry();
         }
         try {
-            return siftRecords(batch);
-        } catch (CorruptBatchException e) { // its producer's doing: no consumer reads it, nor do we
+            return filterRecords(batch);
+        } catch (CorruptBatchException e) { // malformed by the producer; consumers cannot read it either
             unreadable++;
-            return asItIs(batch);
+            return batch.entry();
         }
     }
 
-    private Sifted siftRecords(BatchView batch) {
+    private @Nullable ByteBuffer filterRecords(BatchView batch) {
         long horizonMs = batch.deleteHorizonMs();
         var kept = new BitSet();
         boolean tombstones = false;
@@ -93,47 +84,43 @@ public final class Sieve {
         if (count == 0) {
             return emptied(batch);
         }
-        long horizonToBe = !tombstones
+        long newHorizonMs = !tombstones
                 ? BatchRewrite.NO_HORIZON
                 : horizonMs == BatchRewrite.NO_HORIZON ? scope.horizonMs() : horizonMs;
-        if (count == batch.recordCount() && horizonToBe == horizonMs) {
-            return asItIs(batch);
+        if (count == batch.recordCount() && newHorizonMs == horizonMs) {
+            return batch.entry();
         }
-        var rewritten = BatchRewrite.retainRecords(batch, kept, horizonToBe);
-        return rewritten == null ? asItIs(batch) : new Sifted(rewritten);
+        var rewritten = BatchRewrite.retainRecords(batch, kept, newHorizonMs);
+        return rewritten == null ? batch.entry() : rewritten;
     }
 
     private boolean isPast(long horizonMs) {
         return horizonMs != BatchRewrite.NO_HORIZON && scope.expiryMs >= horizonMs;
     }
 
-    private Sifted emptied(BatchView batch) {
-        if (!batch.isIdempotent() || !isRemembered.test(batch.baseOffset())) {
-            return Sifted.GONE;
+    private @Nullable ByteBuffer emptied(BatchView batch) {
+        if (!batch.isIdempotent() || !isNeededByProducerState.test(batch.baseOffset())) {
+            return null;
         }
-        return batch.recordCount() == 0 ? asItIs(batch) : new Sifted(BatchRewrite.emptied(batch));
-    }
-
-    private static Sifted asItIs(BatchView batch) {
-        return new Sifted(batch.entry());
+        return batch.recordCount() == 0 ? batch.entry() : BatchRewrite.emptied(batch);
     }
 
     /** The records in all batches so far. */
-    public long recordsRead() {
+    long recordsRead() {
         return recordsRead;
     }
 
-    public long recordsKept() {
+    long recordsKept() {
         return recordsKept;
     }
 
     /** The records removed because they have no key. */
-    public long keyless() {
+    long keyless() {
         return keyless;
     }
 
     /** The batches retained unchanged because their records cannot be parsed. */
-    public long unreadable() {
+    long unreadable() {
         return unreadable;
     }
 }

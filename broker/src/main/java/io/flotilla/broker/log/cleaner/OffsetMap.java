@@ -1,4 +1,4 @@
-package io.flotilla.broker.log.compact;
+package io.flotilla.broker.log.cleaner;
 
 import java.nio.ByteBuffer;
 import java.security.DigestException;
@@ -10,7 +10,7 @@ import java.security.NoSuchAlgorithmException;
  * bytes per slot and the first half of the key's SHA-256, so that clients cannot cause collisions. A full map rejects
  * new keys. Not thread-safe.
  */
-public final class KeyOffsets {
+public final class OffsetMap {
     /** The result of {@link #latest} for an unknown key. */
     public static final long NONE = -1;
 
@@ -29,7 +29,7 @@ public final class KeyOffsets {
     private int size;
 
     /** @param keys the capacity */
-    public KeyOffsets(int keys) {
+    public OffsetMap(int keys) {
         this.keysMax = Math.max(1, keys);
         this.slotCount = (int) Math.min(SLOTS_MAX, (long) (keysMax / LOAD) + 1);
         this.slots = new long[slotCount * SLOT_LONGS];

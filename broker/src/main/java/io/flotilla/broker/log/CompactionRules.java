@@ -1,4 +1,4 @@
-package io.flotilla.broker.log.compact;
+package io.flotilla.broker.log;
 
 import io.flotilla.model.image.CleanupPolicy;
 import io.flotilla.model.image.CompactionSettings;

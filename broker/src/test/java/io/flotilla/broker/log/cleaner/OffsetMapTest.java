@@ -1,4 +1,4 @@
-package io.flotilla.broker.log.compact;
+package io.flotilla.broker.log.cleaner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,11 +8,11 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** Compares the cleaner's key map with a HashMap, also when it is full. */
-class KeyOffsetsTest {
+class OffsetMapTest {
     @Test
     void knowsTheLastOffsetOfEachKey() {
         var random = new Random(4);
-        var keys = new KeyOffsets(5_000);
+        var keys = new OffsetMap(5_000);
         var model = new HashMap<ByteBuffer, Long>();
         for (long offset = 0; offset < 40_000; offset++) {
             var key = new byte[random.nextInt(3)];
@@ -23,7 +23,7 @@ class KeyOffsetsTest {
                 model.put(wrapped, offset);
             } else {
                 assertThat(keys.put(wrapped, offset)).isFalse();
-                assertThat(keys.latest(wrapped)).isEqualTo(KeyOffsets.NONE);
+                assertThat(keys.latest(wrapped)).isEqualTo(OffsetMap.NONE);
             }
         }
         assertThat(keys.size()).isEqualTo(5_000);
@@ -33,8 +33,8 @@ class KeyOffsetsTest {
     @Test
     void takesNoMoreMemoryThanItWasGiven() {
         long bytes = 1 << 20;
-        assertThat(new KeyOffsets(KeyOffsets.keysIn(bytes)).memoryBytes()).isLessThanOrEqualTo(bytes + 24);
-        assertThat(KeyOffsets.keysIn(128L << 20)).isGreaterThan(5_000_000);
-        assertThat(KeyOffsets.keysIn(Long.MAX_VALUE)).isPositive();
+        assertThat(new OffsetMap(OffsetMap.keysIn(bytes)).memoryBytes()).isLessThanOrEqualTo(bytes + 24);
+        assertThat(OffsetMap.keysIn(128L << 20)).isGreaterThan(5_000_000);
+        assertThat(OffsetMap.keysIn(Long.MAX_VALUE)).isPositive();
     }
 }
