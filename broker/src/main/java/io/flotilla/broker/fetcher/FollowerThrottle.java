@@ -34,7 +34,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
 
     private static final double SECOND_NANOS = 1e9;
     /** How often delayed fetches are checked against the metadata, which may lift their throttle. */
-    private static final long LOOK_NANOS = 200_000_000L;
+    private static final long RECHECK_NANOS = 200_000_000L;
 
     private final ReplicaRequestSender fetcher;
     private final Supplier<MetadataImage> image;
@@ -44,27 +44,27 @@ public final class FollowerThrottle implements ReplicaRequestSender {
 
     // The following fields are guarded by this.
     /** Delayed fetches, oldest first. */
-    private final Map<PartitionId, ThrottledFetch> held = new LinkedHashMap<>();
+    private final Map<PartitionId, ThrottledFetch> delayed = new LinkedHashMap<>();
     /** Bytes reserved for each in-flight fetch; 0 if it is counted only when its response arrives. */
     private final Map<PartitionId, Integer> reserved = new TreeMap<>();
 
     private final Map<PartitionId, Committed> committed = new TreeMap<>();
     /** Bytes reserved or received that the rate has not covered yet; at least 0. */
-    private double owedBytes;
+    private double debtBytes;
 
     /** A fetch is released only when nothing is owed, so only the latest reservation can be unpaid. */
     private @Nullable PartitionId lastReserved;
 
-    private long paidAtNanos;
+    private long refilledAtNanos;
     /** Whether a check of the delayed fetches is scheduled, at nextCheckNanos. */
-    private boolean looking;
+    private boolean checkScheduled;
 
-    private long lookAtNanos;
+    private long nextCheckNanos;
     private ControlLoop.Timer timer = ControlLoop.Timer.NONE;
 
     private volatile boolean busy;
 
-    private record ThrottledFetch(int leaderId, ReplicaRequest question, int bytes) {}
+    private record ThrottledFetch(int leaderId, ReplicaRequest request, int bytes) {}
 
     /** The last high watermark received from the leader of an epoch. */
     private record Committed(int leaderEpoch, long highWatermark) {}
@@ -80,7 +80,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
         this.brokerId = brokerId;
         this.loop = loop;
         this.clock = clock;
-        this.paidAtNanos = clock.nanos();
+        this.refilledAtNanos = clock.nanos();
     }
 
     @Override
@@ -95,13 +95,13 @@ public final class FollowerThrottle implements ReplicaRequestSender {
                 fetch(leaderId, partition, request, fetch);
             } else {
                 if (request.type() instanceof ReplicaRequestType.Stop) {
-                    held.computeIfPresent(partition, (id, turn) -> turn.leaderId() == leaderId ? null : turn);
+                    delayed.computeIfPresent(partition, (id, throttled) -> throttled.leaderId() == leaderId ? null : throttled);
                     cancelReservation(partition);
                     committed.remove(partition);
                 }
                 fetcher.enqueue(leaderId, partition, request);
             }
-            note();
+            updateBusy();
         }
     }
 
@@ -112,25 +112,25 @@ public final class FollowerThrottle implements ReplicaRequestSender {
 
     private void fetch(int leaderId, PartitionId partition, ReplicaRequest request, ReplicaRequestType.Fetch fetch) {
         if (!isThrottled(partition)) {
-            held.remove(partition);
+            delayed.remove(partition);
             committed.remove(partition);
             fetcher.enqueue(leaderId, partition, request);
             return;
         }
         int bytes = Math.min(fetch.maxBytes(), FETCH_BYTES_MAX);
-        ThrottledFetch turn = new ThrottledFetch(leaderId, smaller(request, fetch, bytes), bytes);
+        ThrottledFetch throttled = new ThrottledFetch(leaderId, withMaxBytes(request, fetch, bytes), bytes);
         Committed known = committed.get(partition);
         if (known != null && known.leaderEpoch() == request.leaderEpoch() && known.highWatermark() <= fetch.logEnd()) {
-            held.remove(partition);
+            delayed.remove(partition);
             reserved.put(partition, 0);
-            send(partition, turn);
+            send(partition, throttled);
             return;
         }
-        held.put(partition, turn); // replaces a delayed fetch, keeping its place
+        delayed.put(partition, throttled); // replaces a delayed fetch, keeping its place
         sendDueFetches();
     }
 
-    private static ReplicaRequest smaller(ReplicaRequest request, ReplicaRequestType.Fetch fetch, int bytes) {
+    private static ReplicaRequest withMaxBytes(ReplicaRequest request, ReplicaRequestType.Fetch fetch, int bytes) {
         return new ReplicaRequest(
                 request.leaderEpoch(),
                 request.logRevision(),
@@ -144,28 +144,28 @@ public final class FollowerThrottle implements ReplicaRequestSender {
     private void sendDueFetches() {
         long rate = refillQuota();
         Iterator<Map.Entry<PartitionId, ThrottledFetch>> waiting =
-                held.entrySet().iterator();
-        while (owedBytes <= 0 && waiting.hasNext()) {
+                delayed.entrySet().iterator();
+        while (debtBytes <= 0 && waiting.hasNext()) {
             Map.Entry<PartitionId, ThrottledFetch> next = waiting.next();
             waiting.remove();
             if (rate != Long.MAX_VALUE) {
                 reserved.put(next.getKey(), next.getValue().bytes());
                 lastReserved = next.getKey();
-                owedBytes += next.getValue().bytes();
+                debtBytes += next.getValue().bytes();
             }
             send(next.getKey(), next.getValue());
         }
-        if (!held.isEmpty()) {
-            scheduleCheck(Math.min((long) Math.ceil(owedBytes * SECOND_NANOS / rate), LOOK_NANOS));
+        if (!delayed.isEmpty()) {
+            scheduleCheck(Math.min((long) Math.ceil(debtBytes * SECOND_NANOS / rate), RECHECK_NANOS));
         }
     }
 
     private void scheduleCheck(long waitNanos) {
-        long atNanos = paidAtNanos + waitNanos;
-        if (!looking || atNanos - lookAtNanos < 0) {
+        long atNanos = refilledAtNanos + waitNanos;
+        if (!checkScheduled || atNanos - nextCheckNanos < 0) {
             timer.cancel();
-            looking = true;
-            lookAtNanos = atNanos;
+            checkScheduled = true;
+            nextCheckNanos = atNanos;
             timer = loop.after(waitNanos, this::checkThrottled);
         }
     }
@@ -173,8 +173,8 @@ public final class FollowerThrottle implements ReplicaRequestSender {
     /** Releases the fetches that are no longer throttled, then those that are due. */
     private void checkThrottled() {
         synchronized (this) {
-            looking = false;
-            held.entrySet().removeIf(waiting -> {
+            checkScheduled = false;
+            delayed.entrySet().removeIf(waiting -> {
                 boolean free = !isThrottled(waiting.getKey());
                 if (free) {
                     send(waiting.getKey(), waiting.getValue());
@@ -182,13 +182,13 @@ public final class FollowerThrottle implements ReplicaRequestSender {
                 return free;
             });
             sendDueFetches();
-            note();
+            updateBusy();
         }
         fetcher.send();
     }
 
-    private void send(PartitionId partition, ThrottledFetch turn) {
-        fetcher.enqueue(turn.leaderId(), partition, turn.question());
+    private void send(PartitionId partition, ThrottledFetch throttled) {
+        fetcher.enqueue(throttled.leaderId(), partition, throttled.request());
     }
 
     /**
@@ -205,10 +205,10 @@ public final class FollowerThrottle implements ReplicaRequestSender {
 
     /** Replaces a fetch's reservation with the bytes that it actually returned. */
     private void releaseReservation(PartitionId partition, int bytes) {
-        Integer kept = reserved.remove(partition);
-        if (kept != null) {
+        Integer reservedBytes = reserved.remove(partition);
+        if (reservedBytes != null) {
             refillQuota();
-            owedBytes = Math.max(0, owedBytes + bytes - kept);
+            debtBytes = Math.max(0, debtBytes + bytes - reservedBytes);
         }
     }
 
@@ -224,9 +224,9 @@ public final class FollowerThrottle implements ReplicaRequestSender {
     private long refillQuota() {
         long rate = rate();
         long nowNanos = clock.nanos();
-        owedBytes =
-                rate == Long.MAX_VALUE ? 0 : Math.max(0, owedBytes - (nowNanos - paidAtNanos) * (rate / SECOND_NANOS));
-        paidAtNanos = nowNanos;
+        debtBytes =
+                rate == Long.MAX_VALUE ? 0 : Math.max(0, debtBytes - (nowNanos - refilledAtNanos) * (rate / SECOND_NANOS));
+        refilledAtNanos = nowNanos;
         return rate;
     }
 
@@ -240,8 +240,8 @@ public final class FollowerThrottle implements ReplicaRequestSender {
                 .isPresent();
     }
 
-    private void note() {
-        busy = !held.isEmpty() || !reserved.isEmpty() || !committed.isEmpty();
+    private void updateBusy() {
+        busy = !delayed.isEmpty() || !reserved.isEmpty() || !committed.isEmpty();
     }
 
     /** Wraps a partition so that its responses count against the quota. */
@@ -255,16 +255,16 @@ public final class FollowerThrottle implements ReplicaRequestSender {
             committed.put(partition, new Committed(header.leaderEpoch(), header.highWatermark()));
         }
         releaseReservation(partition, response.batches().remaining());
-        if (!held.isEmpty()) {
+        if (!delayed.isEmpty()) {
             loop.execute(this::onQuotaReleased);
         }
-        note();
+        updateBusy();
     }
 
     private void onQuotaReleased() {
         synchronized (this) {
             sendDueFetches();
-            note();
+            updateBusy();
         }
         fetcher.send();
     }
@@ -284,9 +284,9 @@ public final class FollowerThrottle implements ReplicaRequestSender {
         }
 
         @Override
-        public void onResponse(int leaderId, ReceivedResponse response, Runnable taken) {
+        public void onResponse(int leaderId, ReceivedResponse response, Runnable consumed) {
             recordResponse(id, response);
-            partition.onResponse(leaderId, response, taken);
+            partition.onResponse(leaderId, response, consumed);
         }
     }
 }

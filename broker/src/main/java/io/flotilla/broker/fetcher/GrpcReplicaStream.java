@@ -46,7 +46,7 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
 
     private final AtomicBoolean closed = new AtomicBoolean();
     /** The reason for a pending cancellation, which the draining thread carries out. */
-    private final AtomicReference<@Nullable String> cancelDue = new AtomicReference<>();
+    private final AtomicReference<@Nullable String> pendingCancel = new AtomicReference<>();
 
     /** @param failed called with the status if the peer or the transport ends the call */
     GrpcReplicaStream(
@@ -78,8 +78,8 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
     }
 
     @Override
-    public void enqueue(PartitionId partition, ReplicaRequest question) {
-        positions.add(ReplicaMessages.position(partition, question));
+    public void enqueue(PartitionId partition, ReplicaRequest replicaRequest) {
+        positions.add(ReplicaMessages.position(partition, replicaRequest));
     }
 
     @Override
@@ -108,8 +108,8 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
         }
     }
 
-    private void cancel(String why) {
-        cancelDue.set(why);
+    private void cancel(String reason) {
+        pendingCancel.set(reason);
         workOnce();
     }
 
@@ -137,15 +137,15 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
                 next = request.getPositionsCount() < POSITIONS_PER_MESSAGE_MAX ? positions.poll() : null;
             }
             request.setCreditBytes(grantedBytes.getAndSet(0));
-            boolean beat = heartbeatDue.getAndSet(false);
-            if (request.getPositionsCount() == 0 && request.getCreditBytes() == 0 && !beat) {
+            boolean heartbeat = heartbeatDue.getAndSet(false);
+            if (request.getPositionsCount() == 0 && request.getCreditBytes() == 0 && !heartbeat) {
                 break;
             }
             call.sendMessage(request.build());
         }
-        String why = cancelDue.getAndSet(null);
-        if (why != null) {
-            call.cancel(why, null);
+        String reason = pendingCancel.getAndSet(null);
+        if (reason != null) {
+            call.cancel(reason, null);
         }
     }
 
@@ -178,10 +178,10 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
     }
 
     private void dispatch(GrpcReplicaFrame frame) {
-        List<ReplicaAnswer> answers = frame.fields().getAnswersList();
+        List<ReplicaAnswer> responses = frame.fields().getAnswersList();
         int position = 0;
-        for (int at = 0; at < answers.size(); at++) {
-            ReplicaAnswer response = answers.get(at);
+        for (int at = 0; at < responses.size(); at++) {
+            ReplicaAnswer response = responses.get(at);
             PartitionId partition;
             try {
                 partition = ReplicaMessages.partition(response);
@@ -190,7 +190,7 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
                 return;
             }
             int left = frame.batches().limit() - position;
-            int bytes = at == answers.size() - 1 ? left : response.getBatchesBytes();
+            int bytes = at == responses.size() - 1 ? left : response.getBatchesBytes();
             if (bytes < 0 || bytes > left) {
                 fail("a fetch response has batches_bytes " + bytes + ", but its message has " + left + " bytes left");
                 return;

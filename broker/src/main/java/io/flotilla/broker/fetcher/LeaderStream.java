@@ -27,7 +27,7 @@ final class LeaderStream {
     private final int leaderId;
     private final FetcherContext context;
     /** Partitions that have sent a request and no Stop since. */
-    private final Set<PartitionId> wanting = ConcurrentHashMap.newKeySet();
+    private final Set<PartitionId> fetching = ConcurrentHashMap.newKeySet();
     /** Null between attempts. Events of other attempts are ignored. Written on the control loop. */
     private volatile @Nullable Attempt current;
 
@@ -51,13 +51,13 @@ final class LeaderStream {
 
     void enqueue(PartitionId partition, ReplicaRequest request) {
         if (request.type() instanceof ReplicaRequestType.Stop) {
-            wanting.remove(partition);
-        } else if (wanting.add(partition) && current == null) {
-            context.loop().execute(this::wanted);
+            fetching.remove(partition);
+        } else if (fetching.add(partition) && current == null) {
+            context.loop().execute(this::onNeeded);
         }
         Attempt attempt = current;
         if (attempt != null) {
-            attempt.ask(partition, request);
+            attempt.enqueue(partition, request);
         }
     }
 
@@ -83,10 +83,10 @@ final class LeaderStream {
 
     /** An unreachable broker is retried after its partitions have moved, so that they do not move back too early. */
     private boolean isNeeded() {
-        return !wanting.isEmpty() || isUnreachable(0);
+        return !fetching.isEmpty() || isUnreachable(0);
     }
 
-    private void wanted() {
+    private void onNeeded() {
         keepTicking();
         if (!retrying) {
             open();
@@ -142,19 +142,19 @@ final class LeaderStream {
         if (!isNeeded()) {
             drop();
             ticking = false;
-            if (!wanting.isEmpty()) { // a partition enqueued a request just before the drop
-                wanted();
+            if (!fetching.isEmpty()) { // a partition enqueued a request just before the drop
+                onNeeded();
             }
             return;
         }
         Attempt attempt = current;
         if (attempt != null) {
-            String trouble = attempt.trouble(
+            String closeReason = attempt.closeReason(
                     context.peers().streamParams(leaderId), context.clock().nanos());
-            if (trouble.isEmpty()) {
+            if (closeReason.isEmpty()) {
                 attempt.heartbeat();
             } else {
-                LOG.info("Replica fetcher closed its stream to broker {}: {}", leaderId, trouble);
+                LOG.info("Replica fetcher closed its stream to broker {}: {}", leaderId, closeReason);
                 drop();
                 retryLater();
             }
@@ -178,17 +178,17 @@ final class LeaderStream {
 
         private final ReplicaStreamParams params;
         /** Bytes consumed since credit was last granted. */
-        private final AtomicLong takenBytes = new AtomicLong();
+        private final AtomicLong consumedBytes = new AtomicLong();
 
         private volatile ReplicaTransport.@Nullable Stream stream;
         /** Whether the leader has accepted the stream. Written on the control loop. */
         private volatile boolean accepted;
 
-        private volatile long heardAtNanos;
+        private volatile long lastMessageNanos;
 
         Attempt(ReplicaStreamParams params, long nowNanos) {
             this.params = params;
-            this.heardAtNanos = nowNanos;
+            this.lastMessageNanos = nowNanos;
         }
 
         void begin() {
@@ -196,7 +196,7 @@ final class LeaderStream {
         }
 
         /** Drops requests until the leader accepts the stream; every partition then sends its request again. */
-        void ask(PartitionId partition, ReplicaRequest request) {
+        void enqueue(PartitionId partition, ReplicaRequest request) {
             ReplicaTransport.Stream open = stream;
             if (accepted && open != null) {
                 open.enqueue(partition, request);
@@ -225,26 +225,26 @@ final class LeaderStream {
         }
 
         /** Why the stream must be closed, or empty if it is healthy. */
-        String trouble(Optional<ReplicaStreamParams> wanted, long nowNanos) {
+        String closeReason(Optional<ReplicaStreamParams> expected, long nowNanos) {
             FetcherSettings settings = context.settings();
-            if (nowNanos - heardAtNanos >= (accepted ? settings.silenceNanosMax() : settings.openNanosMax())) {
+            if (nowNanos - lastMessageNanos >= (accepted ? settings.silenceNanosMax() : settings.openNanosMax())) {
                 return accepted
                         ? "timed out waiting for a message from the leader"
                         : "timed out waiting for the leader to accept the stream";
             }
-            return wanted.filter(params::equals).isPresent() ? "" : "the broker registrations changed";
+            return expected.filter(params::equals).isPresent() ? "" : "the broker registrations changed";
         }
 
         @Override
         public void onHeartbeat() {
-            heard();
+            onMessage();
             if (!accepted) {
                 context.loop().execute(this::accept);
             }
         }
 
-        private void heard() {
-            heardAtNanos = context.clock().nanos();
+        private void onMessage() {
+            lastMessageNanos = context.clock().nanos();
             silentTicks.lazySet(0);
         }
 
@@ -254,14 +254,14 @@ final class LeaderStream {
             }
             accepted = true;
             backoff = backoff.afterSuccess();
-            for (PartitionId partition : wanting) {
+            for (PartitionId partition : fetching) {
                 context.partitions().find(partition).ifPresent(port -> port.onStreamOpened(leaderId));
             }
         }
 
         @Override
         public void onResponse(PartitionId partition, ReceivedResponse response, Runnable release) {
-            heard();
+            onMessage();
             if (current != this) {
                 release.run();
                 return;
@@ -269,29 +269,29 @@ final class LeaderStream {
             long bytes = response.batches().remaining();
             Runnable consumed = () -> {
                 release.run();
-                taken(bytes);
+                onConsumed(bytes);
             };
             context.partitions()
                     .find(partition)
                     .ifPresentOrElse(follower -> follower.onResponse(leaderId, response, consumed), consumed);
         }
 
-        private void taken(long bytes) {
+        private void onConsumed(long bytes) {
             ReplicaTransport.Stream open = stream;
             if (bytes > 0
-                    && takenBytes.addAndGet(bytes) >= context.settings().creditBytes() / GRANTS_PER_CREDIT
+                    && consumedBytes.addAndGet(bytes) >= context.settings().creditBytes() / GRANTS_PER_CREDIT
                     && open != null) {
-                open.grant(takenBytes.getAndSet(0));
+                open.grant(consumedBytes.getAndSet(0));
             }
         }
 
         @Override
-        public void onClosed(FlotillaError why) {
+        public void onClosed(FlotillaError reason) {
             context.loop().execute(() -> {
                 if (current == this) {
                     // A leader that is down is retried continually, so log only the loss of an open stream.
                     LOG.atLevel(accepted ? Level.INFO : Level.DEBUG)
-                            .log("Replica stream to broker {} ended: {}", leaderId, why);
+                            .log("Replica stream to broker {} ended: {}", leaderId, reason);
                     current = null;
                     retryLater();
                 }

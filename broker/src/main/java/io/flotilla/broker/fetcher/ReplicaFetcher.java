@@ -30,7 +30,7 @@ public final class ReplicaFetcher implements ReplicaRequestSender, AutoCloseable
             FetcherSettings settings,
             ReplicaTransport transport,
             ReplicaPeers peers,
-            FollowerPorts partitions,
+            FollowerLookup partitions,
             ControlLoop loop,
             Clock clock) {}
 

@@ -26,19 +26,19 @@ public record DigestComparison(List<Integer> mismatched, boolean hasMajority) {
      * @param copies digests by broker
      */
     public static DigestComparison of(int replicas, SortedMap<Integer, String> copies) {
-        Map<String, List<Integer>> alike = new TreeMap<>();
+        Map<String, List<Integer>> brokersByDigest = new TreeMap<>();
         copies.forEach((broker, copy) ->
-                alike.computeIfAbsent(copy, bytes -> new ArrayList<>()).add(broker));
-        List<Integer> majority = alike.values().stream()
+                brokersByDigest.computeIfAbsent(copy, bytes -> new ArrayList<>()).add(broker));
+        List<Integer> majority = brokersByDigest.values().stream()
                 .filter(brokers -> brokers.size() > replicas / 2)
                 .findFirst()
                 .orElse(List.of());
-        List<Integer> odd = alike.size() < 2
+        List<Integer> mismatched = brokersByDigest.size() < 2
                 ? List.of()
                 : copies.keySet().stream()
                         .filter(broker -> !majority.contains(broker))
                         .toList();
-        return new DigestComparison(odd, !majority.isEmpty());
+        return new DigestComparison(mismatched, !majority.isEmpty());
     }
 
     public boolean allMatch() {

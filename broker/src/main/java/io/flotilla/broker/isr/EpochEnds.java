@@ -4,5 +4,5 @@ package io.flotilla.broker.isr;
 @FunctionalInterface
 public interface EpochEnds {
     /** The log's largest epoch not above the requested one, and its end offset. */
-    EpochEnd endOf(int askedEpoch);
+    EpochEnd endOf(int requestedEpoch);
 }

@@ -3,7 +3,7 @@ package io.flotilla.broker.isr;
 /** The leader's view of one replica in the current leader epoch. Owned by {@link LeaderState}. */
 final class FollowerProgress {
     /** The replica has not reported in this epoch. */
-    static final long NOTHING = -1;
+    static final long UNKNOWN = -1;
 
     /** A replica is slow when its lag exceeds the maximum divided by this. */
     private static final int SLOW_LAG_DIVISOR = 4;
@@ -13,12 +13,12 @@ final class FollowerProgress {
 
     private final int brokerId;
     private final long logRevision;
-    /** Epoch that the follower's fetch stream was opened with, or {@link #NOTHING}. */
-    private long streamBrokerEpoch = NOTHING;
-    /** The session in which the replica's log matched the leader's, or {@link #NOTHING}. */
-    private long session = NOTHING;
-    /** The replica holds all offsets below this, at the topic's durability; {@link #NOTHING} before its first fetch. */
-    private long reportedOffset = NOTHING;
+    /** Epoch that the follower's fetch stream was opened with, or {@link #UNKNOWN}. */
+    private long streamBrokerEpoch = UNKNOWN;
+    /** The session in which the replica's log matched the leader's, or {@link #UNKNOWN}. */
+    private long session = UNKNOWN;
+    /** The replica holds all offsets below this, at the topic's durability; {@link #UNKNOWN} before its first fetch. */
+    private long reportedOffset = UNKNOWN;
     /** The latest confirmation round that the replica has echoed (R15); 0 before the first. */
     private long seenRound;
     /** When its last request in this epoch arrived; Long.MIN_VALUE before the first. */
@@ -52,7 +52,7 @@ final class FollowerProgress {
         if (report.brokerEpoch() == streamBrokerEpoch && report.session() < session) {
             return ReportStatus.LATE;
         }
-        return ReportStatus.TAKEN;
+        return ReportStatus.ACCEPTED;
     }
 
     /** Whether the report belongs to the session in which the logs matched. */
@@ -65,13 +65,13 @@ final class FollowerProgress {
         if (!matches(report)) {
             streamBrokerEpoch = report.brokerEpoch();
             session = report.session();
-            reportedOffset = NOTHING;
+            reportedOffset = UNKNOWN;
             seenRound = 0;
         }
     }
 
     void update(ReplicaReport report, LagCheck lagCheck) {
-        if (reportedOffset != NOTHING && isSlow(lagCheck)) {
+        if (reportedOffset != UNKNOWN && isSlow(lagCheck)) {
             slowUntilNanos = lagCheck.nowNanos() + SLOW_FOR_LAGS * lagCheck.lagNanosMax();
         }
         reportedOffset = Math.max(reportedOffset, Math.min(report.reportedOffset(), lagCheck.logEnd()));
@@ -116,17 +116,17 @@ final class FollowerProgress {
      * Gives a follower that has not fetched yet the full maximum lag, counted from now instead of from the election.
      */
     void startLagTimer(long nowNanos) {
-        if (reportedOffset == NOTHING) {
+        if (reportedOffset == UNKNOWN) {
             caughtUpAtNanos = nowNanos;
         }
     }
 
     /** Whether the passage of time alone may move the replica into or out of the ISR. */
-    boolean needsTicks(CommittedPartition committed, long logEnd, boolean wantsNothing) {
+    boolean needsTicks(CommittedPartition committed, long logEnd, boolean idle) {
         if (committed.isr().contains(brokerId)) {
-            return lost || (reportedOffset == NOTHING ? !wantsNothing : reportedOffset < logEnd);
+            return lost || (reportedOffset == UNKNOWN ? !idle : reportedOffset < logEnd);
         }
-        return !lost && reportedOffset != NOTHING;
+        return !lost && reportedOffset != UNKNOWN;
     }
 
     /** Marks the replica's broker as dead. Returns false if a later incarnation has already fetched. */

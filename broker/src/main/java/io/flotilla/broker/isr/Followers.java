@@ -46,27 +46,27 @@ final class Followers {
 
     /** The largest offset up to which every member of the maximal ISR reported in this epoch. */
     long minOffsetInMaximalIsr(long ownReported) {
-        long held = ownReported;
+        long minOffset = ownReported;
         for (FollowerProgress follower : maximal) {
-            held = Math.min(held, follower.reportedOffset());
+            minOffset = Math.min(minOffset, follower.reportedOffset());
         }
-        return held;
+        return minOffset;
     }
 
     /** The smallest offset that a replica reported in this epoch; {@code logEnd} when none did. */
     long slowestReported(long logEnd) {
         long slowest = logEnd;
         for (FollowerProgress follower : byBroker.values()) {
-            if (follower.reportedOffset() != FollowerProgress.NOTHING) {
+            if (follower.reportedOffset() != FollowerProgress.UNKNOWN) {
                 slowest = Math.min(slowest, follower.reportedOffset());
             }
         }
         return slowest;
     }
 
-    boolean needsTicks(CommittedPartition committed, long logEnd, boolean wantsNothing) {
+    boolean needsTicks(CommittedPartition committed, long logEnd, boolean idle) {
         for (FollowerProgress follower : byBroker.values()) {
-            if (follower.needsTicks(committed, logEnd, wantsNothing)) {
+            if (follower.needsTicks(committed, logEnd, idle)) {
                 return true;
             }
         }

@@ -19,13 +19,13 @@ final class IsrChange {
 
     private Phase phase = Phase.NONE;
     /** The latest attempt. Outcomes of earlier attempts are ignored. */
-    private @Nullable IsrProposal lastSend;
+    private @Nullable IsrProposal lastAttempt;
     /** The originally proposed ISR; settling does not change it. */
     private List<Integer> members = List.of();
     /** The partition epoch of all attempts of this change. */
     private int basePartitionEpoch;
 
-    private int sends;
+    private int attempts;
     private long settleAtNanos;
 
     boolean isInFlight() {
@@ -45,7 +45,7 @@ final class IsrChange {
         Invariant.check(phase == Phase.NONE, "ISR change %s proposed while another is in flight", proposal);
         members = proposal.brokerIds();
         basePartitionEpoch = proposal.partitionEpoch();
-        sends = 0;
+        attempts = 0;
         return send(proposal);
     }
 
@@ -64,14 +64,14 @@ final class IsrChange {
      * @return true if the change ended without being applied
      */
     boolean onOutcome(IsrProposal proposal, ProposalOutcome outcome, long retryAtNanos) {
-        if (phase != Phase.SENT || proposal != lastSend) {
+        if (phase != Phase.SENT || proposal != lastAttempt) {
             return false;
         }
         switch (outcome) {
             case ACCEPTED -> phase = Phase.AWAITING_METADATA;
             case UNKNOWN -> settleAt(retryAtNanos);
             case REFUSED, INELIGIBLE, NOT_SENT -> {
-                if (sends == 1) {
+                if (attempts == 1) {
                     end();
                     return true;
                 }
@@ -89,8 +89,8 @@ final class IsrChange {
     }
 
     private IsrProposal send(IsrProposal proposal) {
-        sends++;
-        lastSend = proposal;
+        attempts++;
+        lastAttempt = proposal;
         phase = Phase.SENT;
         return proposal;
     }
@@ -102,7 +102,7 @@ final class IsrChange {
 
     private void end() {
         phase = Phase.NONE;
-        lastSend = null;
+        lastAttempt = null;
         members = List.of();
     }
 }

@@ -12,7 +12,7 @@ import java.util.TreeSet;
  */
 public final class LeaderState {
     /** Grace period for a follower's first fetch on an idle partition, in multiples of the maximum lag. */
-    private static final int REST_IN_LAGS = 5;
+    private static final int GRACE_PERIOD_IN_LAGS = 5;
 
     private final LeaderStart start;
     private final IsrSettings settings;
@@ -42,7 +42,7 @@ public final class LeaderState {
         this.settings = settings;
         this.beganAtNanos = nowNanos;
         this.committed = committed;
-        this.own = new FollowerProgress(start.brokerId(), FollowerProgress.NOTHING, nowNanos);
+        this.own = new FollowerProgress(start.brokerId(), FollowerProgress.UNKNOWN, nowNanos);
         this.followers = new Followers(start.brokerId());
         this.guard = new WriteGuard(settings, nowNanos);
         this.samples = new LogEndSamples(settings.lagNanosMax(), settings.sampleNanos());
@@ -91,7 +91,7 @@ public final class LeaderState {
     /** Handles a fetch in this epoch by a follower whose log matches the leader's up to the fetch offset. */
     public ReportStatus onFetch(ReplicaReport report, long nowNanos) {
         ReportStatus status = validate(report);
-        if (status == ReportStatus.TAKEN) {
+        if (status == ReportStatus.ACCEPTED) {
             FollowerProgress progress = followers.get(report.brokerId());
             progress.startSession(report);
             progress.update(report, lagCheck(nowNanos));
@@ -103,7 +103,7 @@ public final class LeaderState {
     /** Handles an offset report between fetches. It counts only in a session in which the logs matched. */
     public ReportStatus onReport(ReplicaReport report, long nowNanos) {
         ReportStatus status = validate(report);
-        if (status != ReportStatus.TAKEN) {
+        if (status != ReportStatus.ACCEPTED) {
             return status;
         }
         FollowerProgress progress = followers.get(report.brokerId());
@@ -205,11 +205,11 @@ public final class LeaderState {
      * Whether no later epoch can have had a leader when this round started. Below min ISR, confirmation by the ISR
      * proves nothing, because an ELR member can be elected without it (R6).
      */
-    public boolean isReadRoundConfirmed(long askedRound) {
+    public boolean isReadRoundConfirmed(long queryRound) {
         return !guard.fenced()
                 && !committed.belowMinIsr()
                 && highWatermark >= start.logEnd()
-                && followers.maximalIsrSawRound(askedRound);
+                && followers.maximalIsrSawRound(queryRound);
     }
 
     /** Whether {@link #decide} must follow this follower's report: it may join the ISR, or this leader may resign. */
@@ -265,7 +265,7 @@ public final class LeaderState {
             return ownReported;
         }
         FollowerProgress progress = followers.find(brokerId);
-        return progress == null ? FollowerProgress.NOTHING : progress.reportedOffset();
+        return progress == null ? FollowerProgress.UNKNOWN : progress.reportedOffset();
     }
 
     /** The largest lag, in records, among the followers that have reported in this epoch; 0 if none has. */
@@ -276,7 +276,7 @@ public final class LeaderState {
     /** The broker epoch of the follower's latest matching fetch in this leader epoch, or -1. */
     public long followerBrokerEpoch(int brokerId) {
         FollowerProgress progress = followers.find(brokerId);
-        return progress == null ? FollowerProgress.NOTHING : progress.streamBrokerEpoch();
+        return progress == null ? FollowerProgress.UNKNOWN : progress.streamBrokerEpoch();
     }
 
     /** Must be called whenever the committed or the proposed ISR changes. */
@@ -312,18 +312,18 @@ public final class LeaderState {
             return start.brokerEpoch();
         }
         long stream = followers.get(brokerId).streamBrokerEpoch();
-        if (stream != FollowerProgress.NOTHING) {
+        if (stream != FollowerProgress.UNKNOWN) {
             return stream;
         }
         return committed.replicas().stream()
                 .filter(replica -> replica.brokerId() == brokerId)
                 .mapToLong(ReplicaView::brokerEpoch)
                 .findFirst()
-                .orElse(FollowerProgress.NOTHING);
+                .orElse(FollowerProgress.UNKNOWN);
     }
 
     private boolean shouldResign(long nowNanos, Eligibility eligibility) {
-        boolean drained = guard.draining() && (highWatermark >= logEnd || guard.drainOver(nowNanos));
+        boolean drained = guard.draining() && (highWatermark >= logEnd || guard.drainTimedOut(nowNanos));
         boolean diskIsLate = ownReported < logEnd && own.isLagging(lagCheck(nowNanos));
         return (drained || diskIsLate)
                 && followers
@@ -362,7 +362,7 @@ public final class LeaderState {
 
     /** Whether followers may still delay their first fetch: their brokers may be creating thousands of replicas. */
     private boolean inGracePeriod(long nowNanos) {
-        return isIdle() && nowNanos - beganAtNanos < REST_IN_LAGS * settings.lagNanosMax();
+        return isIdle() && nowNanos - beganAtNanos < GRACE_PERIOD_IN_LAGS * settings.lagNanosMax();
     }
 
     private void endGracePeriod(long nowNanos) {
@@ -387,6 +387,6 @@ public final class LeaderState {
 
     private ReplicaReport ownReport() {
         return new ReplicaReport(
-                start.brokerId(), start.brokerEpoch(), FollowerProgress.NOTHING, 0, ownReported, round);
+                start.brokerId(), start.brokerEpoch(), FollowerProgress.UNKNOWN, 0, ownReported, round);
     }
 }

@@ -2,7 +2,7 @@ package io.flotilla.broker.isr;
 
 /** The result of validating a follower's request on the leader. */
 public enum ReportStatus {
-    TAKEN,
+    ACCEPTED,
     /** Superseded by a later request of the same replica; needs no response. */
     LATE,
     /** From an earlier incarnation of the follower's broker. */

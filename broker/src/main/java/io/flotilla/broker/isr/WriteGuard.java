@@ -4,7 +4,7 @@ package io.flotilla.broker.isr;
 final class WriteGuard {
     private final IsrSettings settings;
     private final long beganAtNanos;
-    private boolean newerEpochShown;
+    private boolean newerEpochSeen;
     private boolean draining;
     /** Whether the drain is for a handover that the controller planned, rather than for shutdown. */
     private boolean planned;
@@ -19,11 +19,11 @@ final class WriteGuard {
     }
 
     void onNewerEpoch() {
-        newerEpochShown = true;
+        newerEpochSeen = true;
     }
 
     boolean fenced() {
-        return newerEpochShown;
+        return newerEpochSeen;
     }
 
     void drain(long nowNanos) {
@@ -61,7 +61,7 @@ final class WriteGuard {
     }
 
     /** Whether the drain has timed out waiting for pending acknowledgements. */
-    boolean drainOver(long nowNanos) {
+    boolean drainTimedOut(long nowNanos) {
         return draining() && nowNanos - drainingSinceNanos >= settings.drainNanosMax();
     }
 
@@ -75,11 +75,11 @@ final class WriteGuard {
         if (suspended && !silent) {
             drainingSinceNanos = nowNanos;
         }
-        suspended = silent && planned && (suspended || drainOver(nowNanos));
+        suspended = silent && planned && (suspended || drainTimedOut(nowNanos));
     }
 
     WriteStatus status(long nowNanos, LastContactTimes contacts, CommittedPartition committed, Followers followers) {
-        if (newerEpochShown) {
+        if (newerEpochSeen) {
             return WriteStatus.DEPOSED;
         }
         onContacts(nowNanos, contacts);

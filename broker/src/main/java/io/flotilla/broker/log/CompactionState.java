@@ -81,7 +81,7 @@ public final class CompactionState {
         this.config = config;
     }
 
-    public LogStorage home() {
+    public LogStorage storage() {
         return storage;
     }
 

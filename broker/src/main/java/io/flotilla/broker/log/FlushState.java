@@ -9,7 +9,7 @@ final class FlushState {
     private final PartitionLog log;
     private final LogStorage storage;
     private final LogSegments segments;
-    private final ArrayList<FlushTask> tickets = new ArrayList<>();
+    private final ArrayList<FlushTask> inFlight = new ArrayList<>();
 
     /** Offsets below survive a power loss. At most the log end offset. */
     private volatile long end;
@@ -60,28 +60,28 @@ final class FlushState {
         var dirty = segments.from(end - 1); // includes a segment truncated and rolled at this offset
         dirty.forEach(segment -> Invariant.check(segment.retain(), "%s is closed", segment));
         long changes = segments.folderChanges();
-        var ticket = new FlushTask(log, storage, logEnd, dirty, indexFiles, changes, changes > folderChangesSynced);
+        var flushTask = new FlushTask(log, storage, logEnd, dirty, indexFiles, changes, changes > folderChangesSynced);
         if (mayJournal && tail != null) {
-            ticket.preferJournal(tail);
+            flushTask.preferJournal(tail);
         }
-        tickets.add(ticket);
+        inFlight.add(flushTask);
         bytesUnsynced = 0;
-        return ticket;
+        return flushTask;
     }
 
     /** Advances the durable end, bounded by truncations since the flush began; false if it was not checkpointed. */
-    boolean complete(FlushTask ticket) {
+    boolean complete(FlushTask flushTask) {
         Invariant.check(
-                ticket.isDone() && tickets.remove(ticket),
+                flushTask.isDone() && inFlight.remove(flushTask),
                 "flush task for %s belongs to another log",
                 storage.folder());
-        if (!ticket.isCheckpointed()) {
+        if (!flushTask.isCheckpointed()) {
             return false;
         }
-        folderChangesSynced = Math.max(folderChangesSynced, ticket.folderChanges());
-        end = Math.max(end, ticket.end());
-        tail = ticket.tail();
-        journaled = ticket.isJournaled();
+        folderChangesSynced = Math.max(folderChangesSynced, flushTask.folderChanges());
+        end = Math.max(end, flushTask.end());
+        tail = flushTask.tail();
+        journaled = flushTask.isJournaled();
         return true;
     }
 
@@ -89,7 +89,7 @@ final class FlushState {
     void lowerTo(long offset) {
         tail = null;
         end = Math.min(end, offset);
-        tickets.forEach(ticket -> ticket.lowerEnd(offset));
+        inFlight.forEach(flushTask -> flushTask.lowerEnd(offset));
     }
 
     /** Resets the state after a durable full truncation. */

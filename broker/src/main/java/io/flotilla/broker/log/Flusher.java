@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  * offline and fails all later tasks. Thread-safe; needs no closing.
  */
 public final class Flusher {
-    private record PendingFlush(FlushTask ticket, Consumer<FlushTask> whenDone) {}
+    private record PendingFlush(FlushTask flushTask, Consumer<FlushTask> whenDone) {}
 
     /** In-place fsyncs per journal fsync. Larger groups save fsyncs, but each log waits for its whole group. */
     private static final int GROUP_LOGS_MAX = 8;
@@ -59,10 +59,10 @@ public final class Flusher {
      * Queues a flush. {@code whenDone} is called once, on the executor, in submission order per log, after both the
      * data and the recovery point are durable. It must hand the task to the partition loop for completion.
      */
-    public void submit(FlushTask ticket, Consumer<FlushTask> whenDone) {
+    public void submit(FlushTask flushTask, Consumer<FlushTask> whenDone) {
         boolean start;
         synchronized (this) {
-            waiting.add(new PendingFlush(ticket, whenDone));
+            waiting.add(new PendingFlush(flushTask, whenDone));
             start = !running;
             running = true;
         }
@@ -103,20 +103,20 @@ public final class Flusher {
         RuntimeException broken = null;
         for (var waiters = take(); !waiters.isEmpty(); waiters = take()) {
             Map<PartitionLog, List<FlushTask>> byLog = new LinkedHashMap<>();
-            waiters.forEach(each -> byLog.computeIfAbsent(each.ticket().log(), log -> new ArrayList<>(1))
-                    .add(each.ticket()));
-            int told = 0;
-            while (told < waiters.size()) {
+            waiters.forEach(each -> byLog.computeIfAbsent(each.flushTask().log(), log -> new ArrayList<>(1))
+                    .add(each.flushTask()));
+            int notified = 0;
+            while (notified < waiters.size()) {
                 Workers.handOff(); // the loops that the previous group woke must not wait for this one
-                int end = runGroup(waiters, told, byLog);
-                for (var each : waiters.subList(told, end)) {
+                int end = runGroup(waiters, notified, byLog);
+                for (var each : waiters.subList(notified, end)) {
                     try {
-                        each.whenDone().accept(each.ticket());
+                        each.whenDone().accept(each.flushTask());
                     } catch (RuntimeException e) {
                         broken = e;
                     }
                 }
-                told = end;
+                notified = end;
             }
         }
         if (broken != null) {
@@ -130,11 +130,11 @@ public final class Flusher {
         int logs = 0;
         int end = from;
         while (end < waiters.size() && logs < GROUP_LOGS_MAX) {
-            var ticket = waiters.get(end).ticket();
-            if (!ticket.isDone()) {
-                runNewest(Objects.requireNonNull(byLog.get(ticket.log())));
+            var flushTask = waiters.get(end).flushTask();
+            if (!flushTask.isDone()) {
+                runNewest(Objects.requireNonNull(byLog.get(flushTask.log())));
                 ran = true;
-                logs += ticket.isJournaled() ? 0 : 1;
+                logs += flushTask.isJournaled() ? 0 : 1;
             }
             end++;
         }
@@ -151,7 +151,7 @@ public final class Flusher {
             if (!e.isFull()) {
                 health.fail(e);
             }
-            waiters.stream().map(PendingFlush::ticket).filter(FlushTask::isDone).forEach(ticket -> ticket.fail(e));
+            waiters.stream().map(PendingFlush::flushTask).filter(FlushTask::isDone).forEach(flushTask -> flushTask.fail(e));
         }
     }
 

@@ -40,7 +40,7 @@ public final class IndexRepair {
 
     /** Uses validated batches, not the index in memory, which may have been built from corrupt headers. */
     private static boolean rewrite(PartitionLog log, LogView view, LogSegment segment) {
-        var storage = log.compaction().home();
+        var storage = log.compaction().storage();
         var rebuilt = LogSegment.existing(
                 storage.disk(),
                 storage.folder(),

@@ -284,9 +284,9 @@ public final class PartitionLog {
     }
 
     /** Completes a flush. If it was checkpointed, {@link #durableEnd} advances as far as truncations allow. */
-    public void completeSync(FlushTask ticket) {
-        if (durable.complete(ticket)) {
-            indexFiles.written(ticket.indexFiles());
+    public void completeSync(FlushTask flushTask) {
+        if (durable.complete(flushTask)) {
+            indexFiles.written(flushTask.indexFiles());
         }
         removeSegmentsBelowStart();
     }
@@ -461,9 +461,9 @@ public final class PartitionLog {
             indexFiles.onRoll(segments.active(), epochs, producers);
         }
         if (needsSync() || !indexFiles.isEmpty() || durable.isJournaled()) {
-            var ticket = beginSync();
-            ticket.run();
-            completeSync(ticket);
+            var flushTask = beginSync();
+            flushTask.run();
+            completeSync(flushTask);
         }
     }
 

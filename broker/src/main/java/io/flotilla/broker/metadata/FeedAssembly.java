@@ -30,7 +30,7 @@ final class FeedAssembly {
      * Adds a part of a snapshot.
      *
      * @return the change, if the part completes one
-     * @throws FeedBreach if the part is out of order, or older than the applied image
+     * @throws FeedProtocolException if the part is out of order, or older than the applied image
      */
     Optional<MetadataChange> snapshot(SnapshotPart part) {
         if (!assemblingHistory.equals(part.historyId())) {
@@ -42,12 +42,12 @@ final class FeedAssembly {
             return Optional.empty();
         }
         if (part.revision() < image.revision()) {
-            throw new FeedBreach(
+            throw new FeedProtocolException(
                     "snapshot " + part.revision() + " is older than the applied revision " + image.revision());
         }
         MetadataImage base =
                 MetadataImage.EMPTY.withBrokerConfigs(image.brokerConfigs().localOnly());
-        MetadataImage next = Replay.all(base, taken()).withRevision(part.revision());
+        MetadataImage next = Replay.all(base, drainParts()).withRevision(part.revision());
         if (next.revision() == image.revision() && next.historyId().equals(image.historyId())) {
             return Optional.empty();
         }
@@ -60,14 +60,14 @@ final class FeedAssembly {
             return Optional.empty();
         }
         if (part.previousRevision() != image.revision()) {
-            throw new FeedBreach("revision " + part.revision() + " follows " + part.previousRevision()
+            throw new FeedProtocolException("revision " + part.revision() + " follows " + part.previousRevision()
                     + ", but the applied one is " + image.revision());
         }
         collect(part.revision(), part.records());
         if (!part.last()) {
             return Optional.empty();
         }
-        MetadataDelta delta = new MetadataDelta(part.previousRevision(), part.revision(), taken());
+        MetadataDelta delta = new MetadataDelta(part.previousRevision(), part.revision(), drainParts());
         return Optional.of(change(delta.applyTo(image), Optional.of(delta)));
     }
 
@@ -87,23 +87,23 @@ final class FeedAssembly {
 
     private void requireNothingPending(String next) {
         if (assembling != -1) {
-            throw new FeedBreach(next + " came before revision " + assembling + " was complete");
+            throw new FeedProtocolException(next + " came before revision " + assembling + " was complete");
         }
     }
 
-    private List<MetadataRecord> taken() {
-        List<MetadataRecord> taken = List.copyOf(parts);
+    private List<MetadataRecord> drainParts() {
+        List<MetadataRecord> drainParts = List.copyOf(parts);
         parts.clear();
         assembling = -1;
         assemblingHistory = "";
-        return taken;
+        return drainParts;
     }
 
     /** The feed violated its protocol. The follower closes the stream and opens another. */
-    static final class FeedBreach extends RuntimeException {
+    static final class FeedProtocolException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        FeedBreach(String message) {
+        FeedProtocolException(String message) {
             super(message);
         }
     }

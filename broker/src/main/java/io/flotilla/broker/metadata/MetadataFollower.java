@@ -1,6 +1,6 @@
 package io.flotilla.broker.metadata;
 
-import io.flotilla.broker.metadata.FeedAssembly.FeedBreach;
+import io.flotilla.broker.metadata.FeedAssembly.FeedProtocolException;
 import io.flotilla.broker.metadata.FeedMessage.DeltaPart;
 import io.flotilla.broker.metadata.FeedMessage.Progress;
 import io.flotilla.broker.metadata.FeedMessage.SnapshotPart;
@@ -49,7 +49,7 @@ public final class MetadataFollower {
     /** Increases with every stream, so that late events of earlier streams are ignored. */
     private long generation;
     /** Whether a message has arrived since the last idle check. */
-    private boolean heard;
+    private boolean receivedMessage;
 
     /** Progress messages in a row that named no controller and were behind the controller's revision. */
     private int staleMessages;
@@ -88,21 +88,21 @@ public final class MetadataFollower {
         if (stopped) {
             return;
         }
-        long mine = ++generation;
+        long streamGeneration = ++generation;
         MetadataImage image = applied.image();
         assembly = new FeedAssembly(image);
-        heard = false;
+        receivedMessage = false;
         staleMessages = 0;
-        timer = loop.after(settings.silenceNanosMax(), () -> checkSilence(mine));
+        timer = loop.after(settings.silenceNanosMax(), () -> checkIdle(streamGeneration));
         stream = feed.open(followed(), new ResumePoint(image.historyId(), image.revision()), new MetadataFeed.Sink() {
             @Override
             public void onMessage(FeedMessage message) {
-                loop.execute(() -> take(mine, message));
+                loop.execute(() -> handle(streamGeneration, message));
             }
 
             @Override
             public void onClosed(FlotillaError reason) {
-                loop.execute(() -> closed(mine, reason));
+                loop.execute(() -> closed(streamGeneration, reason));
             }
         });
     }
@@ -111,11 +111,11 @@ public final class MetadataFollower {
         return settings.nodes().get(node);
     }
 
-    private void take(long from, FeedMessage message) {
+    private void handle(long from, FeedMessage message) {
         if (from != generation) {
             return;
         }
-        heard = true;
+        receivedMessage = true;
         if (backoff.failures() > 0) {
             LOG.info("Fetching metadata from {}", followed());
             backoff = backoff.afterSuccess();
@@ -124,8 +124,8 @@ public final class MetadataFollower {
         }
         try {
             completed(message).ifPresent(applied::apply);
-        } catch (FeedBreach e) {
-            giveUp(e.getMessage());
+        } catch (FeedProtocolException e) {
+            failOver(e.getMessage());
             return;
         }
         if (stream != null) {
@@ -153,20 +153,20 @@ public final class MetadataFollower {
         long current = events.controllerRevision();
         staleMessages = progress.controllerId() < 0 && progress.revision() < current ? staleMessages + 1 : 0;
         if (staleMessages >= STALE_MESSAGES_MAX) {
-            giveUp("that voter is not following the active controller, which is at revision " + current);
+            failOver("that voter is not following the active controller, which is at revision " + current);
         }
     }
 
-    private void checkSilence(long of) {
+    private void checkIdle(long of) {
         if (of != generation) {
             return;
         }
-        if (!heard) {
-            giveUp("no message received for " + settings.silenceNanosMax() / 1_000_000 + " ms");
+        if (!receivedMessage) {
+            failOver("no message received for " + settings.silenceNanosMax() / 1_000_000 + " ms");
             return;
         }
-        heard = false;
-        timer = loop.after(settings.silenceNanosMax(), () -> checkSilence(of));
+        receivedMessage = false;
+        timer = loop.after(settings.silenceNanosMax(), () -> checkIdle(of));
     }
 
     private void closed(long which, FlotillaError reason) {
@@ -179,11 +179,11 @@ public final class MetadataFollower {
             events.onRefused(reason);
             return;
         }
-        giveUp(reason.toString());
+        failOver(reason.toString());
     }
 
     /** Drops the stream and resumes at the next node. */
-    private void giveUp(@Nullable String reason) {
+    private void failOver(@Nullable String reason) {
         if (backoff.failures() == 0) {
             LOG.info(
                     "Lost the metadata feed from {} at revision {}: {}",
@@ -202,11 +202,11 @@ public final class MetadataFollower {
         backoff = backoff.afterFailure();
     }
 
-    /** @param lasted how long the outage will have lasted by then */
-    private void reportAfter(long seconds, long lasted) {
+    /** @param outageSeconds how long the outage will have lasted by then */
+    private void reportAfter(long seconds, long outageSeconds) {
         report = loop.after(seconds * NANOS_PER_SECOND, () -> {
-            events.onOutage(new FeedOutage(lasted, applied.image().revision(), reasons));
-            reportAfter(REPORT_SECONDS, lasted + REPORT_SECONDS);
+            events.onOutage(new FeedOutage(outageSeconds, applied.image().revision(), reasons));
+            reportAfter(REPORT_SECONDS, outageSeconds + REPORT_SECONDS);
         });
     }
 

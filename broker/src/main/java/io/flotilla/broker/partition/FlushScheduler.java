@@ -49,12 +49,12 @@ final class FlushScheduler {
         PartitionLog log = context.log();
         boolean awaited = context.durability() == Durability.SYNCED;
         if (!busy && !backingOff && (awaited || flushRequested) && log.needsSync()) {
-            FlushTask ticket = awaited ? log.beginCommit() : log.beginSync();
+            FlushTask flushTask = awaited ? log.beginCommit() : log.beginSync();
             busy = true;
             flushRequested = false;
             context.flusher()
                     .submit(
-                            ticket,
+                            flushTask,
                             done -> context.execute(() -> {
                                 busy = false;
                                 whenDone.accept(done);
@@ -69,18 +69,18 @@ final class FlushScheduler {
      * Applies a finished task. Returns false if a full disk prevented its checkpoint: the fsync is then retried, and
      * nothing is reported as durable until it succeeds. Throws {@link DiskException} if the fsync failed.
      */
-    boolean complete(FlushTask ticket) {
-        context.log().completeSync(ticket);
-        DiskException failure = ticket.failure();
+    boolean complete(FlushTask flushTask) {
+        context.log().completeSync(flushTask);
+        DiskException failure = flushTask.failure();
         if (failure != null) {
             throw failure;
         }
-        if (!ticket.isCheckpointed()) {
+        if (!flushTask.isCheckpointed()) {
             backingOff = true;
             retryAtNanos = context.nowNanos() + context.settings().diskFullBackoffNanos();
             context.keepTicking();
         }
-        return ticket.isCheckpointed();
+        return flushTask.isCheckpointed();
     }
 
     /** Returns whether another tick is needed. */

@@ -537,9 +537,9 @@ public final class Partition implements FollowerPartition {
 
     // ---- background I/O and pauses -------------------------------------------------------------------------------
 
-    private void onSynced(FlushTask ticket) {
+    private void onSynced(FlushTask flushTask) {
         guard(() -> {
-            if (syncs.complete(ticket)) {
+            if (syncs.complete(flushTask)) {
                 role.onSynced(context.nowNanos());
             }
             context.markDirty();

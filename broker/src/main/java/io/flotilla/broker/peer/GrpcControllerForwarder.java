@@ -166,12 +166,12 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
                 : caller.deadlineNanos();
         Forwarded<P> forwarded = new Forwarded<>(attempt, untilNanos);
         loop.execute(forwarded::attempt);
-        return forwarded.answer;
+        return forwarded.result;
     }
 
     /** An in-flight request. Loop thread only. */
     private final class Forwarded<P> {
-        private final CompletableFuture<P> answer = new CompletableFuture<>();
+        private final CompletableFuture<P> result = new CompletableFuture<>();
         /** Makes one attempt with the given timeout in milliseconds. */
         private final LongFunction<CompletionStage<P>> call;
 
@@ -188,12 +188,12 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
         void attempt() {
             long leftMs = (untilNanos - clock.nanos()) / MS;
             if (leftMs <= 0) {
-                answer.completeExceptionally(tooLate().exception());
+                result.completeExceptionally(timedOut().exception());
                 return;
             }
             call.apply(Math.min(leftMs, ATTEMPT_MS_MAX)).whenComplete((response, failure) -> {
                 if (failure == null) {
-                    answer.complete(response);
+                    result.complete(response);
                 } else {
                     loop.execute(() -> failed(CallFailure.error(failure)));
                 }
@@ -205,7 +205,7 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
             lastFailure = error.message();
             ErrorKind kind = error.code().kind();
             if (kind != ErrorKind.UNAVAILABLE && kind != ErrorKind.RESOURCE_EXHAUSTED) {
-                answer.completeExceptionally(error.exception());
+                result.completeExceptionally(error.exception());
                 return;
             }
             long waitNanos = Math.min(backoff.waitNanos(), Math.max(0, untilNanos - clock.nanos()));
@@ -213,7 +213,7 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
             loop.after(waitNanos, this::attempt);
         }
 
-        private FlotillaError tooLate() {
+        private FlotillaError timedOut() {
             String message = "no active controller responded in time; last attempt: " + lastFailure;
             return mayBeApplied
                     ? FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, message)

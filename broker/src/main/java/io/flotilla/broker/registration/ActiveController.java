@@ -9,7 +9,7 @@ import java.util.List;
  */
 public final class ActiveController {
     private final List<Endpoint> nodes;
-    private Endpoint believed;
+    private Endpoint current;
     private int next;
 
     /** @param nodes the quorum nodes, in the order in which to try them */
@@ -18,28 +18,28 @@ public final class ActiveController {
             throw new IllegalArgumentException("at least one quorum node is required to find the active controller");
         }
         this.nodes = List.copyOf(nodes);
-        this.believed = nodes.get(0);
+        this.current = nodes.get(0);
         this.next = 1;
     }
 
     public synchronized Endpoint endpoint() {
-        return believed;
+        return current;
     }
 
     /** Takes a hint from the metadata feed or from a NOT_CONTROLLER error. */
-    public synchronized void isAt(Endpoint named) {
-        believed = named;
+    public synchronized void isAt(Endpoint hint) {
+        current = hint;
     }
 
     /** Moves on from a node that timed out or is not active. Ignored if the endpoint has already changed. */
-    public synchronized void isNotAt(Endpoint asked) {
-        if (!believed.equals(asked)) {
+    public synchronized void isNotAt(Endpoint failed) {
+        if (!current.equals(failed)) {
             return;
         }
-        believed = nodes.get(next % nodes.size());
+        current = nodes.get(next % nodes.size());
         next = (next + 1) % nodes.size();
-        if (believed.equals(asked) && nodes.size() > 1) {
-            believed = nodes.get(next);
+        if (current.equals(failed) && nodes.size() > 1) {
+            current = nodes.get(next);
             next = (next + 1) % nodes.size();
         }
     }

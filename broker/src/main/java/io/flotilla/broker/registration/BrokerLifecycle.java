@@ -4,7 +4,7 @@ import io.flotilla.broker.metadata.AppliedMetadata;
 import io.flotilla.broker.metadata.Backoff;
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.registration.ControllerClient.Heartbeat;
-import io.flotilla.broker.registration.ControllerClient.HeartbeatAnswer;
+import io.flotilla.broker.registration.ControllerClient.HeartbeatResult;
 import io.flotilla.broker.registration.ControllerClient.Registered;
 import io.flotilla.broker.registration.ControllerClient.Registration;
 import io.flotilla.broker.replica.LocalLogs;
@@ -50,16 +50,16 @@ public final class BrokerLifecycle {
     /** The timer of the next registration attempt. */
     private ControlLoop.Timer nextAttempt = ControlLoop.Timer.NONE;
 
-    private @Nullable Registration waiting;
+    private @Nullable Registration pendingRetry;
     private long duplicateSinceNanos = Long.MIN_VALUE;
     private long waitingSinceNanos;
     private long reportAtNanos;
-    private @Nullable Registered consent;
+    private @Nullable Registered accepted;
     private volatile boolean fenced = true;
     private volatile long controllerRevision;
     private boolean draining;
     private boolean wantShutdown;
-    private boolean over;
+    private boolean stopped;
 
     /**
      * The lifecycle's dependencies.
@@ -82,15 +82,15 @@ public final class BrokerLifecycle {
         this.events = events;
         this.backoff = settings.backoff();
         this.session = new HeartbeatSession(
-                ports.loop(), ports.clock(), ports.controller(), settings, new HeartbeatSession.Speaker() {
+                ports.loop(), ports.clock(), ports.controller(), settings, new HeartbeatSession.Handler() {
                     @Override
                     public Heartbeat state() {
                         return heartbeat();
                     }
 
                     @Override
-                    public void onAnswer(HeartbeatAnswer answer) {
-                        answered(answer);
+                    public void onResponse(HeartbeatResult result) {
+                        handleResponse(result);
                     }
                 });
     }
@@ -98,9 +98,9 @@ public final class BrokerLifecycle {
     /** Records the incarnation in the log directories, then registers. Any thread. */
     public void start() {
         ports.loop().execute(() -> {
-            Registration marked =
+            Registration request =
                     registration.withDirectories(ports.logs().recordIncarnation(registration.incarnation()));
-            register(marked);
+            register(request);
         });
     }
 
@@ -138,8 +138,8 @@ public final class BrokerLifecycle {
     /** Sends a heartbeat immediately to report the replicas of a failed log directory. Any thread. */
     public void onLogsLost() {
         ports.loop().execute(() -> {
-            if (consent != null && !over) {
-                session.beat();
+            if (accepted != null && !stopped) {
+                session.sendHeartbeat();
             }
         });
     }
@@ -147,14 +147,14 @@ public final class BrokerLifecycle {
     /** Sends a heartbeat immediately if the controller is waiting for this broker's applied revision. Any thread. */
     public void onMetadataApplied() {
         ports.loop().execute(() -> {
-            if (consent != null && !over && (fenced || someoneStops())) {
-                session.beat();
+            if (accepted != null && !stopped && (fenced || anyBrokerIsShuttingDown())) {
+                session.sendHeartbeat();
             }
         });
     }
 
     /** A controlled shutdown completes only after all other brokers have applied its leader changes. */
-    private boolean someoneStops() {
+    private boolean anyBrokerIsShuttingDown() {
         return ports.metadata().image().brokers().all().stream()
                 .anyMatch(broker -> broker.shuttingDown() && !broker.fenced());
     }
@@ -163,10 +163,10 @@ public final class BrokerLifecycle {
     public void onActiveController(Endpoint controller) {
         ports.loop().execute(() -> {
             session.onActiveController(controller);
-            Registration marked = waiting;
-            if (marked != null) {
+            Registration request = pendingRetry;
+            if (request != null) {
                 nextAttempt.cancel();
-                register(marked);
+                register(request);
             }
         });
     }
@@ -187,24 +187,24 @@ public final class BrokerLifecycle {
         ports.loop().execute(this::end);
     }
 
-    private void register(Registration marked) {
-        waiting = null;
-        if (over) {
+    private void register(Registration request) {
+        pendingRetry = null;
+        if (stopped) {
             return;
         }
         ports.controller()
-                .register(marked)
-                .whenComplete((consented, failure) -> ports.loop().execute(() -> {
+                .register(request)
+                .whenComplete((response, failure) -> ports.loop().execute(() -> {
                     if (failure == null) {
-                        consented(consented);
+                        onRegistered(response);
                     } else {
-                        refused(marked, CallFailure.error(failure));
+                        onRegistrationFailed(request, CallFailure.error(failure));
                     }
                 }));
     }
 
-    private void consented(Registered now) {
-        if (over) {
+    private void onRegistered(Registered now) {
+        if (stopped) {
             return;
         }
         LOG.info(
@@ -213,22 +213,22 @@ public final class BrokerLifecycle {
                 now.brokerEpoch(),
                 now.revision());
         ports.logs().recordBrokerEpoch(now.brokerEpoch());
-        consent = now;
+        accepted = now;
         session.start();
         registered.complete(now);
     }
 
-    private void refused(Registration marked, FlotillaError error) {
-        if (over) {
+    private void onRegistrationFailed(Registration request, FlotillaError error) {
+        if (stopped) {
             return;
         }
-        if (isFinal(error)) {
+        if (isFatal(error)) {
             fatal(error);
             return;
         }
         reportWait(error);
-        waiting = marked;
-        nextAttempt = ports.loop().after(backoff.waitNanos(), () -> register(marked));
+        pendingRetry = request;
+        nextAttempt = ports.loop().after(backoff.waitNanos(), () -> register(request));
         backoff = backoff.afterFailure();
     }
 
@@ -249,7 +249,7 @@ public final class BrokerLifecycle {
     }
 
     /** An unavailable quorum is retried, and an invalid request is fatal. A duplicate is retried for a while. */
-    private boolean isFinal(FlotillaError error) {
+    private boolean isFatal(FlotillaError error) {
         if (error.code() == ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
             long now = ports.clock().nanos();
             if (duplicateSinceNanos == Long.MIN_VALUE) {
@@ -268,7 +268,7 @@ public final class BrokerLifecycle {
 
     /** The revision is read before the lost replicas, so that they are complete for it. */
     private Heartbeat heartbeat() {
-        Registered known = Objects.requireNonNull(consent, "heartbeat before broker registration");
+        Registered known = Objects.requireNonNull(accepted, "heartbeat before broker registration");
         MetadataImage image = ports.metadata().image();
         boolean caughtUp = image.revision() >= known.revision();
         BrokerHealth health = ports.health().get();
@@ -278,13 +278,13 @@ public final class BrokerLifecycle {
                 image.revision(),
                 caughtUp && !wantShutdown && !health.getDiskStalled(),
                 wantShutdown,
-                caughtUp ? lostAndCountedOn(image) : List.of(),
+                caughtUp ? unrecordedLostLogs(image) : List.of(),
                 ports.logs().failedDirectories(),
                 caughtUp,
                 health);
     }
 
-    private List<LostLog> lostAndCountedOn(MetadataImage image) {
+    private List<LostLog> unrecordedLostLogs(MetadataImage image) {
         return ports.logs().lostLogs().stream()
                 .filter(log -> image.topics()
                         .partition(log.partition())
@@ -293,9 +293,9 @@ public final class BrokerLifecycle {
                 .toList();
     }
 
-    private void answered(HeartbeatAnswer answer) {
-        if (answer.error().isPresent()) {
-            FlotillaError error = answer.error().get();
+    private void handleResponse(HeartbeatResult result) {
+        if (result.error().isPresent()) {
+            FlotillaError error = result.error().get();
             if (error.code() == ErrorCode.STALE_BROKER_EPOCH) {
                 fatal(error);
             } else {
@@ -303,15 +303,15 @@ public final class BrokerLifecycle {
             }
             return;
         }
-        controllerRevision = answer.revision();
-        if (fenced != answer.fenced()) {
-            fenced = answer.fenced();
+        controllerRevision = result.revision();
+        if (fenced != result.fenced()) {
+            fenced = result.fenced();
             LOG.info("broker {} is {}", registration.brokerId(), fenced ? "fenced" : "serving");
         }
         if (!fenced) {
             ready.complete(null);
         }
-        if (wantShutdown && answer.mayShutDown()) {
+        if (wantShutdown && result.mayShutDown()) {
             mayStop.complete(true);
         }
     }
@@ -322,34 +322,34 @@ public final class BrokerLifecycle {
         }
         draining = true;
         ports.loop().after(settings.shutdownNanosMax(), () -> mayStop.complete(false));
-        if (consent == null || over) {
+        if (accepted == null || stopped) {
             mayStop.complete(false);
             return;
         }
-        ports.loop().after(settings.drainNanosMax(), this::askToStop);
-        ports.loop().after(settings.leaderlessNanosMax(), this::stopUnheard);
-        ports.logs().drain().whenComplete((drained, failure) -> ports.loop().execute(this::askToStop));
+        ports.loop().after(settings.drainNanosMax(), this::requestShutdown);
+        ports.loop().after(settings.leaderlessNanosMax(), this::stopIfControllerIsSilent);
+        ports.logs().drain().whenComplete((drained, failure) -> ports.loop().execute(this::requestShutdown));
     }
 
-    private void askToStop() {
-        if (!wantShutdown && !over) {
+    private void requestShutdown() {
+        if (!wantShutdown && !stopped) {
             wantShutdown = true;
-            session.beat();
+            session.sendHeartbeat();
         }
     }
 
     /** Stops waiting for the controller's approval once it has been silent for too long. */
-    private void stopUnheard() {
-        long unheard = ports.clock().nanos() - session.heardAtNanos();
-        if (unheard >= settings.leaderlessNanosMax()) {
+    private void stopIfControllerIsSilent() {
+        long silentNanos = ports.clock().nanos() - session.heardAtNanos();
+        if (silentNanos >= settings.leaderlessNanosMax()) {
             mayStop.complete(false);
         } else if (!mayStop.isDone()) {
-            ports.loop().after(settings.leaderlessNanosMax() - unheard, this::stopUnheard);
+            ports.loop().after(settings.leaderlessNanosMax() - silentNanos, this::stopIfControllerIsSilent);
         }
     }
 
     private void fatal(FlotillaError reason) {
-        if (!over) {
+        if (!stopped) {
             LOG.error("Broker {} has no valid registration and must stop: {}", registration.brokerId(), reason);
             end();
             events.onFatal(reason);
@@ -357,7 +357,7 @@ public final class BrokerLifecycle {
     }
 
     private void end() {
-        over = true;
+        stopped = true;
         fenced = true;
         session.stop();
         mayStop.complete(false);

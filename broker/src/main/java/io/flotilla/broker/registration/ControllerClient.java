@@ -98,7 +98,7 @@ public interface ControllerClient {
     }
 
     /** A heartbeat response. */
-    record HeartbeatAnswer(
+    record HeartbeatResult(
             boolean fenced, boolean mayShutDown, long revision, int leaderships, Optional<FlotillaError> error) {}
 
     /** An open heartbeat stream; one thread uses it. */
@@ -117,7 +117,7 @@ public interface ControllerClient {
 
     /** Receives heartbeat responses in order, on any thread. */
     interface HeartbeatSink {
-        void onAnswer(HeartbeatAnswer answer);
+        void onResponse(HeartbeatResult result);
 
         /** The stream ended; nothing follows. */
         void onClosed(FlotillaError reason);

@@ -64,15 +64,15 @@ public final class GrpcControllerClient implements ControllerClient {
                 timeoutMs,
                 stub -> stub.alterPartition(GrpcControllerMessages.proposals(brokerId, brokerEpoch, proposals)),
                 response -> response.hasError() ? Optional.of(response.getError()) : Optional.empty(),
-                GrpcControllerClient::verdicts);
+                GrpcControllerClient::results);
     }
 
-    private static List<Optional<FlotillaError>> verdicts(AlterPartitionResponse response) {
-        List<Optional<FlotillaError>> verdicts = new ArrayList<>();
+    private static List<Optional<FlotillaError>> results(AlterPartitionResponse response) {
+        List<Optional<FlotillaError>> results = new ArrayList<>();
         for (PartitionProposalResult result : response.getResultsList()) {
-            verdicts.add(result.hasError() ? Optional.of(Errors.ofMessage(result.getError())) : Optional.empty());
+            results.add(result.hasError() ? Optional.of(Errors.ofMessage(result.getError())) : Optional.empty());
         }
-        return verdicts;
+        return results;
     }
 
     @Override
@@ -90,42 +90,42 @@ public final class GrpcControllerClient implements ControllerClient {
     /**
      * Makes one attempt of a call to the controller.
      *
-     * @param refusal extracts a response's top-level error
+     * @param rejection extracts a response's top-level error
      * @param result converts a successful response
      */
     public <P, R> CompletionStage<R> attempt(
             long timeoutMs,
             Function<ControllerServiceFutureStub, ListenableFuture<P>> call,
-            Function<P, Optional<io.flotilla.proto.v1.Error>> refusal,
+            Function<P, Optional<io.flotilla.proto.v1.Error>> rejection,
             Function<P, R> result) {
         return attemptOn(
                 channel -> call.apply(ControllerServiceGrpc.newFutureStub(channel)
                         .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)),
-                refusal,
+                rejection,
                 result);
     }
 
     /** As {@link #attempt}, for any service of the controllers. */
     public <P, R> CompletionStage<R> attemptOn(
             Function<Channel, ListenableFuture<P>> call,
-            Function<P, Optional<io.flotilla.proto.v1.Error>> refusal,
+            Function<P, Optional<io.flotilla.proto.v1.Error>> rejection,
             Function<P, R> result) {
         Endpoint node = active.endpoint();
         CompletableFuture<R> future = new CompletableFuture<>();
-        completing(future, node, () -> {
+        runOrFail(future, node, () -> {
             ManagedChannel channel = channels.to(node);
             Futures.addCallback(
                     call.apply(channel),
                     new FutureCallback<>() {
                         @Override
                         public void onSuccess(@Nullable P message) {
-                            completing(future, node, () -> {
+                            runOrFail(future, node, () -> {
                                 P response =
                                         Objects.requireNonNull(message, "the request completed without a response");
                                 Optional<FlotillaError> error =
-                                        refusal.apply(response).map(Errors::ofMessage);
+                                        rejection.apply(response).map(Errors::ofMessage);
                                 if (error.isPresent()) {
-                                    learn(node, error.get());
+                                    updateActiveController(node, error.get());
                                     future.completeExceptionally(error.get().exception());
                                 } else {
                                     future.complete(result.apply(response));
@@ -135,7 +135,7 @@ public final class GrpcControllerClient implements ControllerClient {
 
                         @Override
                         public void onFailure(Throwable failure) {
-                            completing(
+                            runOrFail(
                                     future,
                                     node,
                                     () -> future.completeExceptionally(
@@ -151,7 +151,7 @@ public final class GrpcControllerClient implements ControllerClient {
      * Runs a step of a call, and fails the call with outcome UNKNOWN if it throws. gRPC would only log the exception,
      * and the caller would never retry.
      */
-    private void completing(CompletableFuture<?> call, Endpoint node, Runnable step) {
+    private void runOrFail(CompletableFuture<?> call, Endpoint node, Runnable step) {
         try {
             step.run();
         } catch (RuntimeException e) {
@@ -168,19 +168,19 @@ public final class GrpcControllerClient implements ControllerClient {
     public HeartbeatStream openHeartbeats(HeartbeatSink sink) {
         Endpoint node = active.endpoint();
         ManagedChannel channel = channels.to(node);
-        GrpcHeartbeatStream stream = new GrpcHeartbeatStream(node, brokerId, sink, new GrpcHeartbeatStream.Trouble() {
+        GrpcHeartbeatStream stream = new GrpcHeartbeatStream(node, brokerId, sink, new GrpcHeartbeatStream.FailureHandler() {
             @Override
             public FlotillaError onFailure(Throwable failure) {
                 return failed(node, channel, failure);
             }
 
             @Override
-            public void onRefusal(FlotillaError error) {
-                learn(node, error);
+            public void onRejection(FlotillaError error) {
+                updateActiveController(node, error);
             }
 
             @Override
-            public void onSilence() {
+            public void onTimeout() {
                 active.isNotAt(node);
             }
         });
@@ -196,11 +196,11 @@ public final class GrpcControllerClient implements ControllerClient {
     private FlotillaError failed(Endpoint node, ManagedChannel channel, Throwable failure) {
         channels.failed(node, channel, failure);
         FlotillaError error = StatusErrors.ofFailure(failure);
-        learn(node, error);
+        updateActiveController(node, error);
         return error;
     }
 
-    private void learn(Endpoint node, FlotillaError error) {
+    private void updateActiveController(Endpoint node, FlotillaError error) {
         if (error.code() == ErrorCode.NOT_CONTROLLER) {
             hint(node, error).ifPresentOrElse(active::isAt, () -> active.isNotAt(node));
         } else if (error.code() == ErrorCode.REQUEST_TIMED_OUT) {

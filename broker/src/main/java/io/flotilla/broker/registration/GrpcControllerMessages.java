@@ -34,7 +34,7 @@ final class GrpcControllerMessages {
                 .forEach((name, endpoint) -> message.putListeners(name, endpoint.toString()));
         for (DirectoryMark mark : registration.directories()) {
             LogDirReport.Builder report = LogDirReport.newBuilder().setDirectoryId(Ids.bytes(mark.directory()));
-            mark.incarnations().forEach(run -> report.addIncarnations(Ids.bytes(run)));
+            mark.incarnations().forEach(incarnation -> report.addIncarnations(Ids.bytes(incarnation)));
             message.addLogDirs(report);
         }
         return message.build();

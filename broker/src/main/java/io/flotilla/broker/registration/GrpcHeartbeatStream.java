@@ -1,7 +1,7 @@
 package io.flotilla.broker.registration;
 
 import io.flotilla.broker.registration.ControllerClient.Heartbeat;
-import io.flotilla.broker.registration.ControllerClient.HeartbeatAnswer;
+import io.flotilla.broker.registration.ControllerClient.HeartbeatResult;
 import io.flotilla.broker.registration.ControllerClient.HeartbeatSink;
 import io.flotilla.broker.registration.ControllerClient.HeartbeatStream;
 import io.flotilla.model.error.ErrorCode;
@@ -22,23 +22,23 @@ final class GrpcHeartbeatStream
     private final Endpoint node;
     private final int brokerId;
     private final HeartbeatSink sink;
-    private final Trouble trouble;
+    private final FailureHandler failures;
     private volatile @Nullable ClientCallStreamObserver<HeartbeatRequest> call;
 
     /** Receives the failures that suggest that the node is not the active controller. */
-    interface Trouble {
+    interface FailureHandler {
         FlotillaError onFailure(Throwable failure);
 
-        void onRefusal(FlotillaError error);
+        void onRejection(FlotillaError error);
 
-        void onSilence();
+        void onTimeout();
     }
 
-    GrpcHeartbeatStream(Endpoint node, int brokerId, HeartbeatSink sink, Trouble trouble) {
+    GrpcHeartbeatStream(Endpoint node, int brokerId, HeartbeatSink sink, FailureHandler failures) {
         this.node = node;
         this.brokerId = brokerId;
         this.sink = sink;
-        this.trouble = trouble;
+        this.failures = failures;
     }
 
     void startOn(ControllerServiceStub stub) {
@@ -54,8 +54,8 @@ final class GrpcHeartbeatStream
     public void onNext(HeartbeatResponse response) {
         Optional<FlotillaError> error =
                 response.hasError() ? Optional.of(Errors.ofMessage(response.getError())) : Optional.empty();
-        error.ifPresent(trouble::onRefusal);
-        sink.onAnswer(new HeartbeatAnswer(
+        error.ifPresent(failures::onRejection);
+        sink.onResponse(new HeartbeatResult(
                 response.getFenced(),
                 response.getMayShutDown(),
                 response.getRevision(),
@@ -65,13 +65,13 @@ final class GrpcHeartbeatStream
 
     @Override
     public void onError(Throwable failure) {
-        sink.onClosed(trouble.onFailure(failure));
+        sink.onClosed(failures.onFailure(failure));
     }
 
     @Override
     public void onCompleted() {
         FlotillaError ended = FlotillaError.unknown(ErrorCode.NOT_CONTROLLER, "the node ended the heartbeat stream");
-        trouble.onRefusal(ended);
+        failures.onRejection(ended);
         sink.onClosed(ended);
     }
 
@@ -98,7 +98,7 @@ final class GrpcHeartbeatStream
 
     @Override
     public void abandon() {
-        trouble.onSilence();
+        failures.onTimeout();
         close();
     }
 }

@@ -3,7 +3,7 @@ package io.flotilla.broker.registration;
 import io.flotilla.broker.metadata.Backoff;
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.registration.ControllerClient.Heartbeat;
-import io.flotilla.broker.registration.ControllerClient.HeartbeatAnswer;
+import io.flotilla.broker.registration.ControllerClient.HeartbeatResult;
 import io.flotilla.broker.registration.ControllerClient.HeartbeatSink;
 import io.flotilla.broker.registration.ControllerClient.HeartbeatStream;
 import io.flotilla.model.error.ErrorCode;
@@ -25,7 +25,7 @@ final class HeartbeatSession {
     private final Clock clock;
     private final ControllerClient controller;
     private final LifecycleSettings settings;
-    private final Speaker speaker;
+    private final Handler handler;
     private Backoff backoff;
     private @Nullable HeartbeatStream stream;
     private ControlLoop.Timer timer = ControlLoop.Timer.NONE;
@@ -37,19 +37,19 @@ final class HeartbeatSession {
     private boolean stopped;
 
     /** Builds the heartbeats and handles their responses, on the loop. */
-    interface Speaker {
+    interface Handler {
         Heartbeat state();
 
-        void onAnswer(HeartbeatAnswer answer);
+        void onResponse(HeartbeatResult result);
     }
 
     HeartbeatSession(
-            ControlLoop loop, Clock clock, ControllerClient controller, LifecycleSettings settings, Speaker speaker) {
+            ControlLoop loop, Clock clock, ControllerClient controller, LifecycleSettings settings, Handler handler) {
         this.loop = loop;
         this.clock = clock;
         this.controller = controller;
         this.settings = settings;
-        this.speaker = speaker;
+        this.handler = handler;
         this.backoff = settings.backoff();
         this.heardAtNanos = clock.nanos();
     }
@@ -59,9 +59,9 @@ final class HeartbeatSession {
     }
 
     /** Sends a heartbeat now. Without a stream this does nothing, since the next stream starts with one. */
-    void beat() {
+    void sendHeartbeat() {
         if (stream != null) {
-            stream.send(speaker.state());
+            stream.send(handler.state());
         }
     }
 
@@ -77,7 +77,7 @@ final class HeartbeatSession {
 
     /** Switches to the controller that the metadata feed names, unless the current stream is getting responses. */
     void onActiveController(Endpoint named) {
-        if (stopped || (stream != null && (stream.controller().equals(named) || answering()))) {
+        if (stopped || (stream != null && (stream.controller().equals(named) || isResponsive()))) {
             return;
         }
         controller.activeControllerIs(named);
@@ -88,7 +88,7 @@ final class HeartbeatSession {
         }
     }
 
-    private boolean answering() {
+    private boolean isResponsive() {
         long now = clock.nanos();
         long since = Math.max(heardAtNanos - now, openedAtNanos - now);
         return -since <= 2 * settings.heartbeatNanos();
@@ -98,21 +98,21 @@ final class HeartbeatSession {
         if (stopped) {
             return;
         }
-        long mine = ++generation;
+        long streamGeneration = ++generation;
         openedAtNanos = clock.nanos();
         stream = controller.openHeartbeats(new HeartbeatSink() {
             @Override
-            public void onAnswer(HeartbeatAnswer answer) {
-                loop.execute(() -> answered(mine, answer));
+            public void onResponse(HeartbeatResult result) {
+                loop.execute(() -> handleResponse(streamGeneration, result));
             }
 
             @Override
             public void onClosed(FlotillaError reason) {
-                loop.execute(() -> closed(mine, reason));
+                loop.execute(() -> closed(streamGeneration, reason));
             }
         });
-        stream.send(speaker.state());
-        timer = loop.after(settings.heartbeatNanos(), () -> tick(mine));
+        stream.send(handler.state());
+        timer = loop.after(settings.heartbeatNanos(), () -> tick(streamGeneration));
     }
 
     private void tick(long of) {
@@ -120,33 +120,33 @@ final class HeartbeatSession {
             return;
         }
         long now = clock.nanos();
-        long silence = Math.min(now - openedAtNanos, now - heardAtNanos);
-        if (silence > settings.silenceNanosMax()) {
-            LOG.info("The controller at {} did not respond for {} ms", stream.controller(), silence / 1_000_000);
+        long idleNanos = Math.min(now - openedAtNanos, now - heardAtNanos);
+        if (idleNanos > settings.silenceNanosMax()) {
+            LOG.info("The controller at {} did not respond for {} ms", stream.controller(), idleNanos / 1_000_000);
             stream.abandon();
             drop();
             openLater();
             return;
         }
-        stream.send(speaker.state());
+        stream.send(handler.state());
         timer = loop.after(settings.heartbeatNanos(), () -> tick(of));
     }
 
-    private void answered(long from, HeartbeatAnswer answer) {
+    private void handleResponse(long from, HeartbeatResult result) {
         if (from != generation) {
             return;
         }
-        boolean refused = answer.error().isPresent();
-        if (!refused) {
+        boolean rejected = result.error().isPresent();
+        if (!rejected) {
             heardAtNanos = clock.nanos();
             if (backoff.failures() > 0 && stream != null) {
                 LOG.info("Sending heartbeats to the controller at {}", stream.controller());
                 backoff = backoff.afterSuccess();
             }
         }
-        speaker.onAnswer(answer);
-        if (refused && answer.error().get().code() == ErrorCode.NOT_CONTROLLER) {
-            closed(from, answer.error().get());
+        handler.onResponse(result);
+        if (rejected && result.error().get().code() == ErrorCode.NOT_CONTROLLER) {
+            closed(from, result.error().get());
         }
     }
 
@@ -164,9 +164,9 @@ final class HeartbeatSession {
     }
 
     private void openLater() {
-        long mine = generation;
+        long streamGeneration = generation;
         timer = loop.after(backoff.waitNanos(), () -> {
-            if (mine == generation) {
+            if (streamGeneration == generation) {
                 open();
             }
         });

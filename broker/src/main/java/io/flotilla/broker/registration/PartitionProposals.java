@@ -98,10 +98,10 @@ public final class PartitionProposals implements IsrProposer {
         batch.forEach((partition, one) -> proposals.add(new Proposal(partition, one.proposal())));
         controller
                 .propose(epoch, proposals)
-                .whenComplete((verdicts, failure) -> loop.execute(() -> {
+                .whenComplete((results, failure) -> loop.execute(() -> {
                     if (failure == null) {
                         backoff = backoff.afterSuccess();
-                        decided(batch, verdicts);
+                        onResults(batch, results);
                         batchMax = Math.min(2 * batchMax, BATCH_MAX);
                         sendAgain(0);
                     } else {
@@ -135,12 +135,12 @@ public final class PartitionProposals implements IsrProposer {
                 .isPresent();
     }
 
-    private static void decided(Map<PartitionId, Waiting> batch, List<Optional<FlotillaError>> verdicts) {
+    private static void onResults(Map<PartitionId, Waiting> batch, List<Optional<FlotillaError>> results) {
         int position = 0;
         for (Map.Entry<PartitionId, Waiting> entry : batch.entrySet()) {
             // Proposals without a result have an unknown outcome.
             ProposalOutcome outcome =
-                    position < verdicts.size() ? outcome(verdicts.get(position)) : ProposalOutcome.UNKNOWN;
+                    position < results.size() ? outcome(results.get(position)) : ProposalOutcome.UNKNOWN;
             LOG.debug("proposal {} of {}: {}", entry.getValue().proposal(), entry.getKey(), outcome);
             entry.getValue().proposer().accept(outcome);
             position++;

@@ -29,7 +29,7 @@ public final class ProducerIds {
     private long next;
 
     private long end;
-    private boolean asking;
+    private boolean requestInFlight;
 
     /** @param brokerEpoch this broker's epoch, or -1 before registration; thread-safe */
     public ProducerIds(ControlLoop loop, ControllerClient controller, LongSupplier brokerEpoch) {
@@ -65,40 +65,40 @@ public final class ProducerIds {
             }
         }
         waiting.removeIf(CompletableFuture::isDone);
-        if (!waiting.isEmpty() && !asking) {
-            ask();
+        if (!waiting.isEmpty() && !requestInFlight) {
+            requestBlock();
         }
     }
 
-    private void ask() {
-        asking = true;
+    private void requestBlock() {
+        requestInFlight = true;
         long epoch = brokerEpoch.getAsLong();
         if (epoch < 0) {
-            askLater();
+            retryLater();
             return;
         }
         controller
                 .allocateProducerIds(epoch)
                 .whenComplete((block, failure) -> loop.execute(() -> {
                     if (failure == null) {
-                        take(block);
+                        onBlock(block);
                     } else {
-                        askLater();
+                        retryLater();
                     }
                 }));
     }
 
-    private void take(ProducerIdBlock block) {
+    private void onBlock(ProducerIdBlock block) {
         backoff = backoff.afterSuccess();
-        asking = false;
+        requestInFlight = false;
         next = block.first();
         end = block.first() + block.count();
         serve();
     }
 
-    private void askLater() {
+    private void retryLater() {
         loop.after(backoff.waitNanos(), () -> {
-            asking = false;
+            requestInFlight = false;
             serve();
         });
         backoff = backoff.afterFailure();

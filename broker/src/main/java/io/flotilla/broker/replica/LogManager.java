@@ -175,17 +175,17 @@ public final class LogManager {
         if (open == null) {
             return new LogDirState.Log(partition, 0, new LogOffsets(0, 0, 0), 0, lost ? GONE : "");
         }
-        LogCorruption damage = open.log().corruption();
+        LogCorruption corruption = open.log().corruption();
         LogView view = open.log().view();
         return new LogDirState.Log(
                 partition,
                 view.sizeBytes(),
                 open.log().offsets(),
                 view.logEnd(),
-                damage == null
+                corruption == null
                         ? ""
-                        : "lost from offset " + damage.offset() + " on, kept and read-only below: "
-                                + damage.description());
+                        : "lost from offset " + corruption.offset() + " on, kept and read-only below: "
+                                + corruption.description());
     }
 
     private static long freeBytes(LogDirectory directory) {

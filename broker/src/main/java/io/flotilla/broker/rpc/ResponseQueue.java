@@ -38,7 +38,7 @@ public final class ResponseQueue<A> {
     /** The call is closed. Drain task only. */
     private boolean ended;
 
-    private record Ending(Status status, Metadata trailers, boolean tellPeer) {}
+    private record Ending(Status status, Metadata trailers, boolean sendStatus) {}
 
     /** A stream's flow control and accounting hooks. Called serially by the drain task. */
     public interface Hooks<A> {
@@ -177,9 +177,9 @@ public final class ResponseQueue<A> {
         }
         A next = waiting.peek();
         if (next == null) {
-            Status well = finish;
-            if (well != null && waiting.isEmpty()) {
-                end(new Ending(well, new Metadata(), true));
+            Status status = finish;
+            if (status != null && waiting.isEmpty()) {
+                end(new Ending(status, new Metadata(), true));
             }
             return false;
         }
@@ -206,7 +206,7 @@ public final class ResponseQueue<A> {
     private void end(@Nullable Ending how) {
         drop(urgent);
         drop(waiting);
-        if (!ended && how != null && how.tellPeer()) {
+        if (!ended && how != null && how.sendStatus()) {
             try {
                 call.close(how.status(), how.trailers());
             } catch (IllegalStateException e) {

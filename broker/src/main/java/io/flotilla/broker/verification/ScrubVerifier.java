@@ -112,23 +112,23 @@ public final class ScrubVerifier implements ReplicaComparator {
         read.forEach(response -> copies.put(
                 response.brokerId(),
                 HexFormat.of().formatHex(response.digest().getSha256().toByteArray())));
-        DigestComparison verdict = DigestComparison.of(state.replicas().size(), copies);
-        if (verdict.allMatch()) {
+        DigestComparison digestComparison = DigestComparison.of(state.replicas().size(), copies);
+        if (digestComparison.allMatch()) {
             return new Comparison(Outcome.ALIKE, bytes);
         }
         DigestReplicaResponse any = read.get(0).digest();
-        handleMismatch(verdict, state, new OffsetRange(piece.partition(), any.getStartOffset(), any.getEndOffset()));
+        handleMismatch(digestComparison, state, new OffsetRange(piece.partition(), any.getStartOffset(), any.getEndOffset()));
         return new Comparison(Outcome.DIFFERENT, bytes);
     }
 
-    private void handleMismatch(DigestComparison verdict, PartitionState state, OffsetRange piece) {
-        if (!verdict.hasMajority()) {
+    private void handleMismatch(DigestComparison digestComparison, PartitionState state, OffsetRange piece) {
+        if (!digestComparison.hasMajority()) {
             LOG.error(
                     "Partition {}: the replicas on brokers {} hold different records from offset {} to"
                             + " {}, all in valid batches, and no majority of the {} replicas agrees. Nothing was"
                             + " changed: see 'Replicas differ without a majority' in docs/operate/recovery.md",
                     piece.partition(),
-                    verdict.mismatched(),
+                    digestComparison.mismatched(),
                     piece.startOffset(),
                     piece.endOffset() - 1,
                     state.replicas().size());
@@ -138,17 +138,17 @@ public final class ScrubVerifier implements ReplicaComparator {
                 "Partition {}: the replicas on brokers {} differ from the majority from offset {} to {},"
                         + " although their batches are valid; they will be marked corrupt and re-replicated",
                 piece.partition(),
-                verdict.mismatched(),
+                digestComparison.mismatched(),
                 piece.startOffset(),
                 piece.endOffset() - 1);
-        if (verdict.mustRefetch(brokerId, state.leader())) {
+        if (digestComparison.mustRefetch(brokerId, state.leader())) {
             LogCorruption found = new LogCorruption(
                     piece.startOffset(),
                     "up to offset " + (piece.endOffset() - 1) + " a majority of the replicas holds other records");
             local.apply(piece.partition()).ifPresent(replica -> replica.resignAsCorrupt(state.leaderEpoch(), found));
         }
         if (brokerId == state.leader()) {
-            verdict.mismatched().stream()
+            digestComparison.mismatched().stream()
                     .filter(broker -> broker != brokerId)
                     .forEach(broker -> requestComparison(broker, piece));
         }

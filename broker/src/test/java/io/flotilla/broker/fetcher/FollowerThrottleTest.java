@@ -36,27 +36,27 @@ class FollowerThrottleTest {
     private static final int MANY_PARTITIONS = 100;
 
     private final SimulatedLoop loop = new SimulatedLoop();
-    private final List<Asked> asked = new ArrayList<>();
+    private final List<Sent> sentRequests = new ArrayList<>();
     private MetadataImage image = change(
-                    threeBrokers(), orders(coming(List.of(1, 2)), coming(List.of(1, 2)), led(1, 0, 0)))
+                    threeBrokers(), orders(adding(List.of(1, 2)), adding(List.of(1, 2)), led(1, 0, 0)))
             .after();
     private final FollowerThrottle throttle = new FollowerThrottle(
-            new DirectLink((leader, partition, request) -> asked.add(new Asked(partition.partition(), request))),
+            new DirectLink((leader, partition, request) -> sentRequests.add(new Sent(partition.partition(), request))),
             () -> image,
             SELF,
             loop,
             loop);
 
-    private record Asked(int partition, ReplicaRequest question) {}
+    private record Sent(int partition, ReplicaRequest request) {}
 
     @Test
     void withoutARateNoFetchIsDelayed() {
         fetch(0, 0);
         fetch(1, 0);
-        answered(0, 1 << 20);
+        respond(0, 1 << 20);
         fetch(0, 1);
 
-        assertThat(partitionsAsked()).containsExactly(0, 1, 0);
+        assertThat(partitionsSent()).containsExactly(0, 1, 0);
         assertThat(maxBytes(0)).isEqualTo(1 << 20);
     }
 
@@ -66,39 +66,39 @@ class FollowerThrottleTest {
 
         fetch(0, 0);
         fetch(1, 0);
-        assertThat(partitionsAsked()).containsExactly(0);
+        assertThat(partitionsSent()).containsExactly(0);
         assertThat(maxBytes(0)).isEqualTo(FollowerThrottle.FETCH_BYTES_MAX);
 
         loop.pass(990);
-        assertThat(partitionsAsked()).containsExactly(0);
+        assertThat(partitionsSent()).containsExactly(0);
         loop.pass(20);
-        assertThat(partitionsAsked()).containsExactly(0, 1);
+        assertThat(partitionsSent()).containsExactly(0, 1);
     }
 
     @Test
     void unusedReservationIsRefunded() {
         limit(RATE);
         fetch(0, 0);
-        answered(0, 16 << 10);
+        respond(0, 16 << 10);
 
         fetch(0, 16);
         loop.pass(240);
-        assertThat(partitionsAsked()).containsExactly(0);
+        assertThat(partitionsSent()).containsExactly(0);
         loop.pass(20);
-        assertThat(partitionsAsked()).containsExactly(0, 0);
+        assertThat(partitionsSent()).containsExactly(0, 0);
     }
 
     @Test
     void bytesBeyondTheReservationAreCharged() {
         limit(RATE);
         fetch(0, 0);
-        answered(0, 128 << 10);
+        respond(0, 128 << 10);
 
         fetch(0, 128);
         loop.pass(1_990);
-        assertThat(partitionsAsked()).containsExactly(0);
+        assertThat(partitionsSent()).containsExactly(0);
         loop.pass(20);
-        assertThat(partitionsAsked()).containsExactly(0, 0);
+        assertThat(partitionsSent()).containsExactly(0, 0);
     }
 
     @Test
@@ -107,11 +107,11 @@ class FollowerThrottleTest {
         fetch(0, 0);
         fetch(1, 0);
         loop.pass(100);
-        assertThat(partitionsAsked()).containsExactly(0);
+        assertThat(partitionsSent()).containsExactly(0);
 
-        answered(0, 0);
+        respond(0, 0);
         loop.run();
-        assertThat(partitionsAsked()).containsExactly(0, 1);
+        assertThat(partitionsSent()).containsExactly(0, 1);
     }
 
     @Test
@@ -120,33 +120,33 @@ class FollowerThrottleTest {
         fetch(0, 0);
         fetch(0, 0);
 
-        assertThat(partitionsAsked()).containsExactly(0, 0);
+        assertThat(partitionsSent()).containsExactly(0, 0);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void fetchesLostWhileDisconnectedAreNotResentInABurst(boolean stopFirst) {
         PartitionState[] many = new PartitionState[MANY_PARTITIONS];
-        Arrays.fill(many, coming(List.of(1, 2)));
+        Arrays.fill(many, adding(List.of(1, 2)));
         image = change(threeBrokers(), orders(many)).after();
         limit(RATE);
         for (int partition = 0; partition < MANY_PARTITIONS; partition++) {
             fetch(partition, 0);
         }
         loop.pass(MANY_PARTITIONS * 2_000);
-        asked.clear();
+        sentRequests.clear();
 
         for (int partition = 0; partition < MANY_PARTITIONS; partition++) {
             if (stopFirst) {
-                ask(partition, new ReplicaRequestType.Stop());
+                enqueue(partition, new ReplicaRequestType.Stop());
             }
             fetch(partition, 0);
         }
-        asked.removeIf(sent -> sent.question().type() instanceof ReplicaRequestType.Stop);
+        sentRequests.removeIf(sent -> sent.request().type() instanceof ReplicaRequestType.Stop);
 
-        assertThat(partitionsAsked()).containsExactly(0);
+        assertThat(partitionsSent()).containsExactly(0);
         loop.pass(2_010);
-        assertThat(partitionsAsked()).containsExactly(0, 1, 2);
+        assertThat(partitionsSent()).containsExactly(0, 1, 2);
     }
 
     @Test
@@ -155,14 +155,14 @@ class FollowerThrottleTest {
         fetch(0, 0);
         committed(0, 40, 1_000);
         fetch(0, 40);
-        assertThat(partitionsAsked()).containsExactly(0, 0);
+        assertThat(partitionsSent()).containsExactly(0, 0);
 
         committed(0, 50, 1_000);
         fetch(0, 49);
         loop.pass(1_900_000);
-        assertThat(partitionsAsked()).containsExactly(0, 0);
+        assertThat(partitionsSent()).containsExactly(0, 0);
         loop.pass(200_000);
-        assertThat(partitionsAsked()).containsExactly(0, 0, 0);
+        assertThat(partitionsSent()).containsExactly(0, 0, 0);
     }
 
     @Test
@@ -180,34 +180,34 @@ class FollowerThrottleTest {
                 new ReplicaRequest(1, 4, 1, 0, new ReplicaRequestType.Fetch(40, 40, 0, 0, 1 << 20)));
 
         loop.pass(60_000);
-        assertThat(partitionsAsked()).containsExactly(0, 1);
+        assertThat(partitionsSent()).containsExactly(0, 1);
     }
 
     /** With an unlimited backlog, the total after each second is at most the rate, and at least half of it. */
     @Test
     void aHundredReplicasTogetherStayWithinTheRate() {
         PartitionState[] many = new PartitionState[MANY_PARTITIONS];
-        Arrays.fill(many, coming(List.of(1, 2)));
+        Arrays.fill(many, adding(List.of(1, 2)));
         image = change(threeBrokers(), orders(many)).after();
         limit(4 * RATE);
         int[] logEnds = new int[MANY_PARTITIONS];
         for (int partition = 0; partition < MANY_PARTITIONS; partition++) {
             fetch(partition, 0);
         }
-        long brought = 0;
-        int answeredUpTo = 0;
+        long received = 0;
+        int respondedUpTo = 0;
         for (int second = 1; second <= 60; second++) {
-            for (int look = 0; look < 100; look++) {
+            for (int step = 0; step < 100; step++) {
                 loop.pass(10);
-                for (int last = asked.size(); answeredUpTo < last; answeredUpTo++) {
-                    int partition = asked.get(answeredUpTo).partition();
+                for (int last = sentRequests.size(); respondedUpTo < last; respondedUpTo++) {
+                    int partition = sentRequests.get(respondedUpTo).partition();
                     int bytes = 1_000 * (1 + (partition + logEnds[partition]) % 64);
-                    brought += bytes;
+                    received += bytes;
                     committed(partition, 1_000_000, bytes);
                     fetch(partition, ++logEnds[partition]);
                 }
             }
-            assertThat(brought).isBetween(RATE * 4 * second / 2, RATE * 4 * second + FollowerThrottle.FETCH_BYTES_MAX);
+            assertThat(received).isBetween(RATE * 4 * second / 2, RATE * 4 * second + FollowerThrottle.FETCH_BYTES_MAX);
         }
         assertThat(logEnds).doesNotContain(0);
     }
@@ -220,8 +220,8 @@ class FollowerThrottleTest {
         fetch(0, 9);
 
         loop.pass(2_000);
-        assertThat(partitionsAsked()).containsExactly(1, 0);
-        assertThat(((ReplicaRequestType.Fetch) asked.get(1).question().type()).logEnd())
+        assertThat(partitionsSent()).containsExactly(1, 0);
+        assertThat(((ReplicaRequestType.Fetch) sentRequests.get(1).request().type()).logEnd())
                 .isEqualTo(9);
     }
 
@@ -231,11 +231,11 @@ class FollowerThrottleTest {
         fetch(1, 0);
         fetch(0, 0);
 
-        ask(0, new ReplicaRequestType.Report(5));
-        assertThat(partitionsAsked()).containsExactly(1, 0);
-        ask(0, new ReplicaRequestType.Stop());
+        enqueue(0, new ReplicaRequestType.Report(5));
+        assertThat(partitionsSent()).containsExactly(1, 0);
+        enqueue(0, new ReplicaRequestType.Stop());
         loop.pass(5_000);
-        assertThat(partitionsAsked()).containsExactly(1, 0, 0);
+        assertThat(partitionsSent()).containsExactly(1, 0, 0);
     }
 
     @Test
@@ -243,10 +243,10 @@ class FollowerThrottleTest {
         limit(1);
         fetch(0, 0);
         fetch(2, 0);
-        answered(2, 1 << 20);
+        respond(2, 1 << 20);
         fetch(2, 1);
 
-        assertThat(partitionsAsked()).containsExactly(0, 2, 2);
+        assertThat(partitionsSent()).containsExactly(0, 2, 2);
         assertThat(maxBytes(1)).isEqualTo(1 << 20);
     }
 
@@ -255,11 +255,11 @@ class FollowerThrottleTest {
         limit(1);
         fetch(0, 0);
         fetch(1, 0);
-        image = change(image, new PartitionSet(ORDERS, 1, coming(List.of(1, 2, SELF))))
+        image = change(image, new PartitionSet(ORDERS, 1, adding(List.of(1, 2, SELF))))
                 .after();
 
         loop.pass(300);
-        assertThat(partitionsAsked()).containsExactly(0, 1);
+        assertThat(partitionsSent()).containsExactly(0, 1);
     }
 
     @Test
@@ -271,7 +271,7 @@ class FollowerThrottleTest {
                 .after();
 
         loop.pass(300);
-        assertThat(partitionsAsked()).containsExactly(0, 1);
+        assertThat(partitionsSent()).containsExactly(0, 1);
     }
 
     private void limit(long rate) {
@@ -283,22 +283,22 @@ class FollowerThrottleTest {
     }
 
     /** A reassignment is adding broker 3. */
-    private static PartitionState coming(List<Integer> isr) {
+    private static PartitionState adding(List<Integer> isr) {
         PartitionState state = led(1, 0, 0);
         return new PartitionState(
                 state.replicas(), isr, List.of(), 1, 0, 0, -1, new PartitionPlan(List.of(2, 3), List.of(3), -1));
     }
 
     private void fetch(int partition, long logEnd) {
-        ask(partition, new ReplicaRequestType.Fetch(logEnd, logEnd, 0, 0, 1 << 20));
+        enqueue(partition, new ReplicaRequestType.Fetch(logEnd, logEnd, 0, 0, 1 << 20));
     }
 
-    private void ask(int partition, ReplicaRequestType wish) {
-        throttle.enqueue(1, new PartitionId(ORDERS, partition), new ReplicaRequest(0, 4, 1, 0, wish));
+    private void enqueue(int partition, ReplicaRequestType type) {
+        throttle.enqueue(1, new PartitionId(ORDERS, partition), new ReplicaRequest(0, 4, 1, 0, type));
     }
 
     /** Delivers a response from a leader that is far ahead. */
-    private void answered(int partition, int bytes) {
+    private void respond(int partition, int bytes) {
         committed(partition, 1 << 20, bytes);
     }
 
@@ -311,18 +311,18 @@ class FollowerThrottleTest {
                     }
 
                     @Override
-                    public void onResponse(int leaderId, ReceivedResponse response, Runnable taken) {
-                        taken.run();
+                    public void onResponse(int leaderId, ReceivedResponse response, Runnable consumed) {
+                        consumed.run();
                     }
                 })
                 .onResponse(1, new ReceivedResponse(header, ByteBuffer.allocate(bytes)), () -> {});
     }
 
-    private List<Integer> partitionsAsked() {
-        return asked.stream().map(Asked::partition).toList();
+    private List<Integer> partitionsSent() {
+        return sentRequests.stream().map(Sent::partition).toList();
     }
 
     private int maxBytes(int which) {
-        return ((ReplicaRequestType.Fetch) asked.get(which).question().type()).maxBytes();
+        return ((ReplicaRequestType.Fetch) sentRequests.get(which).request().type()).maxBytes();
     }
 }

@@ -29,7 +29,7 @@ class GrpcReplicaStreamTest {
     void concurrentCloseCancelsTheCallAfterTheMessageBeingSent() {
         start();
         call.whenNextReady = stream::close; // like another thread, between isReady and sendMessage
-        ask();
+        sendFetch();
 
         assertThat(call.sent).as("the open message and the fetch").hasSize(2);
         assertThat(call.cancelled).isTrue();
@@ -55,7 +55,7 @@ class GrpcReplicaStreamTest {
     void nothingIsSentOnceItIsClosed() {
         start();
         stream.close();
-        ask();
+        sendFetch();
         stream.heartbeat();
         stream.close();
 
@@ -67,7 +67,7 @@ class GrpcReplicaStreamTest {
     void closeCancelsACallThatIsNotReady() {
         start();
         call.ready = false;
-        ask();
+        sendFetch();
         stream.close();
 
         assertThat(call.sent).hasSize(1);
@@ -78,7 +78,7 @@ class GrpcReplicaStreamTest {
         stream.start(new ReplicaStreamParams("c1", 1, 1, Cluster.run(1), 2, new Endpoint("node2", 9093), 2), 1_000_000);
     }
 
-    private void ask() {
+    private void sendFetch() {
         stream.enqueue(Cluster.ORDERS_0, FETCH);
         stream.send();
     }

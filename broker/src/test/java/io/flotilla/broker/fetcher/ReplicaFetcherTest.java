@@ -39,7 +39,7 @@ class ReplicaFetcherTest {
 
     @Test
     void firstRequestOpensAStreamWithBothBrokerEpochs() {
-        asks();
+        sendFetch();
         assertThat(transport.last().params.leaderEpoch()).isEqualTo(2);
         assertThat(transport.last().params.followerEpoch()).isEqualTo(1);
         assertThat(transport.last().params.clusterId()).isEqualTo("c1");
@@ -47,19 +47,19 @@ class ReplicaFetcherTest {
 
     @Test
     void partitionsFetchAgainOnceTheLeaderAcceptsTheStream() {
-        asks();
-        assertThat(transport.last().asked).isEmpty();
+        sendFetch();
+        assertThat(transport.last().sent).isEmpty();
         assertThat(follower.streamsOpened).isZero();
         leaderAccepts();
         assertThat(follower.streamsOpened).isEqualTo(1);
-        asks();
-        assertThat(transport.last().asked).hasSize(1);
+        sendFetch();
+        assertThat(transport.last().sent).hasSize(1);
         assertThat(transport.streams).hasSize(1);
     }
 
     @Test
     void partitionsWithTheSameLeaderShareAStream() {
-        asks();
+        sendFetch();
         fetcher.enqueue(LEADER, new PartitionId(Cluster.ORDERS, 1), fetch());
         loop.run();
         assertThat(transport.streams).hasSize(1);
@@ -70,23 +70,23 @@ class ReplicaFetcherTest {
 
     @Test
     void brokenStreamIsReopenedAndItsLateResponsesAreDropped() {
-        asks();
+        sendFetch();
         ScriptedTransport.Opened first = leaderAccepts();
         first.breaks();
         loop.pass(19);
         assertThat(transport.streams).hasSize(1);
         loop.pass(1);
         assertThat(transport.streams).hasSize(2);
-        first.leaderAnswers(ORDERS, 10);
-        assertThat(follower.answers).isEmpty();
-        leaderAccepts().leaderAnswers(ORDERS, 10);
-        assertThat(follower.answers).hasSize(1);
+        first.leaderResponds(ORDERS, 10);
+        assertThat(follower.responses).isEmpty();
+        leaderAccepts().leaderResponds(ORDERS, 10);
+        assertThat(follower.responses).hasSize(1);
         assertThat(follower.streamsOpened).isEqualTo(2);
     }
 
     @Test
     void backoffGrowsUntilAnAttemptSucceeds() {
-        asks();
+        sendFetch();
         List<Long> pausesMs = new ArrayList<>();
         for (int attempt = 1; attempt <= 7; attempt++) {
             transport.last().breaks();
@@ -99,7 +99,7 @@ class ReplicaFetcherTest {
 
     @Test
     void streamToASilentLeaderTimesOut() {
-        asks();
+        sendFetch();
         ScriptedTransport.Opened first = leaderAccepts();
         loop.pass(1_900);
         assertThat(first.closed).isFalse();
@@ -110,7 +110,7 @@ class ReplicaFetcherTest {
 
     @Test
     void anUnreachableLeaderIsReportedUntilItRespondsEvenIfItsPartitionsMove() {
-        asks();
+        sendFetch();
         leaderAccepts();
         loop.pass(2_900);
         assertThat(fetcher.unreachableBrokers(3_000 * MS)).isEmpty();
@@ -129,7 +129,7 @@ class ReplicaFetcherTest {
 
     @Test
     void openTimeoutIsLongerThanTheIdleTimeout() {
-        asks();
+        sendFetch();
         ScriptedTransport.Opened first = transport.last();
         loop.pass(9_900);
         assertThat(first.closed).isFalse();
@@ -140,11 +140,11 @@ class ReplicaFetcherTest {
 
     @Test
     void heartbeatsInBothDirectionsKeepTheStreamOpen() {
-        asks();
+        sendFetch();
         ScriptedTransport.Opened first = leaderAccepts();
         for (int second = 0; second < 10; second++) {
             loop.pass(1_000);
-            first.leaderBeats();
+            first.leaderHeartbeats();
         }
         assertThat(transport.streams).containsExactly(first);
         assertThat(first.heartbeats).isEqualTo(20);
@@ -152,7 +152,7 @@ class ReplicaFetcherTest {
 
     @Test
     void restartedLeaderGetsANewStream() {
-        asks();
+        sendFetch();
         ScriptedTransport.Opened first = leaderAccepts();
         image = Cluster.change(image, new BrokerSet(Cluster.broker(LEADER, 9))).after();
         loop.pass(600);
@@ -164,7 +164,7 @@ class ReplicaFetcherTest {
     void streamOpensOnlyOnceBothBrokersAreRegistered() {
         MetadataImage known = image;
         image = MetadataImage.EMPTY;
-        asks();
+        sendFetch();
         loop.pass(100);
         assertThat(transport.streams).isEmpty();
         image = known;
@@ -174,11 +174,11 @@ class ReplicaFetcherTest {
 
     @Test
     void creditIsGrantedWhenResponsesAreConsumed() {
-        asks();
+        sendFetch();
         ScriptedTransport.Opened stream = leaderAccepts();
         follower.holds = true;
-        stream.leaderAnswers(ORDERS, 240);
-        stream.leaderAnswers(ORDERS, 60);
+        stream.leaderResponds(ORDERS, 240);
+        stream.leaderResponds(ORDERS, 60);
         assertThat(stream.grantedBytes).isZero();
         follower.held.forEach(Runnable::run);
         assertThat(stream.grantedBytes).isEqualTo(300);
@@ -186,47 +186,47 @@ class ReplicaFetcherTest {
 
     @Test
     void responsesForRemovedPartitionsReturnTheirCredit() {
-        asks();
+        sendFetch();
         ScriptedTransport.Opened stream = leaderAccepts();
-        stream.leaderAnswers(new PartitionId(Cluster.ORDERS, 7), 400);
+        stream.leaderResponds(new PartitionId(Cluster.ORDERS, 7), 400);
         assertThat(stream.grantedBytes).isEqualTo(400);
     }
 
     @Test
     void streamWithoutPartitionsIsClosed() {
-        asks();
+        sendFetch();
         ScriptedTransport.Opened stream = leaderAccepts();
         fetcher.enqueue(LEADER, ORDERS, new ReplicaRequest(5, 4, 1, 0, new ReplicaRequestType.Stop()));
         fetcher.send();
-        assertThat(stream.asked).hasSize(1);
+        assertThat(stream.sent).hasSize(1);
         loop.pass(500);
         assertThat(stream.closed).isTrue();
         stream.breaks();
         loop.pass(5_000);
         assertThat(transport.streams).hasSize(1);
-        asks();
+        sendFetch();
         assertThat(transport.streams).hasSize(2);
     }
 
     @Test
     void closingTheFetcherClosesItsStreams() {
-        asks();
+        sendFetch();
         ScriptedTransport.Opened stream = leaderAccepts();
         fetcher.close();
         loop.pass(5_000);
         assertThat(stream.closed).isTrue();
-        asks();
+        sendFetch();
         assertThat(transport.streams).hasSize(1);
     }
 
-    private void asks() {
+    private void sendFetch() {
         fetcher.enqueue(LEADER, ORDERS, fetch());
         fetcher.send();
         loop.run();
     }
 
     private ScriptedTransport.Opened leaderAccepts() {
-        transport.last().leaderBeats();
+        transport.last().leaderHeartbeats();
         loop.run();
         return transport.last();
     }
@@ -246,7 +246,7 @@ class ReplicaFetcherTest {
     }
 
     private static final class Follower implements FollowerPartition {
-        private final List<ReceivedResponse> answers = new ArrayList<>();
+        private final List<ReceivedResponse> responses = new ArrayList<>();
         private final List<Runnable> held = new ArrayList<>();
         private int streamsOpened;
         private boolean holds;
@@ -258,12 +258,12 @@ class ReplicaFetcherTest {
         }
 
         @Override
-        public void onResponse(int leaderId, ReceivedResponse response, Runnable taken) {
-            answers.add(response);
+        public void onResponse(int leaderId, ReceivedResponse response, Runnable consumed) {
+            responses.add(response);
             if (holds) {
-                held.add(taken);
+                held.add(consumed);
             } else {
-                taken.run();
+                consumed.run();
             }
         }
     }

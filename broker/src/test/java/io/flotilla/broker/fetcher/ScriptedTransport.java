@@ -28,7 +28,7 @@ final class ScriptedTransport implements ReplicaTransport {
     /** A stream that the follower opened. */
     static final class Opened implements Stream {
         final ReplicaStreamParams params;
-        final List<ReplicaRequest> asked = new ArrayList<>();
+        final List<ReplicaRequest> sent = new ArrayList<>();
         private final List<ReplicaRequest> waiting = new ArrayList<>();
         private final Events events;
         long grantedBytes;
@@ -40,11 +40,11 @@ final class ScriptedTransport implements ReplicaTransport {
             this.events = events;
         }
 
-        void leaderBeats() {
+        void leaderHeartbeats() {
             events.onHeartbeat();
         }
 
-        void leaderAnswers(PartitionId partition, int bytes) {
+        void leaderResponds(PartitionId partition, int bytes) {
             ReplicaResponseHeader header = new ReplicaResponseHeader(5, 1, 0, 0, 0, 0, null, null, null);
             events.onResponse(partition, new ReceivedResponse(header, ByteBuffer.allocate(bytes)), () -> {});
         }
@@ -60,7 +60,7 @@ final class ScriptedTransport implements ReplicaTransport {
 
         @Override
         public void send() {
-            asked.addAll(waiting);
+            sent.addAll(waiting);
             waiting.clear();
         }
 

@@ -34,7 +34,7 @@ class FollowerStateTest {
         truncatedTo(20, 3);
         assertThat(diverging(2, 12)).isEqualTo(new TruncateTo(10, false));
         truncatedTo(10, 1);
-        assertThat(agreeing(10)).isEqualTo(new Append());
+        assertThat(matching(10)).isEqualTo(new Append());
     }
 
     @Test
@@ -102,19 +102,19 @@ class FollowerStateTest {
     @Test
     void r10ResponsesForAnotherEpochSessionOrOffsetAreDiscarded() {
         logOf(20, 0).epoch(5, 0);
-        assertThat(follower.onResponse(answer(EPOCH - 1, 1, 20, 5), this::endOf))
+        assertThat(follower.onResponse(leaderResponse(EPOCH - 1, 1, 20, 5), this::endOf))
                 .isInstanceOf(Discard.class);
-        assertThat(follower.onResponse(answer(EPOCH + 1, 1, 20, 5), this::endOf))
+        assertThat(follower.onResponse(leaderResponse(EPOCH + 1, 1, 20, 5), this::endOf))
                 .isInstanceOf(Discard.class);
-        assertThat(follower.onResponse(answer(EPOCH, 0, 20, 5), this::endOf)).isInstanceOf(Discard.class);
-        assertThat(follower.onResponse(answer(EPOCH, 1, 19, 5), this::endOf)).isInstanceOf(Discard.class);
-        assertThat(follower.onResponse(answer(EPOCH, 1, 20, 5), this::endOf)).isEqualTo(new Append());
+        assertThat(follower.onResponse(leaderResponse(EPOCH, 0, 20, 5), this::endOf)).isInstanceOf(Discard.class);
+        assertThat(follower.onResponse(leaderResponse(EPOCH, 1, 19, 5), this::endOf)).isInstanceOf(Discard.class);
+        assertThat(follower.onResponse(leaderResponse(EPOCH, 1, 20, 5), this::endOf)).isEqualTo(new Append());
     }
 
     @Test
     void r10BatchesOfALaterEpochAreDiscarded() {
         logOf(20, 0).epoch(5, 0);
-        assertThat(follower.onResponse(answer(EPOCH, 1, 20, EPOCH + 1), this::endOf))
+        assertThat(follower.onResponse(leaderResponse(EPOCH, 1, 20, EPOCH + 1), this::endOf))
                 .isInstanceOf(Discard.class);
     }
 
@@ -122,7 +122,7 @@ class FollowerStateTest {
     void r10ResponsesFromAnEarlierStreamAreDiscarded() {
         logOf(20, 0).epoch(5, 0);
         follower.startSession();
-        assertThat(agreeing(20)).isInstanceOf(Discard.class);
+        assertThat(matching(20)).isInstanceOf(Discard.class);
     }
 
     @Test
@@ -130,7 +130,7 @@ class FollowerStateTest {
         logOf(20, 0).epoch(5, 0);
         truncatedTo(15, 5);
         follower.onLog(new FollowerLog(0, 20, EPOCH, 20)); // grew back to the same end
-        assertThat(agreeing(20)).isInstanceOf(Discard.class);
+        assertThat(matching(20)).isInstanceOf(Discard.class);
     }
 
     @Test
@@ -155,12 +155,12 @@ class FollowerStateTest {
         return this;
     }
 
-    private EpochEnd endOf(int asked) {
-        var floor = epochs.floorEntry(asked);
+    private EpochEnd endOf(int requestedEpoch) {
+        var floor = epochs.floorEntry(requestedEpoch);
         if (floor == null) {
             return new EpochEnd(EpochEnd.NO_EPOCH, follower.log().logStart());
         }
-        var next = epochs.higherEntry(asked);
+        var next = epochs.higherEntry(requestedEpoch);
         return new EpochEnd(floor.getKey(), next == null ? follower.log().logEnd() : next.getValue());
     }
 
@@ -183,12 +183,12 @@ class FollowerStateTest {
                 this::endOf);
     }
 
-    private FollowerStep agreeing(long fetchOffset) {
-        long sessionOfTheQuestion = fetchOffset == 10 ? follower.session() : 1;
-        return follower.onResponse(answer(EPOCH, sessionOfTheQuestion, fetchOffset, 5), this::endOf);
+    private FollowerStep matching(long fetchOffset) {
+        long requestSession = fetchOffset == 10 ? follower.session() : 1;
+        return follower.onResponse(leaderResponse(EPOCH, requestSession, fetchOffset, 5), this::endOf);
     }
 
-    private static LeaderResponse answer(int epoch, long session, long fetchOffset, int batchEpoch) {
+    private static LeaderResponse leaderResponse(int epoch, long session, long fetchOffset, int batchEpoch) {
         return new LeaderResponse(epoch, session, fetchOffset, batchEpoch, 0, 0, 0, Optional.empty());
     }
 }

@@ -1,8 +1,8 @@
 package io.flotilla.broker.isr;
 
-import static io.flotilla.broker.isr.LeaderStory.LAG_MS_MAX;
-import static io.flotilla.broker.isr.LeaderStory.isr;
-import static io.flotilla.broker.isr.LeaderStory.leaderWith;
+import static io.flotilla.broker.isr.LeaderFixture.LAG_MS_MAX;
+import static io.flotilla.broker.isr.LeaderFixture.isr;
+import static io.flotilla.broker.isr.LeaderFixture.leaderWith;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;

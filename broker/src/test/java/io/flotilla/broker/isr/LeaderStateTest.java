@@ -1,13 +1,13 @@
 package io.flotilla.broker.isr;
 
-import static io.flotilla.broker.isr.LeaderStory.EPOCH;
-import static io.flotilla.broker.isr.LeaderStory.LAG_MS_MAX;
-import static io.flotilla.broker.isr.LeaderStory.isr;
-import static io.flotilla.broker.isr.LeaderStory.leaderWith;
-import static io.flotilla.broker.isr.LeaderStory.offset;
-import static io.flotilla.broker.isr.LeaderStory.replica;
-import static io.flotilla.broker.isr.LeaderStory.replicas;
-import static io.flotilla.broker.isr.LeaderStory.report;
+import static io.flotilla.broker.isr.LeaderFixture.EPOCH;
+import static io.flotilla.broker.isr.LeaderFixture.LAG_MS_MAX;
+import static io.flotilla.broker.isr.LeaderFixture.isr;
+import static io.flotilla.broker.isr.LeaderFixture.leaderWith;
+import static io.flotilla.broker.isr.LeaderFixture.offset;
+import static io.flotilla.broker.isr.LeaderFixture.replica;
+import static io.flotilla.broker.isr.LeaderFixture.replicas;
+import static io.flotilla.broker.isr.LeaderFixture.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -123,11 +123,11 @@ class LeaderStateTest {
         assertThat(written.proposals()).isZero();
         assertThat(written.after(250).proposedIsr()).containsExactly(1, 2);
 
-        var asked = leaderWith(isr(1, 2, 3)).after(4 * LAG_MS_MAX);
-        long question = asked.asksEnd();
-        asked.sawRound(2, 0, question).after(LAG_MS_MAX - 250);
-        assertThat(asked.proposals()).isZero();
-        assertThat(asked.after(250).proposedIsr()).containsExactly(1, 2);
+        var queried = leaderWith(isr(1, 2, 3)).after(4 * LAG_MS_MAX);
+        long round = queried.queryEndOffset();
+        queried.sawRound(2, 0, round).after(LAG_MS_MAX - 250);
+        assertThat(queried.proposals()).isZero();
+        assertThat(queried.after(250).proposedIsr()).containsExactly(1, 2);
     }
 
     @Test
@@ -260,11 +260,11 @@ class LeaderStateTest {
     @Test
     void r19NewLogRevisionResetsAReplicasProgress() {
         var leader = leaderWith(isr(1, 2)).ineligible(3).fetchedBy(2, 0).fetchedBy(3, 0);
-        var anew = new ReplicaView(3, 99, replica(3).brokerEpoch());
-        leader.eligible(3).metadataShows(List.of(replica(1), replica(2), anew), isr(1, 2), 2);
+        var replaced = new ReplicaView(3, 99, replica(3).brokerEpoch());
+        leader.eligible(3).metadataShows(List.of(replica(1), replica(2), replaced), isr(1, 2), 2);
         assertThat(leader.after(60_000).proposals()).isZero();
         assertThat(leader.state().onReport(report(3, 0), leader.nowNanos())).isEqualTo(ReportStatus.UNKNOWN_REPLICA);
-        assertThat(leader.fetched(new ReplicaReport(3, anew.brokerEpoch(), 99, 2, 0, 0))
+        assertThat(leader.fetched(new ReplicaReport(3, replaced.brokerEpoch(), 99, 2, 0, 0))
                         .proposedIsr())
                 .containsExactly(1, 2, 3);
     }

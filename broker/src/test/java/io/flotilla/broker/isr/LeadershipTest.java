@@ -1,7 +1,7 @@
 package io.flotilla.broker.isr;
 
-import static io.flotilla.broker.isr.LeaderStory.isr;
-import static io.flotilla.broker.isr.LeaderStory.leaderWith;
+import static io.flotilla.broker.isr.LeaderFixture.isr;
+import static io.flotilla.broker.isr.LeaderFixture.leaderWith;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -117,47 +117,47 @@ class LeadershipTest {
     @Test
     void r15EndOffsetIsConfirmedOnceEveryIsrMemberEchoesTheRound() {
         var leader = leaderWith(isr(1, 2, 3)).fetchedBy(2, 0).fetchedBy(3, 0);
-        long question = leader.asksEnd();
+        long round = leader.queryEndOffset();
         leader.fetchedBy(2, 0).fetchedBy(3, 0); // in flight before the query, so they do not count
-        assertThat(leader.state().isReadRoundConfirmed(question)).isFalse();
-        leader.sawRound(2, 0, question);
-        assertThat(leader.state().isReadRoundConfirmed(question)).isFalse();
-        leader.sawRound(3, 0, question);
-        assertThat(leader.state().isReadRoundConfirmed(question)).isTrue();
+        assertThat(leader.state().isReadRoundConfirmed(round)).isFalse();
+        leader.sawRound(2, 0, round);
+        assertThat(leader.state().isReadRoundConfirmed(round)).isFalse();
+        leader.sawRound(3, 0, round);
+        assertThat(leader.state().isReadRoundConfirmed(round)).isTrue();
     }
 
     @Test
     void r15EndOfTheLogWaitsForTheWatermarkToReachTheEpochStart() {
         var leader = leaderWith(isr(1, 2), 2, 10);
-        long question = leader.asksEnd();
-        assertThat(leader.sawRound(2, 9, question).state().isReadRoundConfirmed(question))
+        long round = leader.queryEndOffset();
+        assertThat(leader.sawRound(2, 9, round).state().isReadRoundConfirmed(round))
                 .isFalse();
-        assertThat(leader.sawRound(2, 10, question).state().isReadRoundConfirmed(question))
+        assertThat(leader.sawRound(2, 10, round).state().isReadRoundConfirmed(round))
                 .isTrue();
     }
 
     @Test
     void r15ProposedMembersMustAlsoEchoTheRound() {
         var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetchedBy(3, 0);
-        long question = leader.asksEnd();
-        assertThat(leader.sawRound(2, 0, question).state().isReadRoundConfirmed(question))
+        long round = leader.queryEndOffset();
+        assertThat(leader.sawRound(2, 0, round).state().isReadRoundConfirmed(round))
                 .isFalse();
     }
 
     @Test
     void r15EndOffsetIsNotConfirmedBelowMinIsr() {
         var leader = leaderWith(isr(1), 2, 0);
-        long question = leader.asksEnd();
-        assertThat(leader.state().isReadRoundConfirmed(question)).isFalse(); // an eligible replica may lead by now
+        long round = leader.queryEndOffset();
+        assertThat(leader.state().isReadRoundConfirmed(round)).isFalse(); // an eligible replica may lead by now
     }
 
     @Test
     void r15FencedLeaderNeverConfirmsItsEndOffset() {
         var leader = leaderWith(isr(1), 1, 0);
-        long question = leader.asksEnd();
-        assertThat(leader.state().isReadRoundConfirmed(question)).isTrue();
-        leader.state().onEpochSeen(LeaderStory.EPOCH + 1);
-        assertThat(leader.state().isReadRoundConfirmed(question)).isFalse();
+        long round = leader.queryEndOffset();
+        assertThat(leader.state().isReadRoundConfirmed(round)).isTrue();
+        leader.state().onEpochSeen(LeaderFixture.EPOCH + 1);
+        assertThat(leader.state().isReadRoundConfirmed(round)).isFalse();
     }
 
     @Test
@@ -173,8 +173,8 @@ class LeadershipTest {
         assertThat(leaderWith(isr(1, 2)).state().needsTicks()).isFalse(); // the partition is idle
         assertThat(leaderWith(isr(1, 2)).appendedUpTo(1).state().needsTicks()).isTrue();
         assertThat(leaderWith(isr(1, 2), 1, 10).state().needsTicks()).isTrue(); // it has uncommitted records
-        var asked = leaderWith(isr(1, 2));
-        asked.asksEnd();
-        assertThat(asked.state().needsTicks()).isTrue();
+        var queried = leaderWith(isr(1, 2));
+        queried.queryEndOffset();
+        assertThat(queried.state().needsTicks()).isTrue();
     }
 }

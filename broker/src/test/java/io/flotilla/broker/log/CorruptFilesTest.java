@@ -57,9 +57,9 @@ class CorruptFilesTest {
     }
 
     /** Corrupts a copy of the disk, reads its whole log as a consumer would, and returns whether that was detected. */
-    private boolean isNoticed(Consumer<SimulatedDisk> spoiler) {
+    private boolean isDetected(Consumer<SimulatedDisk> corruptor) {
         var disk = world.disk.copy();
-        spoiler.accept(disk);
+        corruptor.accept(disk);
         var log = world.open(disk);
         var found = new ArrayList<ByteBuffer>();
         boolean refused = false;
@@ -71,9 +71,9 @@ class CorruptFilesTest {
         for (int i = 0; i < found.size(); i++) {
             assertThat(found.get(i)).as("batch %d", i).isEqualTo(written.get(i));
         }
-        boolean noticed = log.corruption() != null || refused;
-        assertThat(found.size() == written.size() || noticed).isTrue();
-        return noticed;
+        boolean detected = log.corruption() != null || refused;
+        assertThat(found.size() == written.size() || detected).isTrue();
+        return detected;
     }
 
     private static void read(PartitionLog log, List<ByteBuffer> found) {
@@ -94,7 +94,7 @@ class CorruptFilesTest {
 
     @Test
     void intactLogIsReadCompletely() {
-        assertThat(isNoticed(disk -> {})).isFalse();
+        assertThat(isDetected(disk -> {})).isFalse();
     }
 
     @Test
@@ -103,7 +103,7 @@ class CorruptFilesTest {
             int size = world.disk.contentOf(path).length;
             for (int from = 0; from < size; from += 13) {
                 int start = from;
-                assertThat(isNoticed(disk -> {
+                assertThat(isDetected(disk -> {
                             var content = disk.contentOf(path);
                             Arrays.fill(content, start, Math.min(size, start + BLOCK_BYTES), (byte) 0);
                             overwrite(disk, path, content);
@@ -119,7 +119,7 @@ class CorruptFilesTest {
         for (var path : segments()) {
             for (int at = 0; at < world.disk.contentOf(path).length; at += 3) {
                 int flipped = at;
-                assertThat(isNoticed(disk -> disk.flipBit(path, flipped, flipped % 8)))
+                assertThat(isDetected(disk -> disk.flipBit(path, flipped, flipped % 8)))
                         .as("%s at byte %d", path, at)
                         .isTrue();
             }
@@ -132,7 +132,7 @@ class CorruptFilesTest {
         int batch = written.get(written.size() - 1).remaining();
         for (int bytes = 1; bytes <= batch; bytes++) {
             int cut = bytes;
-            assertThat(isNoticed(disk -> {
+            assertThat(isDetected(disk -> {
                         var content = disk.contentOf(last);
                         overwrite(disk, last, Arrays.copyOf(content, content.length - cut));
                     }))
@@ -150,7 +150,7 @@ class CorruptFilesTest {
                 var target = segments.get(to);
                 var source = segments.get(from);
                 if (to != from) {
-                    assertThat(isNoticed(disk -> overwrite(disk, target, disk.contentOf(source))))
+                    assertThat(isDetected(disk -> overwrite(disk, target, disk.contentOf(source))))
                             .as("%s is %s", target, source)
                             .isTrue();
                 }
@@ -165,7 +165,7 @@ class CorruptFilesTest {
             int size = world.disk.contentOf(path).length;
             for (int bytes = batch; bytes < size; bytes += batch) {
                 int earlier = bytes;
-                assertThat(isNoticed(disk -> overwrite(disk, path, Arrays.copyOf(disk.contentOf(path), earlier))))
+                assertThat(isDetected(disk -> overwrite(disk, path, Arrays.copyOf(disk.contentOf(path), earlier))))
                         .as("%s of %d bytes", path, earlier)
                         .isTrue();
             }
@@ -180,15 +180,15 @@ class CorruptFilesTest {
                 .toList();
         assertThat(indexFiles).hasSizeGreaterThan(5);
         for (var path : indexFiles) {
-            assertThat(isNoticed(disk -> disk.delete(path))).as(path).isFalse();
+            assertThat(isDetected(disk -> disk.delete(path))).as(path).isFalse();
             for (var other : indexFiles) {
-                assertThat(isNoticed(disk -> overwrite(disk, path, disk.contentOf(other))))
+                assertThat(isDetected(disk -> overwrite(disk, path, disk.contentOf(other))))
                         .as("%s is %s", path, other)
                         .isFalse();
             }
             for (int at = 0; at < world.disk.contentOf(path).length; at++) {
                 int flipped = at;
-                assertThat(isNoticed(disk -> disk.flipBit(path, flipped, flipped % 8)))
+                assertThat(isDetected(disk -> disk.flipBit(path, flipped, flipped % 8)))
                         .as("%s at byte %d", path, at)
                         .isFalse();
             }

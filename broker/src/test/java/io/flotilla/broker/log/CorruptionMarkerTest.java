@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** A log that is marked corrupt while it is open (R19). */
 class CorruptionMarkerTest {
-    private static final LogCorruption DAMAGE = new LogCorruption(6, "a bit is wrong");
+    private static final LogCorruption CORRUPTION = new LogCorruption(6, "a bit is wrong");
 
     private final LogOnDisk world = new LogOnDisk(LogOnDisk.SMALL);
 
@@ -41,8 +41,8 @@ class CorruptionMarkerTest {
     @Test
     void corruptLogIsReadableBelowTheCorruptionAndRejectsWrites() {
         tenBatches();
-        world.log.markCorrupt(DAMAGE);
-        assertThat(world.log.corruption()).isEqualTo(DAMAGE);
+        world.log.markCorrupt(CORRUPTION);
+        assertThat(world.log.corruption()).isEqualTo(CORRUPTION);
         assertThat(world.log.view().logEnd()).isEqualTo(6);
         assertThat(LogOnDisk.content(world.log.view(), 0, Integer.MAX_VALUE)).hasSize(4);
         assertThat(world.log.view().read(7, 1_000, Long.MAX_VALUE)).isNull();
@@ -78,20 +78,20 @@ class CorruptionMarkerTest {
     @Test
     void onlyTheFirstCorruptionIsRecorded() {
         tenBatches();
-        world.log.markCorrupt(DAMAGE);
+        world.log.markCorrupt(CORRUPTION);
         world.log.markCorrupt(new LogCorruption(1, "another"));
-        assertThat(world.log.corruption()).isEqualTo(DAMAGE);
+        assertThat(world.log.corruption()).isEqualTo(CORRUPTION);
     }
 
     @Test
     void markerSurvivesRestartsEvenIfAllBatchesAreValid() {
         tenBatches();
         var before = files();
-        world.log.markCorrupt(DAMAGE);
+        world.log.markCorrupt(CORRUPTION);
         world.log.writeCorruptionMarker();
         for (int start = 0; start < 2; start++) {
             world.crash(new Random(start));
-            assertThat(world.log.corruption()).isEqualTo(DAMAGE);
+            assertThat(world.log.corruption()).isEqualTo(CORRUPTION);
             assertThat(world.log.isLost()).isTrue();
         }
         assertThat(world.content()).as("every batch is valid").hasSize(20);
@@ -112,7 +112,7 @@ class CorruptionMarkerTest {
                 .isNull();
         long end = world.log.logEnd();
 
-        world.log.markCorrupt(DAMAGE);
+        world.log.markCorrupt(CORRUPTION);
         world.log.writeCorruptionMarker();
         world.kill();
         assertThat(world.log.corruption()).isNotNull();
@@ -130,12 +130,12 @@ class CorruptionMarkerTest {
         world.disk.kill();
         var log = world.open(bad);
         assertThat(log.corruption()).as("recovery skips an indexed segment").isNull();
-        List<CorruptLogException> heard = new ArrayList<>();
-        log.onCorruption(heard::add);
+        List<CorruptLogException> reported = new ArrayList<>();
+        log.onCorruption(reported::add);
         var view = log.view();
         assertThatThrownBy(() -> view.read(0, 1 << 20, Long.MAX_VALUE).copy()).isInstanceOf(CorruptLogException.class);
         assertThatThrownBy(() -> view.findByTimestamp(3, Long.MAX_VALUE)).isInstanceOf(CorruptLogException.class);
-        assertThat(heard).hasSize(2);
+        assertThat(reported).hasSize(2);
         var corruption = StoredBatchCheck.of(view, 0, log.logEnd(), 1 << 20).corruption();
         assertThat(corruption).isNotNull();
         assertThat(corruption.description()).contains("Input/output error");
@@ -154,7 +154,7 @@ class CorruptionMarkerTest {
     @Test
     void tornTailOfACorruptLogIsNotTruncated() {
         tenBatches();
-        world.log.markCorrupt(DAMAGE);
+        world.log.markCorrupt(CORRUPTION);
         world.log.writeCorruptionMarker();
         var files = files();
         String last = "p/"
@@ -176,7 +176,7 @@ class CorruptionMarkerTest {
     @Test
     void corruptMarkerStillMarksTheLogCorrupt() {
         tenBatches();
-        world.log.markCorrupt(DAMAGE);
+        world.log.markCorrupt(CORRUPTION);
         world.log.writeCorruptionMarker();
         world.disk.flipBit("p/" + CorruptionMarker.FILE, 12, 1);
         world.kill();
@@ -190,7 +190,7 @@ class CorruptionMarkerTest {
     void logIsLostEvenWithoutSpaceForTheMarker() {
         tenBatches();
         world.disk.limitFreeBytes(0);
-        world.log.markCorrupt(DAMAGE);
+        world.log.markCorrupt(CORRUPTION);
         assertThat(world.log.isLost()).isFalse();
         world.log.writeCorruptionMarker();
         assertThat(world.log.isLost()).isTrue();
@@ -201,7 +201,7 @@ class CorruptionMarkerTest {
     void failedFsyncOfTheMarkerTakesTheDirectoryOffline() {
         tenBatches();
         world.disk.failSyncs(true);
-        world.log.markCorrupt(DAMAGE);
+        world.log.markCorrupt(CORRUPTION);
         world.log.writeCorruptionMarker();
         assertThat(world.failures).extracting(DiskException::kind).containsExactly(DiskException.Kind.SYNC_FAILED);
     }
@@ -210,7 +210,7 @@ class CorruptionMarkerTest {
     void shutdownOfACorruptLogWritesNoFile() {
         tenBatches();
         world.append(1, Batches.at(1));
-        world.log.markCorrupt(DAMAGE);
+        world.log.markCorrupt(CORRUPTION);
         var before = files();
         world.log.flushForShutdown();
         assertThat(files()).isEqualTo(before);
@@ -220,13 +220,13 @@ class CorruptionMarkerTest {
     @Test
     void readAdvancesOrReportsCorruptionForAnyWrongBaseOffset() {
         int found = 0;
-        for (int spoiled = 1; spoiled < 10; spoiled++) {
+        for (int corrupted = 1; corrupted < 10; corrupted++) {
             var log = new LogOnDisk(LogOnDisk.SMALL);
             for (int batch = 0; batch < 60; batch++) {
                 log.append(0, Batches.at(1));
             }
             log.sync();
-            makeFirst(log, spoiled);
+            makeFirst(log, corrupted);
             for (int maxBytes = 1; maxBytes < 2_000; maxBytes += 13) {
                 try (var slice = log.log.view().read(0, maxBytes, Long.MAX_VALUE)) {
                     assertThat(slice.nextOffset()).isPositive();

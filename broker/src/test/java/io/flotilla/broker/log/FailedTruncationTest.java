@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
 class FailedTruncationTest {
     private static final PartitionId ID = new PartitionId(new TopicId(new UUID(5, 6)), 0);
     private static final int WRITTEN = 40;
-    private static final int CUT_TO = 12;
+    private static final int TRUNCATE_TO = 12;
 
     private boolean full;
 
     /** Cannot create files, although existing files may still grow. */
-    private final class CrowdedDisk extends ForwardingDisk {
-        CrowdedDisk() {
+    private final class NoNewFilesDisk extends ForwardingDisk {
+        NoNewFilesDisk() {
             super(new SimulatedDisk("/data"));
         }
 
@@ -42,7 +42,7 @@ class FailedTruncationTest {
     @Test
     void failedTruncationLeavesTheLogUnchangedAndCanBeRetried() {
         var directory = LogDirectory.open(
-                new CrowdedDisk(),
+                new NoNewFilesDisk(),
                 new DirectorySettings(
                         "cluster",
                         1,
@@ -58,7 +58,7 @@ class FailedTruncationTest {
         var written = LogOnDisk.content(log.view(), 0, Integer.MAX_VALUE);
 
         full = true;
-        assertThatThrownBy(() -> log.truncateTo(CUT_TO))
+        assertThatThrownBy(() -> log.truncateTo(TRUNCATE_TO))
                 .isInstanceOfSatisfying(
                         DiskException.class,
                         refusal -> assertThat(refusal.isFull()).isTrue());
@@ -66,7 +66,7 @@ class FailedTruncationTest {
         assertThat(directory.health().isOffline()).isFalse();
 
         full = false;
-        assertThat(log.truncateTo(CUT_TO)).isEqualTo(CUT_TO);
-        assertThat(LogOnDisk.content(log.view(), 0, Integer.MAX_VALUE)).isEqualTo(written.subList(0, CUT_TO));
+        assertThat(log.truncateTo(TRUNCATE_TO)).isEqualTo(TRUNCATE_TO);
+        assertThat(LogOnDisk.content(log.view(), 0, Integer.MAX_VALUE)).isEqualTo(written.subList(0, TRUNCATE_TO));
     }
 }

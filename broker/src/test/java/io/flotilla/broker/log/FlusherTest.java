@@ -14,21 +14,21 @@ class FlusherTest {
     private final LogOnDisk world = new LogOnDisk(LogConfig.DEFAULT);
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final DirectoryHealth health = new DirectoryHealth("disk", world.failures::add);
-    private final Flusher flusher = new Flusher(tasks::add, health, this::ledgers);
+    private final Flusher flusher = new Flusher(tasks::add, health, this::syncJournal);
     private final List<FlushTask> done = new ArrayList<>();
 
     /** For each fsync of the recovery points, the number of tasks that had completed before it. */
-    private final List<Integer> ledgerSyncs = new ArrayList<>();
+    private final List<Integer> journalSyncs = new ArrayList<>();
 
-    private void ledgers() {
-        ledgerSyncs.add(done.size());
+    private void syncJournal() {
+        journalSyncs.add(done.size());
     }
 
     private FlushTask appendAndSubmit() {
         world.append(0, Batches.at(1));
-        var ticket = world.log.beginSync();
-        flusher.submit(ticket, done::add);
-        return ticket;
+        var task = world.log.beginSync();
+        flusher.submit(task, done::add);
+        return task;
     }
 
     private void runTasks() {
@@ -61,10 +61,10 @@ class FlusherTest {
         appendAndSubmit();
         appendAndSubmit();
         runTasks();
-        assertThat(ledgerSyncs).containsExactly(0);
+        assertThat(journalSyncs).containsExactly(0);
         appendAndSubmit();
         runTasks();
-        assertThat(ledgerSyncs).containsExactly(0, 2);
+        assertThat(journalSyncs).containsExactly(0, 2);
     }
 
     @Test
@@ -76,7 +76,7 @@ class FlusherTest {
         }
         runTasks();
         assertThat(done).hasSize(20);
-        assertThat(ledgerSyncs).containsExactly(0, 8, 16);
+        assertThat(journalSyncs).containsExactly(0, 8, 16);
     }
 
     @Test
@@ -88,9 +88,9 @@ class FlusherTest {
         world.append(0, Batches.at(1));
         failing.submit(world.log.beginSync(), done::add);
         runTasks();
-        assertThat(done).singleElement().satisfies(ticket -> {
-            assertThat(ticket.failure()).isSameAs(cause);
-            world.log.completeSync(ticket);
+        assertThat(done).singleElement().satisfies(task -> {
+            assertThat(task.failure()).isSameAs(cause);
+            world.log.completeSync(task);
         });
         assertThat(world.log.durableEnd()).isZero();
         assertThat(world.failures).containsExactly(cause);
@@ -100,8 +100,8 @@ class FlusherTest {
     void taskSubmittedDuringAFlushNeedsNoNewExecutorTask() {
         world.append(0, Batches.at(1));
         var first = world.log.beginSync();
-        flusher.submit(first, ticket -> {
-            done.add(ticket);
+        flusher.submit(first, task -> {
+            done.add(task);
             appendAndSubmit();
         });
         assertThat(tasks).hasSize(1);
@@ -114,7 +114,7 @@ class FlusherTest {
     @Test
     void throwingCallbackDoesNotBlockOtherTasks() {
         world.append(0, Batches.at(1));
-        flusher.submit(world.log.beginSync(), ticket -> {
+        flusher.submit(world.log.beginSync(), task -> {
             throw new IllegalStateException("the loop is closed");
         });
         var second = appendAndSubmit();
@@ -129,39 +129,39 @@ class FlusherTest {
     void tasksFailWithoutAnFsyncOnceTheDirectoryIsOffline() {
         health.fail(new DiskException(DiskException.Kind.SYNC_FAILED, "an earlier sync failed"));
         long before = world.disk.syncCount();
-        var ticket = appendAndSubmit();
+        var task = appendAndSubmit();
         runTasks();
-        assertThat(done).containsExactly(ticket);
-        assertThat(ticket.failure()).hasMessageContaining("offline");
+        assertThat(done).containsExactly(task);
+        assertThat(task.failure()).hasMessageContaining("offline");
         assertThat(world.disk.syncCount()).isEqualTo(before);
-        world.log.completeSync(ticket);
+        world.log.completeSync(task);
         assertThat(world.log.durableEnd()).isZero();
     }
 
     @Test
     void allLogsAreFlushedAtTheUnsyncedBytesLimit() {
-        var asked = new ArrayList<String>();
-        Runnable first = () -> asked.add("first");
-        Runnable second = () -> asked.add("second");
-        Runnable third = () -> asked.add("third");
+        var flushed = new ArrayList<String>();
+        Runnable first = () -> flushed.add("first");
+        Runnable second = () -> flushed.add("second");
+        Runnable third = () -> flushed.add("third");
         flusher.updateUnsyncedBytes(first, Flusher.UNSYNCED_BYTES_MAX - 10);
         flusher.updateUnsyncedBytes(second, 9);
         flusher.updateUnsyncedBytes(third, 1);
-        assertThat(asked).containsExactly("first", "second", "third");
+        assertThat(flushed).containsExactly("first", "second", "third");
         flusher.updateUnsyncedBytes(first, 9);
-        assertThat(asked).as("a requested flush resets the count").hasSize(3);
+        assertThat(flushed).as("a requested flush resets the count").hasSize(3);
     }
 
     @Test
     void fsyncedBytesDoNotCountTowardsTheLimit() {
-        var asked = new ArrayList<String>();
-        Runnable first = () -> asked.add("first");
-        Runnable second = () -> asked.add("second");
+        var flushed = new ArrayList<String>();
+        Runnable first = () -> flushed.add("first");
+        Runnable second = () -> flushed.add("second");
         flusher.updateUnsyncedBytes(first, Flusher.UNSYNCED_BYTES_MAX - 1);
         flusher.updateUnsyncedBytes(first, 0);
         flusher.updateUnsyncedBytes(second, Flusher.UNSYNCED_BYTES_MAX - 1);
-        assertThat(asked).isEmpty();
+        assertThat(flushed).isEmpty();
         flusher.updateUnsyncedBytes(second, Flusher.UNSYNCED_BYTES_MAX);
-        assertThat(asked).containsExactly("second");
+        assertThat(flushed).containsExactly("second");
     }
 }

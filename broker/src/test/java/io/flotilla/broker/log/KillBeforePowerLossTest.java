@@ -33,10 +33,10 @@ class KillBeforePowerLossTest {
     private static final int POWER_LOSSES = 12;
 
     private enum Change {
-        CUT_OF_WHAT_WAS_SYNCED(log -> log.truncateTo(SYNCED / 3)),
-        CUT_OF_WHAT_WAS_NOT(log -> log.truncateTo(SYNCED)),
-        CUT_TO_NOTHING(log -> log.truncateTo(0)),
-        NEW_BEGINNING(log -> log.truncateFullyAndStartAt(50));
+        TRUNCATE_SYNCED(log -> log.truncateTo(SYNCED / 3)),
+        TRUNCATE_UNSYNCED(log -> log.truncateTo(SYNCED)),
+        TRUNCATE_ALL(log -> log.truncateTo(0)),
+        RESTART(log -> log.truncateFullyAndStartAt(50));
 
         private final Consumer<PartitionLog> step;
 

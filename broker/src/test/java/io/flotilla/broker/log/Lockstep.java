@@ -32,12 +32,12 @@ public final class Lockstep {
     }
 
     /** Sets the probability with which each thread yields at a switch point. */
-    public void changePlaces(int mainPercent, int otherPercent) {
+    public void setYieldPercent(int mainPercent, int otherPercent) {
         this.mainPercent = mainPercent;
         this.otherPercent = otherPercent;
     }
 
-    public void respect(Object lock) {
+    public void neverYieldHolding(Object lock) {
         locks.add(lock);
     }
 

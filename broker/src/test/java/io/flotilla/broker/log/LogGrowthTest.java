@@ -44,7 +44,7 @@ class LogGrowthTest {
         for (int mib = FIRST_MIB; mib <= MIB_MAX; mib = mib == MIB_MAX ? mib + 1 : Math.min(4 * mib, MIB_MAX)) {
             double appendUs = grow((long) mib << 20);
             double readUs = median(this::read);
-            double askUs = median(this::ask);
+            double lookupUs = median(this::lookUpTimestamp);
             log.view().dropIdleIndexes(0);
             log.view().dropIdleIndexes(LogSegment.IDLE_NANOS);
             long held = log.view().segmentsBelow(Long.MAX_VALUE).stream()
@@ -56,7 +56,7 @@ class LogGrowthTest {
             double stoppedUs = reopen(file);
             System.out.printf(
                     "%9d %9d %13d %18.0f us %11.0f us %14.0f us %18.1f ms %12.1f ms%n",
-                    mib, segments, held, appendUs, readUs, askUs, stoppedUs / US, killedUs / US);
+                    mib, segments, held, appendUs, readUs, lookupUs, stoppedUs / US, killedUs / US);
             assertThat(held).isZero();
         }
         log.close();
@@ -106,9 +106,9 @@ class LogGrowthTest {
                     .build());
         }
         log.appendAsLeader(region.flip(), 0, appended);
-        var ticket = log.beginSync();
-        ticket.run();
-        log.completeSync(ticket);
+        var task = log.beginSync();
+        task.run();
+        log.completeSync(task);
         return log.durableEnd();
     }
 
@@ -118,7 +118,7 @@ class LogGrowthTest {
         }
     }
 
-    private long ask() {
+    private long lookUpTimestamp() {
         long wantedMs = random.nextLong(appended);
         return 1
                 + log.view()

@@ -27,10 +27,10 @@ public interface LogModel {
     void restartAt(long offset);
 
     /** Advances the log start offset, randomly or by the topic's retention. */
-    void giveUpSome(long nowMs, Random random);
+    void advanceLogStart(long nowMs, Random random);
 
     /** This log start offset is now checkpointed. */
-    void noted(long offset);
+    void onStartCheckpointed(long offset);
 
     /** Offsets below this were reported as durable, and must survive a power loss. */
     void promise(long durableEnd);

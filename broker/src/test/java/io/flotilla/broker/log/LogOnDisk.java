@@ -39,7 +39,7 @@ public final class LogOnDisk {
     }
 
     public PartitionLog open(Disk disk) {
-        var ledger = new LogStorage.Checkpoint() {
+        var checkpoint = new LogStorage.Checkpoint() {
             @Override
             public boolean recordSync(LongSupplier end) {
                 long now = Math.max(checkpointed.recoveryPoint(), end.getAsLong());
@@ -62,7 +62,7 @@ public final class LogOnDisk {
         };
         var health = new DirectoryHealth("disk", failures::add);
         log = LogRecovery.open(
-                new LogStorage(disk, LogFolder.found(new UnsyncedFolders(disk), "p"), config, health, ledger),
+                new LogStorage(disk, LogFolder.found(new UnsyncedFolders(disk), "p"), config, health, checkpoint),
                 checkpointed);
         return log;
     }
@@ -82,9 +82,9 @@ public final class LogOnDisk {
     }
 
     public void sync() {
-        var ticket = log.beginSync();
-        ticket.run();
-        log.completeSync(ticket);
+        var task = log.beginSync();
+        task.run();
+        log.completeSync(task);
     }
 
     public AppendedRange append(int epoch, ByteBuffer... batches) {

@@ -34,7 +34,7 @@ public final class ModelledLog implements LogModel {
 
     private long start;
     /** The log start offset that the operation in progress sets. */
-    private long startSoon;
+    private long pendingStart;
     /** Producers whose batches all lie below this may be evicted, even if a restart brings those batches back. */
     private long forgettableBelow;
 
@@ -118,7 +118,7 @@ public final class ModelledLog implements LogModel {
 
     private void beginRestartAt(long offset) {
         promised = 0;
-        startSoon = offset;
+        pendingStart = offset;
         restarting = true;
     }
 
@@ -126,23 +126,23 @@ public final class ModelledLog implements LogModel {
         batches.clear();
         checkpointedStart = offset;
         start = offset;
-        startSoon = offset;
+        pendingStart = offset;
         forgettableBelow = offset;
         restarting = false;
     }
 
     @Override
-    public void giveUpSome(long nowMs, Random random) {
+    public void advanceLogStart(long nowMs, Random random) {
         long span = log.logEnd() - log.logStart();
         long offset = log.logStart() + (span == 0 ? 0 : random.nextLong(span / 2 + 1));
-        startSoon = Math.max(start, offset);
-        forgettableBelow = Math.max(forgettableBelow, startSoon);
+        pendingStart = Math.max(start, offset);
+        forgettableBelow = Math.max(forgettableBelow, pendingStart);
         log.advanceLogStart(offset);
-        start = startSoon;
+        start = pendingStart;
     }
 
     @Override
-    public void noted(long offset) {
+    public void onStartCheckpointed(long offset) {
         checkpointedStart = offset;
         batches.removeIf(batch -> Batches.view(batch).nextOffset() <= checkpointedStart);
     }
@@ -179,7 +179,7 @@ public final class ModelledLog implements LogModel {
     @Override
     public void checkAfterRestart(boolean everything, long nowMs) {
         assertThat(log.corruption()).isNull();
-        assertThat(log.logStart()).isBetween(Math.min(checkpointedStart, startSoon), Math.max(start, startSoon));
+        assertThat(log.logStart()).isBetween(Math.min(checkpointedStart, pendingStart), Math.max(start, pendingStart));
         var found = LogOnDisk.content(log.view(), log.logStart(), Integer.MAX_VALUE);
         var all = new ArrayList<>(batches);
         all.addAll(arriving);
@@ -192,7 +192,7 @@ public final class ModelledLog implements LogModel {
         batches.addAll(found);
         arriving.clear();
         start = log.logStart();
-        startSoon = start;
+        pendingStart = start;
         checkpointedStart = start;
         restarting = false;
         cut = Long.MAX_VALUE;

@@ -32,7 +32,7 @@ class PartitionLogRandomTest {
     /** Every batch that was ever written; no other may appear after a crash. */
     private final Set<ByteBuffer> everWritten = new HashSet<>();
 
-    private final ArrayDeque<FlushTask> tickets = new ArrayDeque<>();
+    private final ArrayDeque<FlushTask> flushTasks = new ArrayDeque<>();
     private int epoch;
     private Random random;
 
@@ -58,7 +58,7 @@ class PartitionLogRandomTest {
         if (dice < 45) {
             append();
         } else if (dice < 60) {
-            tickets.add(world.log.beginSync());
+            flushTasks.add(world.log.beginSync());
         } else if (dice < 75) {
             completeSync();
         } else if (dice < 80) {
@@ -109,11 +109,11 @@ class PartitionLogRandomTest {
     }
 
     private void completeSync() {
-        var ticket = tickets.poll();
-        if (ticket != null) {
-            ticket.run();
-            assertThat(ticket.failure()).isNull();
-            world.log.completeSync(ticket);
+        var task = flushTasks.poll();
+        if (task != null) {
+            task.run();
+            assertThat(task.failure()).isNull();
+            world.log.completeSync(task);
         }
     }
 
@@ -148,7 +148,7 @@ class PartitionLogRandomTest {
     }
 
     private void restart(boolean clean) {
-        tickets.clear();
+        flushTasks.clear();
         long durable = world.log.durableEnd();
         long start = world.log.logStart();
         long end = world.log.logEnd();

@@ -38,7 +38,7 @@ class PartitionLogReadersTest {
     private PartitionLog open() {
         var disk = FileDisk.at(temp);
         disk.createDirectory("p");
-        var ledger = new LogStorage.Checkpoint() {
+        var checkpoint = new LogStorage.Checkpoint() {
             @Override
             public boolean recordSync(LongSupplier end) {
                 return true;
@@ -57,7 +57,7 @@ class PartitionLogReadersTest {
                         LogFolder.found(new UnsyncedFolders(disk), "p"),
                         new LogConfig(20_000, 500, new ProducerLimits(10, 0)),
                         health,
-                        ledger),
+                        checkpoint),
                 LogOffsets.NONE);
     }
 
@@ -93,8 +93,8 @@ class PartitionLogReadersTest {
             if (i % 7 == 0) {
                 flusher.submit(log.beginSync(), completed::add);
             }
-            for (var ticket = completed.poll(); ticket != null; ticket = completed.poll()) {
-                log.completeSync(ticket);
+            for (var task = completed.poll(); task != null; task = completed.poll()) {
+                log.completeSync(task);
             }
             if (i % 50 == 49) {
                 log.truncateTo(log.logEnd() - random.nextInt(40));

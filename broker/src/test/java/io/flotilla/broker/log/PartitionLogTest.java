@@ -183,11 +183,11 @@ class PartitionLogTest {
         world.append(0, Batches.at(1, 2));
         assertThat(log.durableEnd()).isZero();
         assertThat(log.needsSync()).isTrue();
-        var ticket = log.beginSync();
+        var task = log.beginSync();
         world.append(0, Batches.at(3));
-        ticket.run();
+        task.run();
         assertThat(log.durableEnd()).isZero();
-        log.completeSync(ticket);
+        log.completeSync(task);
         assertThat(log.durableEnd()).isEqualTo(2);
         assertThat(log.needsSync()).isTrue();
         world.sync();
@@ -198,11 +198,11 @@ class PartitionLogTest {
     @Test
     void truncationDuringAnFsyncCapsTheDurableEnd() {
         world.append(0, Batches.at(1, 2), Batches.at(3, 4));
-        var ticket = log.beginSync();
-        ticket.run();
+        var task = log.beginSync();
+        task.run();
         log.truncateTo(2);
         world.append(1, Batches.at(5, 6), Batches.at(7));
-        log.completeSync(ticket);
+        log.completeSync(task);
         assertThat(log.durableEnd()).isEqualTo(2);
         world.sync();
         assertThat(log.durableEnd()).isEqualTo(5);

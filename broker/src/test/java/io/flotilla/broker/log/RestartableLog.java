@@ -27,7 +27,7 @@ public final class RestartableLog implements LogStorage.Checkpoint {
     private LogOffsets checkpointed = LogOffsets.NONE;
     private DirectoryHealth health;
     private PartitionLog log;
-    private boolean notesFull;
+    private boolean checkpointFull;
 
     public RestartableLog(String name) {
         disk = new SimulatedDisk(name);
@@ -69,7 +69,7 @@ public final class RestartableLog implements LogStorage.Checkpoint {
 
     @Override
     public boolean recordSync(LongSupplier end) {
-        if (notesFull) {
+        if (checkpointFull) {
             return false;
         }
         long now = Math.max(checkpointed.recoveryPoint(), end.getAsLong());
@@ -78,13 +78,13 @@ public final class RestartableLog implements LogStorage.Checkpoint {
     }
 
     /** Sets whether checkpoint writes fail for lack of space. */
-    public void limitNotes(boolean full) {
-        notesFull = full;
+    public void setCheckpointFull(boolean full) {
+        checkpointFull = full;
     }
 
     @Override
     public void lower(LogOffsets offsets) {
-        if (notesFull) {
+        if (checkpointFull) {
             throw new DiskException(DiskException.Kind.FULL, "no space for the checkpoint");
         }
         checkpointed = new LogOffsets(

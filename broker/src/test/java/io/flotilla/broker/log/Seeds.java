@@ -7,15 +7,15 @@ import java.util.stream.LongStream;
  * to a log's disk operations shifts every crash point, so a bug may need a new seed.
  */
 public final class Seeds {
-    private static final String ASKED = System.getProperty("flotilla.log.seeds", "");
+    private static final String RANGE = System.getProperty("flotilla.log.seeds", "");
 
     private Seeds() {}
 
     public static LongStream first(int count) {
-        if (ASKED.isEmpty()) {
+        if (RANGE.isEmpty()) {
             return LongStream.rangeClosed(1, count);
         }
-        String[] bounds = ASKED.split("-", 2);
+        String[] bounds = RANGE.split("-", 2);
         return LongStream.rangeClosed(Long.parseLong(bounds[0]), Long.parseLong(bounds[bounds.length - 1]));
     }
 }

@@ -153,7 +153,7 @@ class SegmentsPendingDeletionTest {
     }
 
     /** All steps of a deletion: advances the start, checkpoints it, renames the files and deletes them. */
-    private void giveUp(long start) {
+    private void deleteBelow(long start) {
         log.advanceLogStart(start);
         log.pendingDeletion().markDeleted(0);
         directory.releaseUnusedResources(DELAY_NANOS);
@@ -182,7 +182,7 @@ class SegmentsPendingDeletionTest {
         disk.failPowerAfter(operations, () -> disk.crash(random));
         boolean stopped = false;
         try {
-            giveUp(start);
+            deleteBelow(start);
             disk.crash(random);
         } catch (PowerLostError power) {
             stopped = true;
@@ -219,12 +219,12 @@ class SegmentsPendingDeletionTest {
         for (int operations = 0; operations < 60; operations++) {
             for (long seed = 0; seed < 4; seed++) {
                 var trial = new SegmentsPendingDeletionTest();
-                trial.beginsAnew(operations, new Random(seed * 1_000 + operations));
+                trial.restartsBelow(operations, new Random(seed * 1_000 + operations));
             }
         }
     }
 
-    private void beginsAnew(int operations, Random random) {
+    private void restartsBelow(int operations, Random random) {
         long given = bases().get(2);
         long restartCopy = bases().get(1);
         disk.failPowerAfter(operations, () -> disk.crash(random));
@@ -257,12 +257,12 @@ class SegmentsPendingDeletionTest {
     void earlierFlushTaskSucceedsAfterItsSegmentIsDeleted() {
         disk.kill();
         restart(); // no file is open now
-        var ticket = log.beginSync();
+        var task = log.beginSync();
         log.advanceLogStart(log.logEnd());
         log.pendingDeletion().markDeleted(0);
         directory.releaseUnusedResources(DELAY_NANOS);
-        ticket.run();
-        assertThat(ticket.failure()).isNull();
+        task.run();
+        assertThat(task.failure()).isNull();
         assertThat(failures).isEmpty();
     }
 

@@ -37,7 +37,7 @@ class GrpcMetadataFeedTest {
     private static final long WAIT_S_MAX = 10;
 
     private final String prefix = "feed-" + UUID.randomUUID() + "-";
-    private final BlockingQueue<Object> heard = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
     private final GrpcChannels channels = new GrpcChannels(
             endpoint -> InProcessChannelBuilder.forName(prefix + endpoint).build());
     private final GrpcMetadataFeed feed = new GrpcMetadataFeed(channels, "c1", 7);
@@ -47,11 +47,11 @@ class GrpcMetadataFeedTest {
     /** Hands each call to the test. */
     private static final class ScriptedService extends MetadataFeedServiceGrpc.MetadataFeedServiceImplBase {
         private final BlockingQueue<FollowRequest> requests = new LinkedBlockingQueue<>();
-        private final BlockingQueue<StreamObserver<FollowResponse>> answers = new LinkedBlockingQueue<>();
+        private final BlockingQueue<StreamObserver<FollowResponse>> observers = new LinkedBlockingQueue<>();
 
         @Override
         public void follow(FollowRequest request, StreamObserver<FollowResponse> responses) {
-            answers.add(responses);
+            observers.add(responses);
             requests.add(request);
         }
     }
@@ -85,8 +85,8 @@ class GrpcMetadataFeedTest {
 
         List<MetadataRecord> records = new ArrayList<>();
         Snapshot.records(threeBrokers(), records::add);
-        StreamObserver<FollowResponse> answers = service.answers.take();
-        answers.onNext(FollowResponse.newBuilder()
+        StreamObserver<FollowResponse> observers = service.observers.take();
+        observers.onNext(FollowResponse.newBuilder()
                 .setSnapshot(SnapshotChunk.newBuilder()
                         .setHistoryId("h1")
                         .setRevision(13)
@@ -94,7 +94,7 @@ class GrpcMetadataFeedTest {
                                 records.stream().map(MetadataRecords::toMessage).toList())
                         .setLast(true))
                 .build());
-        answers.onNext(FollowResponse.newBuilder()
+        observers.onNext(FollowResponse.newBuilder()
                 .setProgress(FeedProgress.newBuilder()
                         .setRevision(13)
                         .setActiveControllerId(2)
@@ -108,16 +108,16 @@ class GrpcMetadataFeedTest {
     @Test
     void aSlowFollowerGetsNoMoreThanItsWindow() throws InterruptedException {
         MetadataFeed.Stream stream = feed.open(node(1), new ResumePoint("", 0), sink());
-        StreamObserver<FollowResponse> answers = service.answers.poll(WAIT_S_MAX, TimeUnit.SECONDS);
+        StreamObserver<FollowResponse> observers = service.observers.poll(WAIT_S_MAX, TimeUnit.SECONDS);
         for (int revision = 1; revision <= 40; revision++) {
-            answers.onNext(FollowResponse.newBuilder()
+            observers.onNext(FollowResponse.newBuilder()
                     .setProgress(FeedProgress.newBuilder().setRevision(revision))
                     .build());
         }
         for (int revision = 1; revision <= 16; revision++) {
             assertThat(next()).isEqualTo(new Progress(revision, 0, ""));
         }
-        assertThat(heard.poll(50, TimeUnit.MILLISECONDS)).isNull();
+        assertThat(received.poll(50, TimeUnit.MILLISECONDS)).isNull();
 
         stream.processed();
 
@@ -128,7 +128,7 @@ class GrpcMetadataFeedTest {
     void rejectionKeepsItsErrorCode() throws InterruptedException {
         feed.open(node(1), new ResumePoint("", 0), sink());
 
-        service.answers
+        service.observers
                 .poll(WAIT_S_MAX, TimeUnit.SECONDS)
                 .onError(StatusErrors.toStatus(
                         FlotillaError.notApplied(ErrorCode.INCONSISTENT_CLUSTER_ID, "this is cluster c2")));
@@ -156,18 +156,18 @@ class GrpcMetadataFeedTest {
         return new MetadataFeed.Sink() {
             @Override
             public void onMessage(FeedMessage message) {
-                heard.add(message);
+                received.add(message);
             }
 
             @Override
             public void onClosed(FlotillaError reason) {
-                heard.add(reason);
+                received.add(reason);
             }
         };
     }
 
     private Object next() throws InterruptedException {
-        Object message = heard.poll(WAIT_S_MAX, TimeUnit.SECONDS);
+        Object message = received.poll(WAIT_S_MAX, TimeUnit.SECONDS);
         assertThat(message).as("a message within " + WAIT_S_MAX + " s").isNotNull();
         return message;
     }

@@ -70,11 +70,11 @@ class MetadataFollowerTest {
         follow();
         List<MetadataRecord> records = records(threeBrokers());
 
-        feed.latest().says(new SnapshotPart("h1", 3, records.subList(0, 2), false));
+        feed.latest().sends(new SnapshotPart("h1", 3, records.subList(0, 2), false));
         loop.run();
         assertThat(applied.image()).isEqualTo(MetadataImage.EMPTY);
 
-        feed.latest().says(new SnapshotPart("h1", 3, records.subList(2, records.size()), true));
+        feed.latest().sends(new SnapshotPart("h1", 3, records.subList(2, records.size()), true));
         loop.run();
         assertThat(applied.image()).usingRecursiveComparison().isEqualTo(threeBrokers());
         assertThat(changes).hasSize(1);
@@ -86,11 +86,11 @@ class MetadataFollowerTest {
         followFrom(threeBrokers());
         MetadataRecord[] topic = orders(led(1, 0, 0), led(2, 0, 0));
 
-        feed.latest().says(new DeltaPart(3, 4, List.of(topic[0], topic[1]), false));
+        feed.latest().sends(new DeltaPart(3, 4, List.of(topic[0], topic[1]), false));
         loop.run();
         assertThat(applied.image().revision()).isEqualTo(3);
 
-        feed.latest().says(new DeltaPart(3, 4, List.of(topic[2]), true));
+        feed.latest().sends(new DeltaPart(3, 4, List.of(topic[2]), true));
         loop.run();
         assertThat(applied.image().revision()).isEqualTo(4);
         assertThat(changes).last().satisfies(last -> {
@@ -102,7 +102,7 @@ class MetadataFollowerTest {
     @Test
     void afterABrokenStreamTheNextNodeResumesWhereTheFirstOneEnded() {
         followFrom(threeBrokers());
-        feed.latest().says(new DeltaPart(3, 4, List.of(orders(led(1, 0, 0))), true));
+        feed.latest().sends(new DeltaPart(3, 4, List.of(orders(led(1, 0, 0))), true));
         loop.run();
 
         feed.latest().breaks(BROKEN);
@@ -110,7 +110,7 @@ class MetadataFollowerTest {
 
         assertThat(feed.latest().node).isEqualTo(node(2));
         assertThat(feed.latest().from).isEqualTo(new ResumePoint("h1", 4));
-        feed.latest().says(new DeltaPart(4, 5, List.of(new PartitionSet(ORDERS, 0, led(2, 1, 1))), true));
+        feed.latest().sends(new DeltaPart(4, 5, List.of(new PartitionSet(ORDERS, 0, led(2, 1, 1))), true));
         loop.run();
         assertThat(applied.image().revision()).isEqualTo(5);
     }
@@ -119,11 +119,11 @@ class MetadataFollowerTest {
     void partialRevisionIsDiscardedWithItsStream() {
         followFrom(threeBrokers());
         MetadataRecord[] topic = orders(led(1, 0, 0), led(2, 0, 0));
-        feed.latest().says(new DeltaPart(3, 4, List.of(topic[0], topic[1]), false));
+        feed.latest().sends(new DeltaPart(3, 4, List.of(topic[0], topic[1]), false));
         feed.latest().breaks(BROKEN);
         loop.pass(20);
 
-        feed.latest().says(new DeltaPart(3, 4, List.of(topic), true));
+        feed.latest().sends(new DeltaPart(3, 4, List.of(topic), true));
         loop.run();
 
         assertThat(applied.image().topics().named("orders").orElseThrow().partitions())
@@ -138,7 +138,7 @@ class MetadataFollowerTest {
         MetadataImage later =
                 change(threeBrokers(), orders(led(1, 0, 0))).after().withRevision(900);
 
-        feed.latest().says(snapshot(later));
+        feed.latest().sends(snapshot(later));
         loop.run();
 
         assertThat(applied.image()).usingRecursiveComparison().isEqualTo(later);
@@ -164,7 +164,7 @@ class MetadataFollowerTest {
     void olderSnapshotIsNotApplied() {
         followFrom(threeBrokers().withRevision(40));
 
-        feed.latest().says(snapshot(threeBrokers().withRevision(39)));
+        feed.latest().sends(snapshot(threeBrokers().withRevision(39)));
         loop.pass(20);
 
         assertThat(applied.image().revision()).isEqualTo(40);
@@ -175,7 +175,7 @@ class MetadataFollowerTest {
     void aGapDropsTheStreamAndResumes() {
         followFrom(threeBrokers());
 
-        feed.latest().says(new DeltaPart(4, 5, List.of(new BrokerSet(broker(4, 5))), true));
+        feed.latest().sends(new DeltaPart(4, 5, List.of(new BrokerSet(broker(4, 5))), true));
         loop.pass(20);
 
         assertThat(applied.image().revision()).isEqualTo(3);
@@ -190,7 +190,7 @@ class MetadataFollowerTest {
         first.breaks(BROKEN);
         loop.pass(20);
 
-        first.says(new DeltaPart(3, 4, List.of(new BrokerSet(broker(4, 4))), true));
+        first.sends(new DeltaPart(3, 4, List.of(new BrokerSet(broker(4, 4))), true));
         first.breaks(BROKEN);
         loop.pass(50);
 
@@ -235,10 +235,10 @@ class MetadataFollowerTest {
         followFrom(threeBrokers());
         loseFeedFor(15_000);
 
-        feed.latest().says(new Progress(3, 2, "node2:9093"));
+        feed.latest().sends(new Progress(3, 2, "node2:9093"));
         for (int i = 0; i < 100; i++) {
             loop.pass(1_000);
-            feed.latest().says(new Progress(3, 2, "node2:9093"));
+            feed.latest().sends(new Progress(3, 2, "node2:9093"));
             loop.run();
         }
 
@@ -281,7 +281,7 @@ class MetadataFollowerTest {
 
     private void leaderlessProgress(int messages) {
         for (int i = 0; i < messages; i++) {
-            feed.latest().says(new Progress(3, -1, ""));
+            feed.latest().sends(new Progress(3, -1, ""));
             loop.run();
             loop.pass(500);
         }
@@ -293,7 +293,7 @@ class MetadataFollowerTest {
 
         for (int i = 0; i < 5; i++) {
             loop.pass(SILENCE_MS - 500);
-            feed.latest().says(new Progress(3, 2, "node2:9093"));
+            feed.latest().sends(new Progress(3, 2, "node2:9093"));
             loop.run();
         }
 
@@ -323,7 +323,7 @@ class MetadataFollowerTest {
         assertThat(applied.reached(3)).isCompletedWithValue(applied.image());
         assertThat(four).isNotDone();
 
-        feed.latest().says(snapshot(threeBrokers().withRevision(7)));
+        feed.latest().sends(snapshot(threeBrokers().withRevision(7)));
         loop.run();
 
         assertThat(four.join().revision()).isEqualTo(7);
@@ -334,8 +334,8 @@ class MetadataFollowerTest {
     void onlyTheFirstListenerRunsBeforeTheImageIsPublished() {
         List<Long> seen = new ArrayList<>();
         AppliedMetadata[] metadata = new AppliedMetadata[1];
-        MetadataListener look = change -> seen.add(metadata[0].image().revision());
-        metadata[0] = new AppliedMetadata(loop, List.of(look, look));
+        MetadataListener listener = change -> seen.add(metadata[0].image().revision());
+        metadata[0] = new AppliedMetadata(loop, List.of(listener, listener));
 
         metadata[0].apply(change(threeBrokers(), new BrokerSet(broker(4, 4))));
 
@@ -348,7 +348,7 @@ class MetadataFollowerTest {
 
         follower.stop();
         loop.run();
-        feed.latest().says(new DeltaPart(3, 4, List.of(), true));
+        feed.latest().sends(new DeltaPart(3, 4, List.of(), true));
         loop.pass(10_000);
 
         assertThat(feed.latest().closed).isTrue();
@@ -364,7 +364,7 @@ class MetadataFollowerTest {
 
     private void followFrom(MetadataImage image) {
         follow();
-        feed.latest().says(snapshot(image));
+        feed.latest().sends(snapshot(image));
         loop.run();
     }
 

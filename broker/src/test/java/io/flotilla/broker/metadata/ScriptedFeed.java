@@ -23,7 +23,7 @@ final class ScriptedFeed implements MetadataFeed {
             this.sink = sink;
         }
 
-        void says(FeedMessage... messages) {
+        void sends(FeedMessage... messages) {
             for (FeedMessage message : messages) {
                 sink.onMessage(message);
             }

@@ -31,7 +31,7 @@ class AppendTest {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var ack = partition.produce(Acks.ALL, 1, 2);
         partition.fetchedBy(2, 2, EPOCH);
-        assertThat(ack.isSilent()).isTrue();
+        assertThat(ack.isPending()).isTrue();
         partition.fetchedBy(3, 2, EPOCH);
         assertThat(ack.get().baseOffset()).isZero();
         assertThat(ack.get().lastOffset()).isEqualTo(1);
@@ -42,7 +42,7 @@ class AppendTest {
     void acksOneOnASyncedTopicWaitsForTheLeadersFsync() {
         var partition = PartitionFixture.synced().holdingSyncs().leads(1, 2, 3);
         var ack = partition.produce(Acks.LEADER, 1);
-        assertThat(ack.isSilent()).isTrue();
+        assertThat(ack.isPending()).isTrue();
         partition.syncsFinish();
         assertThat(ack.get().lastOffset()).isZero();
     }
@@ -58,35 +58,35 @@ class AppendTest {
         var partition = PartitionFixture.synced().holdingSyncs().leads(1, 2);
         var ack = partition.produce(Acks.ALL, 1);
         partition.fetchedBy(2, 1, EPOCH);
-        assertThat(ack.isSilent()).isTrue();
+        assertThat(ack.isPending()).isTrue();
         assertThat(partition.syncsFinish().status().highWatermark()).isEqualTo(1);
-        assertThat(ack.isSilent()).isFalse();
+        assertThat(ack.isPending()).isFalse();
     }
 
     @Test
     void acksNoneGetsNoResponse() {
         var partition = PartitionFixture.synced().leads(1, 2);
-        var heard = partition.produce(Acks.NONE, 1);
-        var refused = partition.produce(Acks.NONE, ByteBuffer.allocate(0));
+        var callback = partition.produce(Acks.NONE, 1);
+        var rejected = partition.produce(Acks.NONE, ByteBuffer.allocate(0));
         partition.fetchedBy(2, 1, EPOCH);
-        assertThat(heard.isSilent()).isTrue();
-        assertThat(refused.isSilent()).isTrue();
+        assertThat(callback.isPending()).isTrue();
+        assertThat(rejected.isPending()).isTrue();
         assertThat(partition.log().logEnd()).isEqualTo(1);
-        assertThat(heard.timesConsumed()).isEqualTo(1);
-        assertThat(refused.timesConsumed()).isEqualTo(1);
+        assertThat(callback.timesConsumed()).isEqualTo(1);
+        assertThat(rejected.timesConsumed()).isEqualTo(1);
     }
 
     @Test
     void localAppendCallbackRunsBeforeReplication() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var ack = partition.produce(Acks.ALL, 1, 2);
-        assertThat(ack.isSilent()).isTrue();
-        assertThat(ack.timesPlaced()).isEqualTo(1);
+        assertThat(ack.isPending()).isTrue();
+        assertThat(ack.timesAppended()).isEqualTo(1);
         assertThat(partition.log().logEnd()).isEqualTo(2);
 
-        var refused = partition.produce(Acks.ALL, ByteBuffer.allocate(0));
-        assertThat(refused.code()).isNotNull();
-        assertThat(refused.timesPlaced()).isZero();
+        var rejected = partition.produce(Acks.ALL, ByteBuffer.allocate(0));
+        assertThat(rejected.code()).isNotNull();
+        assertThat(rejected.timesAppended()).isZero();
     }
 
     @Test
@@ -135,9 +135,9 @@ class AppendTest {
         for (int i = 0; i < 64; i++) {
             partition.submit(Acks.ALL, TestBatches.of(i), 1_000);
         }
-        var refused = partition.submit(Acks.ALL, TestBatches.of(99), 1_000);
-        assertThat(refused.code()).isEqualTo(ErrorCode.OVERLOADED);
-        assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        var rejected = partition.submit(Acks.ALL, TestBatches.of(99), 1_000);
+        assertThat(rejected.code()).isEqualTo(ErrorCode.OVERLOADED);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.NOT_APPLIED);
         partition.settle();
         assertThat(partition.log().logEnd()).isEqualTo(64);
     }
@@ -155,17 +155,17 @@ class AppendTest {
     @Test
     void oversizedBatchErrorNamesTheLimit() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
-        var refused = partition.produce(Acks.ALL, new long[200]);
-        assertThat(refused.code()).isEqualTo(ErrorCode.MESSAGE_TOO_LARGE);
-        assertThat(refused.error().message()).contains("1000");
+        var rejected = partition.produce(Acks.ALL, new long[200]);
+        assertThat(rejected.code()).isEqualTo(ErrorCode.MESSAGE_TOO_LARGE);
+        assertThat(rejected.error().message()).contains("1000");
     }
 
     @Test
     void followerRejectsAppendsWithALeaderHint() {
-        var refused = PartitionFixture.synced().follows(2, EPOCH).produce(Acks.ALL, 1);
-        assertThat(refused.code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-        assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-        assertThat(refused.error().leader().orElseThrow().endpoint()).isEqualTo("host2:9092");
+        var rejected = PartitionFixture.synced().follows(2, EPOCH).produce(Acks.ALL, 1);
+        assertThat(rejected.code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(rejected.error().leader().orElseThrow().endpoint()).isEqualTo("host2:9092");
     }
 
     @Test
@@ -184,7 +184,7 @@ class AppendTest {
         var partition = PartitionFixture.synced().leads(1, 2);
         var first = partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1));
         var again = partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1));
-        assertThat(again.isSilent()).isTrue();
+        assertThat(again.isPending()).isTrue();
         partition.fetchedBy(2, 1, EPOCH);
         assertThat(first.get().duplicate()).isFalse();
         assertThat(again.get().duplicate()).isTrue();
@@ -194,18 +194,18 @@ class AppendTest {
     void r20SequenceGapIsRejectedBeforeTheAppend() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1));
-        var refused = partition.produce(Acks.ALL, TestBatches.idempotent(5, 2, 3));
-        assertThat(refused.code()).isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
-        assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        var rejected = partition.produce(Acks.ALL, TestBatches.idempotent(5, 2, 3));
+        assertThat(rejected.code()).isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.NOT_APPLIED);
         assertThat(partition.log().logEnd()).isEqualTo(1);
     }
 
     @Test
     void r20UnknownProducerMustStartAtZero() {
         var partition = PartitionFixture.synced().leads(1, 2);
-        var refused = partition.produce(Acks.ALL, TestBatches.idempotent(5, 3, 1));
-        assertThat(refused.code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER_ID);
-        assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        var rejected = partition.produce(Acks.ALL, TestBatches.idempotent(5, 3, 1));
+        assertThat(rejected.code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER_ID);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.NOT_APPLIED);
         assertThat(partition.produce(Acks.ALL, TestBatches.idempotent(5, 3, 1)).code())
                 .isEqualTo(ErrorCode.UNKNOWN_PRODUCER_ID);
     }
@@ -250,7 +250,7 @@ class AppendTest {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         var batch = TestBatches.idempotent(5, 3, 1);
         BatchPatch.assign(BatchView.at(batch, 0), 0, EPOCH, 1_000);
-        partition.answered(2, 0, batch).leadsWith(EPOCH + 1, 1, 1, 1);
+        partition.receives(2, 0, batch).leadsWith(EPOCH + 1, 1, 1, 1);
         assertThat(partition
                         .produceConverted(TestBatches.idempotent(5, 3, 1), true)
                         .get()
@@ -267,7 +267,7 @@ class AppendTest {
         var next = partition.produce(Acks.ALL, TestBatches.idempotent(5, 1, 2));
         var afterTheGap = partition.produce(Acks.ALL, TestBatches.idempotent(5, 2, 3));
         var ofAnUnknownProducer = partition.produce(Acks.ALL, TestBatches.idempotent(6, 1, 4));
-        assertThat(duplicate.isSilent()).as("waits for the high watermark").isTrue();
+        assertThat(duplicate.isPending()).as("waits for the high watermark").isTrue();
         assertThat(List.of(next.code(), afterTheGap.code(), ofAnUnknownProducer.code()))
                 .containsOnly(ErrorCode.NOT_ENOUGH_REPLICAS);
         assertThat(partition.log().logEnd()).isEqualTo(1);
@@ -325,11 +325,11 @@ class AppendTest {
         for (int id = 0; id < producersMax; id++) {
             partition.produce(Acks.ALL, TestBatches.idempotent(id, 0, 1));
         }
-        var refused = partition.produce(Acks.ALL, TestBatches.idempotent(producersMax, 0, 1));
-        assertThat(refused.code()).isEqualTo(ErrorCode.OVERLOADED);
-        assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-        assertThat(refused.error().retryAfterMs()).isPositive();
-        assertThat(refused.error().message())
+        var rejected = partition.produce(Acks.ALL, TestBatches.idempotent(producersMax, 0, 1));
+        assertThat(rejected.code()).isEqualTo(ErrorCode.OVERLOADED);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(rejected.error().retryAfterMs()).isPositive();
+        assertThat(rejected.error().message())
                 .contains(producersMax + " producers")
                 .contains("producer.id.expiration.ms");
         assertThat(partition
@@ -355,16 +355,16 @@ class AppendTest {
     @Test
     void fencedEpochErrorHasALeaderHint() {
         var partition = PartitionFixture.synced().leads(1, 2);
-        var refused = partition.produceIn(EPOCH - 1, TestBatches.of(1));
-        assertThat(refused.code()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
-        assertThat(refused.error().leader()).contains(new LeaderHint(1, "host1:9092", EPOCH));
+        var rejected = partition.produceIn(EPOCH - 1, TestBatches.of(1));
+        assertThat(rejected.code()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
+        assertThat(rejected.error().leader()).contains(new LeaderHint(1, "host1:9092", EPOCH));
     }
 
     @Test
     void unknownEpochErrorHasNoLeaderHint() {
-        var refused = PartitionFixture.synced().leads(1, 2).produceIn(EPOCH + 1, TestBatches.of(1));
-        assertThat(refused.code()).isEqualTo(ErrorCode.UNKNOWN_LEADER_EPOCH);
-        assertThat(refused.error().leader()).isEmpty();
+        var rejected = PartitionFixture.synced().leads(1, 2).produceIn(EPOCH + 1, TestBatches.of(1));
+        assertThat(rejected.code()).isEqualTo(ErrorCode.UNKNOWN_LEADER_EPOCH);
+        assertThat(rejected.error().leader()).isEmpty();
     }
 
     @Test
@@ -372,7 +372,7 @@ class AppendTest {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         var batch = TestBatches.idempotent(5, 0, 1);
         BatchPatch.assign(BatchView.at(batch, 0), 0, EPOCH, 1_000);
-        partition.answered(2, 0, batch).leadsWith(EPOCH + 1, 1, 1, 1);
+        partition.receives(2, 0, batch).leadsWith(EPOCH + 1, 1, 1, 1);
         var again = partition.produce(Acks.ALL, TestBatches.idempotent(5, 0, 1));
         assertThat(again.get().duplicate()).isTrue();
         assertThat(partition.log().logEnd()).isEqualTo(1);
@@ -388,7 +388,7 @@ class AppendTest {
         while (follower.log().logEnd() < 100) {
             var response = leader.fetchedBy(2, follower.log().logEnd(), follower.log().lastEpoch());
             try (var records = response.get().records()) {
-                follower.answered(2, 100, records.copy());
+                follower.receives(2, 100, records.copy());
             }
             assertThat(follower.events).as("no response is discarded").isEmpty();
         }
@@ -416,9 +416,9 @@ class AppendTest {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1);
         partition.storage.disk().limitFreeBytes(10);
-        var refused = partition.produce(Acks.ALL, 2);
-        assertThat(refused.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
-        assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        var rejected = partition.produce(Acks.ALL, 2);
+        assertThat(rejected.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.NOT_APPLIED);
         assertThat(partition.consume(0, 0).get().highWatermark()).isEqualTo(1);
         partition.storage.disk().limitFreeBytes(1 << 20);
         assertThat(partition.produce(Acks.ALL, 3).get().baseOffset()).isEqualTo(1);
@@ -465,9 +465,9 @@ class AppendTest {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.partition.configure(new PartitionTopicConfig(
                 Durability.SYNCED, 1_000, LogSettings.of(Map.of("message.timestamp.type", "LogAppendTime"))));
-        ByteBuffer spoiled = TestBatches.of(1);
-        spoiled.put(spoiled.limit() - 1, (byte) 99);
-        assertThat(partition.produce(Acks.ALL, spoiled).error().code()).isEqualTo(ErrorCode.CORRUPT_MESSAGE);
+        ByteBuffer corrupt = TestBatches.of(1);
+        corrupt.put(corrupt.limit() - 1, (byte) 99);
+        assertThat(partition.produce(Acks.ALL, corrupt).error().code()).isEqualTo(ErrorCode.CORRUPT_MESSAGE);
     }
 
     @Test

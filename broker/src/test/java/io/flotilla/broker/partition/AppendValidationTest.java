@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Validation as part of an append: where it runs, in which order, and the topic's timestamp bounds. */
 class AppendValidationTest {
-    private final PartitionFixture story = PartitionFixture.replicated().leadsWith(PartitionFixture.EPOCH, 0, 1, 1);
+    private final PartitionFixture fixture = PartitionFixture.replicated().leadsWith(PartitionFixture.EPOCH, 0, 1, 1);
 
     @Test
     void appendsKeepTheirOrderWhileValidationsFinishOutOfOrder() {
@@ -29,12 +29,12 @@ class AppendValidationTest {
         var second = submit(TestBatches.of(1));
         var third = submit(compressed(500));
         RecordingCallback<LogBounds> bounds = new RecordingCallback<>();
-        story.partition.findBounds(PartitionFixture.EPOCH, bounds);
-        run(story.validations.removeLast());
-        assertThat(List.of(first, second, third)).allMatch(heard -> heard.timesConsumed() == 0);
+        fixture.partition.findBounds(PartitionFixture.EPOCH, bounds);
+        run(fixture.validations.removeLast());
+        assertThat(List.of(first, second, third)).allMatch(callback -> callback.timesConsumed() == 0);
 
-        run(story.validations.remove());
-        assertThat(Stream.of(first, second, third).map(heard -> heard.get().baseOffset()))
+        run(fixture.validations.remove());
+        assertThat(Stream.of(first, second, third).map(callback -> callback.get().baseOffset()))
                 .containsExactly(0L, 1L, 2L);
         assertThat(bounds.get()).isEqualTo(new LogBounds(0, 3));
     }
@@ -42,37 +42,37 @@ class AppendValidationTest {
     @Test
     void largeBatchesAreValidatedSeriallyAndRejectedWhenLeadershipEnds() {
         var requests = List.of(submit(compressed(5 << 20)), submit(compressed(5 << 20)));
-        assertThat(story.validations).isEmpty();
-        assertThat(story.largeValidations).hasSize(1);
+        assertThat(fixture.validations).isEmpty();
+        assertThat(fixture.largeValidations).hasSize(1);
 
-        story.follows(2, PartitionFixture.EPOCH + 1);
-        run(story.largeValidations.remove());
-        assertThat(story.largeValidations).isEmpty();
-        assertThat(requests).allSatisfy(heard -> assertRefused(heard, ErrorCode.NOT_LEADER_OR_FOLLOWER));
+        fixture.follows(2, PartitionFixture.EPOCH + 1);
+        run(fixture.largeValidations.remove());
+        assertThat(fixture.largeValidations).isEmpty();
+        assertThat(requests).allSatisfy(callback -> assertRejected(callback, ErrorCode.NOT_LEADER_OR_FOLLOWER));
     }
 
     @Test
     void anOversizedBatchNeverReachesAValidator() {
-        story.partition.configure(new PartitionTopicConfig(Durability.REPLICATED, 100));
-        assertRefused(submit(compressed(500)), ErrorCode.MESSAGE_TOO_LARGE);
+        fixture.partition.configure(new PartitionTopicConfig(Durability.REPLICATED, 100));
+        assertRejected(submit(compressed(500)), ErrorCode.MESSAGE_TOO_LARGE);
     }
 
     @Test
     void theQueueIsBounded() {
         submit(compressed(500));
         for (int i = 1; i < PartitionSettings.defaults().pendingAcksMax(); i++) {
-            assertThat(submit(TestBatches.of(i)).isSilent()).isTrue();
+            assertThat(submit(TestBatches.of(i)).isPending()).isTrue();
         }
-        assertRefused(submit(TestBatches.of(0)), ErrorCode.OVERLOADED);
+        assertRejected(submit(TestBatches.of(0)), ErrorCode.OVERLOADED);
     }
 
     @Test
     void timestampBoundsAreInclusiveAndSkipRecordsWithoutATimestamp() {
         configure(Map.of("message.timestamp.before.max.ms", "100", "message.timestamp.after.max.ms", "10"));
-        long nowMs = story.clock.wallMs();
-        assertRefused(submit(TestBatches.at(nowMs, 0, -101, 0)), ErrorCode.INVALID_TIMESTAMP);
-        assertRefused(submit(TestBatches.at(nowMs, 0, 11, 0)), ErrorCode.INVALID_TIMESTAMP);
-        assertRefused(submit(TestBatches.at(Long.MIN_VALUE, 0)), ErrorCode.INVALID_TIMESTAMP);
+        long nowMs = fixture.clock.wallMs();
+        assertRejected(submit(TestBatches.at(nowMs, 0, -101, 0)), ErrorCode.INVALID_TIMESTAMP);
+        assertRejected(submit(TestBatches.at(nowMs, 0, 11, 0)), ErrorCode.INVALID_TIMESTAMP);
+        assertRejected(submit(TestBatches.at(Long.MIN_VALUE, 0)), ErrorCode.INVALID_TIMESTAMP);
         assertThat(submit(TestBatches.at(nowMs, -100, 10, -nowMs - 1)).get().lastOffset())
                 .isEqualTo(2);
     }
@@ -82,25 +82,25 @@ class AppendValidationTest {
         submit(TestBatches.idempotent(7, 0, 1));
         configure(Map.of("message.timestamp.before.max.ms", "0"));
         assertThat(submit(TestBatches.idempotent(7, 0, 1)).get().duplicate()).isTrue();
-        assertRefused(submit(TestBatches.idempotent(7, 1, 1)), ErrorCode.INVALID_TIMESTAMP);
+        assertRejected(submit(TestBatches.idempotent(7, 1, 1)), ErrorCode.INVALID_TIMESTAMP);
 
         configure(Map.of("message.timestamp.before.max.ms", "0", "message.timestamp.type", "LogAppendTime"));
         assertThat(submit(TestBatches.idempotent(7, 1, 1)).get().baseOffset()).isEqualTo(1);
     }
 
     private void configure(Map<String, String> configs) {
-        story.partition.configure(new PartitionTopicConfig(Durability.REPLICATED, 1_000, LogSettings.of(configs)));
+        fixture.partition.configure(new PartitionTopicConfig(Durability.REPLICATED, 1_000, LogSettings.of(configs)));
     }
 
     private RecordingCallback<AppendResult> submit(ByteBuffer batches) {
-        var heard = story.submit(Acks.LEADER, batches, 30_000);
-        story.settle();
-        return heard;
+        var callback = fixture.submit(Acks.LEADER, batches, 30_000);
+        fixture.settle();
+        return callback;
     }
 
     private void run(Runnable validation) {
         validation.run();
-        story.settle();
+        fixture.settle();
     }
 
     private static ByteBuffer compressed(int valueBytes) {
@@ -109,9 +109,9 @@ class AppendValidationTest {
                 .build();
     }
 
-    private static void assertRefused(RecordingCallback<AppendResult> heard, ErrorCode code) {
-        assertThat(heard.code()).isEqualTo(code);
-        assertThat(heard.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-        assertThat(heard.timesConsumed()).isEqualTo(1);
+    private static void assertRejected(RecordingCallback<AppendResult> callback, ErrorCode code) {
+        assertThat(callback.code()).isEqualTo(code);
+        assertThat(callback.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(callback.timesConsumed()).isEqualTo(1);
     }
 }

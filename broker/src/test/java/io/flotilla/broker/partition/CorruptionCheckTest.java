@@ -26,28 +26,28 @@ class CorruptionCheckTest {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         ByteBuffer corrupt = TestBatches.stored(0, EPOCH, 1);
         corrupt.put(corrupt.limit() - 1, (byte) 99);
-        partition.answered(2, 0, corrupt.duplicate());
-        assertThat(partition.lastAsked().type()).isEqualTo(new ReplicaRequestType.CorruptionReport(0, 0));
+        partition.receives(2, 0, corrupt.duplicate());
+        assertThat(partition.lastSent().type()).isEqualTo(new ReplicaRequestType.CorruptionReport(0, 0));
         partition.after(40);
-        assertThat(suspicions(partition)).isOne();
-        partition.after(50).answered(2, 0, corrupt.duplicate());
-        assertThat(suspicions(partition)).isEqualTo(2);
-        partition.after(100).answered(2, 1, TestBatches.stored(0, EPOCH, 1));
+        assertThat(corruptionReports(partition)).isOne();
+        partition.after(50).receives(2, 0, corrupt.duplicate());
+        assertThat(corruptionReports(partition)).isEqualTo(2);
+        partition.after(100).receives(2, 1, TestBatches.stored(0, EPOCH, 1));
         assertThat(partition.log().logEnd()).isEqualTo(1);
-        assertThat(suspicions(partition)).isEqualTo(2);
+        assertThat(corruptionReports(partition)).isEqualTo(2);
     }
 
-    private static long suspicions(PartitionFixture partition) {
-        return partition.asked.stream()
+    private static long corruptionReports(PartitionFixture partition) {
+        return partition.sent.stream()
                 .filter(params -> params.type() instanceof ReplicaRequestType.CorruptionReport)
                 .count();
     }
 
     @Test
     void corruptionReportAboutValidBatchesChangesNothing() {
-        var partition = led();
+        var partition = leader();
         for (long offset : new long[] {-1, 0, 1, 2, 3, 4, Long.MAX_VALUE}) {
-            suspectedBy(2, partition, offset);
+            corruptionReportedBy(2, partition, offset);
         }
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.LEADER);
         assertThat(partition.events).isEmpty();
@@ -56,26 +56,26 @@ class CorruptionCheckTest {
 
     @Test
     void leaderThatConfirmsCorruptionStopsAndReportsIt() {
-        var partition = led();
+        var partition = leader();
         var waiting = partition.produce(Acks.ALL, 4);
-        spoilSecondBatch(partition);
-        suspectedBy(2, partition, 0);
+        corruptSecondBatch(partition);
+        corruptionReportedBy(2, partition, 0);
 
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.IDLE);
-        assertThat(partition.events).containsExactly("damaged at 1");
+        assertThat(partition.events).containsExactly("corrupt at 1");
         assertThat(waiting.outcome()).isEqualTo(Outcome.UNKNOWN);
-        var refused = partition.produce(Acks.ALL, 5);
-        assertThat(refused.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
-        assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-        assertThat(refused.error().message()).contains(SEGMENT, "corrupt from offset 1");
+        var rejected = partition.produce(Acks.ALL, 5);
+        assertThat(rejected.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(rejected.error().message()).contains(SEGMENT, "corrupt from offset 1");
         assertThat(partition.storage.health().isOffline()).isFalse();
     }
 
     @Test
     void corruptionInRecordsDeletedDuringTheCheckIsIgnored() {
-        var partition = led().holdingSyncs();
-        spoilSecondBatch(partition);
-        suspectedBy(2, partition, 0);
+        var partition = leader().holdingSyncs();
+        corruptSecondBatch(partition);
+        corruptionReportedBy(2, partition, 0);
         partition.deletesBelow(2, 10_000);
         partition.syncsFinish();
         assertThat(partition.events).isEmpty();
@@ -85,9 +85,9 @@ class CorruptionCheckTest {
 
     @Test
     void corruptionIsReportedOnlyAfterItsMarkerIsDurable() {
-        var partition = led().holdingSyncs();
-        spoilSecondBatch(partition);
-        suspectedBy(2, partition, 0);
+        var partition = leader().holdingSyncs();
+        corruptSecondBatch(partition);
+        corruptionReportedBy(2, partition, 0);
         assertThat(partition.events).isEmpty();
         partition.syncsFinish();
         assertThat(partition.events).hasSize(1);
@@ -96,20 +96,20 @@ class CorruptionCheckTest {
 
     @Test
     void checkSkipsBatchesBelowTheReportedOffset() {
-        var partition = led();
-        spoilSecondBatch(partition);
-        suspectedBy(2, partition, 2);
+        var partition = leader();
+        corruptSecondBatch(partition);
+        corruptionReportedBy(2, partition, 2);
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.LEADER);
     }
 
     @Test
     void reportsFromNonReplicasAndStaleEpochsAreIgnored() {
-        var partition = led();
-        spoilSecondBatch(partition);
+        var partition = leader();
+        corruptSecondBatch(partition);
         partition.fetchedBy(2, 3, EPOCH);
-        ReplicaRequestType wish = new ReplicaRequestType.CorruptionReport(0, 0);
-        partition.asks(2, new ReplicaRequest(EPOCH - 1, 42, 1, 0, wish));
-        partition.asks(9, new ReplicaRequest(EPOCH, 49, 1, 0, wish));
+        ReplicaRequestType type = new ReplicaRequestType.CorruptionReport(0, 0);
+        partition.handles(2, new ReplicaRequest(EPOCH - 1, 42, 1, 0, type));
+        partition.handles(9, new ReplicaRequest(EPOCH, 49, 1, 0, type));
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.LEADER);
         assertThat(partition.log().corruption()).isNull();
     }
@@ -117,14 +117,14 @@ class CorruptionCheckTest {
     /** Its fetches count only once it has raised its log start offset, for which it needs a valid response. */
     @Test
     void reportOfAFollowerWithAStaleLogStartIsStillChecked() {
-        var partition = led();
+        var partition = leader();
         partition.fetchedBy(2, 3, EPOCH);
         partition.deletesBelow(1, 10_000);
-        spoilSecondBatch(partition);
+        corruptSecondBatch(partition);
         partition.fetchedFrom(3, 0, 1);
-        partition.asks(3, new ReplicaRequest(EPOCH, 43, 1, 0, new ReplicaRequestType.CorruptionReport(1, 1)));
+        partition.handles(3, new ReplicaRequest(EPOCH, 43, 1, 0, new ReplicaRequestType.CorruptionReport(1, 1)));
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.IDLE);
-        assertThat(partition.events).containsExactly("damaged at 1");
+        assertThat(partition.events).containsExactly("corrupt at 1");
     }
 
     @Test
@@ -132,13 +132,13 @@ class CorruptionCheckTest {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.LEADER, 1);
         partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
-        partition.asks(2, new ReplicaRequest(EPOCH, 42, 1, 0, new ReplicaRequestType.CorruptionReport(1, 1)));
+        partition.handles(2, new ReplicaRequest(EPOCH, 42, 1, 0, new ReplicaRequestType.CorruptionReport(1, 1)));
         assertThat(partition.status().highWatermark()).isEqualTo(1);
     }
 
     @Test
     void corruptionFoundByAReaderThreadStopsTheLeader() {
-        var partition = led();
+        var partition = leader();
         var slice = partition.log().view().read(0, 1 << 20, 3);
         partition.storage.disk().open(SEGMENT).truncate(10);
         assertThat(catchCorruption(slice::copy)).isTrue();
@@ -159,17 +159,17 @@ class CorruptionCheckTest {
 
     @Test
     void replicaThatDiffersFromTheMajorityIsMarkedCorruptDespiteValidCrcs() {
-        var partition = led();
+        var partition = leader();
         partition.partition.resignAsCorrupt(EPOCH, new LogCorruption(1, "a majority holds other records"));
         partition.settle();
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.IDLE);
-        assertThat(partition.events).containsExactly("damaged at 1");
+        assertThat(partition.events).containsExactly("corrupt at 1");
         assertThat(PartitionFixture.restartedFrom(partition).log().corruption()).isNotNull();
     }
 
     @Test
     void mismatchFromAnEarlierEpochOrInDeletedRecordsIsIgnored() {
-        var partition = led();
+        var partition = leader();
         partition.partition.resignAsCorrupt(EPOCH - 1, new LogCorruption(1, "a majority held other records"));
         partition.fetchedBy(2, 3, EPOCH);
         partition.deletesBelow(2, 10_000);
@@ -181,24 +181,24 @@ class CorruptionCheckTest {
 
     @Test
     void corruptReplicaNeitherLeadsNorFollows() {
-        var partition = led();
-        spoilSecondBatch(partition);
-        suspectedBy(2, partition, 0);
-        int asked = partition.asked.size();
+        var partition = leader();
+        corruptSecondBatch(partition);
+        corruptionReportedBy(2, partition, 0);
+        int sent = partition.sent.size();
         partition.leadsIn(EPOCH + 1, 1, 2);
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.IDLE);
         assertThat(partition.status().leaderEpoch()).isEqualTo(EPOCH + 1);
         partition.follows(2, EPOCH + 2);
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.IDLE);
-        assertThat(partition.asked).hasSize(asked);
+        assertThat(partition.sent).hasSize(sent);
         assertThat(partition.produce(Acks.ALL, 5).error().message()).contains("corrupt from offset 1");
     }
 
     @Test
     void stopWaitsForThePendingCorruptionCheck() {
-        var partition = led().holdingSyncs();
-        spoilSecondBatch(partition);
-        suspectedBy(2, partition, 0);
+        var partition = leader().holdingSyncs();
+        corruptSecondBatch(partition);
+        corruptionReportedBy(2, partition, 0);
         List<String> stopped = new ArrayList<>();
         partition.partition.stop(() -> stopped.add("stopped"));
         partition.settle();
@@ -208,7 +208,7 @@ class CorruptionCheckTest {
     }
 
     /** Three batches of one record each. */
-    private static PartitionFixture led() {
+    private static PartitionFixture leader() {
         var partition = PartitionFixture.synced().leads(1, 2);
         for (int value = 1; value <= 3; value++) {
             partition.produce(Acks.LEADER, value);
@@ -216,17 +216,17 @@ class CorruptionCheckTest {
         return partition;
     }
 
-    private static void spoilSecondBatch(PartitionFixture partition) {
+    private static void corruptSecondBatch(PartitionFixture partition) {
         int batch = TestBatches.of(1).remaining();
         partition.storage.disk().flipBit(SEGMENT, 2L * batch - 1, 3);
     }
 
-    private static void suspectedBy(int follower, PartitionFixture partition, long offset) {
+    private static void corruptionReportedBy(int follower, PartitionFixture partition, long offset) {
         partition.fetchedBy(follower, 3, EPOCH); // a leader ignores reports before the first fetch
-        ReplicaRequestType wish = new ReplicaRequestType.CorruptionReport(offset, 0);
+        ReplicaRequestType type = new ReplicaRequestType.CorruptionReport(offset, 0);
         assertThat(partition
-                        .asks(follower, new ReplicaRequest(EPOCH, 40 + follower, 1, 0, wish))
-                        .isSilent())
+                        .handles(follower, new ReplicaRequest(EPOCH, 40 + follower, 1, 0, type))
+                        .isPending())
                 .isTrue();
     }
 }

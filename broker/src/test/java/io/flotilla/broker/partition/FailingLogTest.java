@@ -23,9 +23,9 @@ class FailingLogTest {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         ByteBuffer first = TestBatches.of(1);
         partition.storage.disk().limitFreeBytes(first.remaining() + 10);
-        var refused = partition.produce(Acks.ALL, TestBatches.together(first, TestBatches.of(2)));
-        assertThat(refused.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
-        assertThat(refused.outcome()).isEqualTo(Outcome.UNKNOWN); // the rollback is not fsynced, so a crash may undo it
+        var rejected = partition.produce(Acks.ALL, TestBatches.together(first, TestBatches.of(2)));
+        assertThat(rejected.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.UNKNOWN); // the rollback is not fsynced, so a crash may undo it
         partition.storage.disk().limitFreeBytes(1 << 20);
         assertThat(partition.produce(Acks.ALL, 3).get().baseOffset()).isZero();
     }
@@ -34,9 +34,9 @@ class FailingLogTest {
     void appendInAnOfflineDirectoryIsNotApplied() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.storage.health().fail(new DiskException(DiskException.Kind.SYNC_FAILED, "another log's sync"));
-        var refused = partition.produce(Acks.ALL, 1);
-        assertThat(refused.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
-        assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        var rejected = partition.produce(Acks.ALL, 1);
+        assertThat(rejected.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.NOT_APPLIED);
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.OFFLINE);
     }
 
@@ -53,15 +53,15 @@ class FailingLogTest {
     @Test
     void appendIsNotAcknowledgedUntilItsDurableEndIsRecorded() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
-        partition.storage.limitNotes(true);
+        partition.storage.setCheckpointFull(true);
         var waiting = partition.produce(Acks.ALL, 1);
         var leaderOnly = partition.produce(Acks.LEADER, 2);
         partition.after(2_000);
-        assertThat(waiting.isSilent()).isTrue();
-        assertThat(leaderOnly.isSilent()).isTrue();
+        assertThat(waiting.isPending()).isTrue();
+        assertThat(leaderOnly.isPending()).isTrue();
         assertThat(partition.status().reportedOffset()).isZero();
 
-        partition.storage.limitNotes(false);
+        partition.storage.setCheckpointFull(false);
         partition.after(1_000);
         assertThat(waiting.get().baseOffset()).isZero();
         assertThat(leaderOnly.get().baseOffset()).isEqualTo(1);
@@ -70,7 +70,7 @@ class FailingLogTest {
     @Test
     void appendTimesOutWithUnknownOutcomeIfTheDiskStaysFull() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
-        partition.storage.limitNotes(true);
+        partition.storage.setCheckpointFull(true);
         var waiting = partition.produce(Acks.ALL, TestBatches.of(1), 1_000);
         partition.after(1_100);
         assertThat(waiting.code()).isEqualTo(ErrorCode.REQUEST_TIMED_OUT);
@@ -80,31 +80,31 @@ class FailingLogTest {
     @Test
     void followerReportsAnOffsetOnlyOnceItsDurableEndIsRecorded() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
-        partition.storage.limitNotes(true);
-        partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1)).after(1_000);
+        partition.storage.setCheckpointFull(true);
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1)).after(1_000);
         assertThat(partition.log().logEnd()).isEqualTo(1);
         assertThat(partition.status().reportedOffset()).isZero();
 
-        partition.storage.limitNotes(false);
+        partition.storage.setCheckpointFull(false);
         partition.after(1_000);
-        assertThat(partition.lastAsked().type()).isEqualTo(new ReplicaRequestType.Report(1));
+        assertThat(partition.lastSent().type()).isEqualTo(new ReplicaRequestType.Report(1));
     }
 
     @Test
     void followerInAnOfflineDirectoryStopsFetching() {
         var partition = PartitionFixture.replicated().follows(2, EPOCH);
         partition.storage.health().fail(new DiskException(DiskException.Kind.IO, "another log's append"));
-        partition.answered(2, 0, ByteBuffer.allocate(0));
-        assertThat(partition.lastAsked().type()).isEqualTo(new ReplicaRequestType.Stop());
+        partition.receives(2, 0, ByteBuffer.allocate(0));
+        assertThat(partition.lastSent().type()).isEqualTo(new ReplicaRequestType.Stop());
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.OFFLINE);
     }
 
     @Test
     void followerOnAFullDiskResumesOnceSpaceIsFreed() {
-        var partition = PartitionFixture.synced().follows(2, EPOCH).answered(2, 0, TestBatches.stored(0, EPOCH, 1));
+        var partition = PartitionFixture.synced().follows(2, EPOCH).receives(2, 0, TestBatches.stored(0, EPOCH, 1));
         partition.storage.disk().limitFreeBytes(20);
         for (int attempt = 0; attempt < 3; attempt++) {
-            partition.answered(2, 1, TestBatches.stored(1, EPOCH, 2));
+            partition.receives(2, 1, TestBatches.stored(1, EPOCH, 2));
             partition.after(1_000);
         }
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.FOLLOWER);
@@ -113,34 +113,34 @@ class FailingLogTest {
         assertThat(partition.events).containsExactly("full"); // reported once
 
         partition.storage.disk().limitFreeBytes(1 << 20);
-        partition.answered(2, 1, TestBatches.stored(1, EPOCH, 2));
+        partition.receives(2, 1, TestBatches.stored(1, EPOCH, 2));
         assertThat(partition.log().logEnd()).isEqualTo(2);
         assertThat(partition.status().reportedOffset()).isEqualTo(2);
     }
 
     @Test
     void followerThatCannotRecordATruncationRetriesIt() {
-        var partition = PartitionFixture.synced().follows(2, EPOCH).answered(2, 0, TestBatches.stored(0, EPOCH, 1));
-        partition.answered(2, 0, TestBatches.stored(1, EPOCH, 2));
-        partition.storage.limitNotes(true);
+        var partition = PartitionFixture.synced().follows(2, EPOCH).receives(2, 0, TestBatches.stored(0, EPOCH, 1));
+        partition.receives(2, 0, TestBatches.stored(1, EPOCH, 2));
+        partition.storage.setCheckpointFull(true);
         partition.follows(3, EPOCH + 1).diverges(3, EPOCH, 1);
         assertThat(partition.log().logEnd()).isEqualTo(2);
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.FOLLOWER);
 
-        partition.storage.limitNotes(false);
+        partition.storage.setCheckpointFull(false);
         partition.after(1_000).diverges(3, EPOCH, 1);
         assertThat(partition.log().logEnd()).isEqualTo(1);
     }
 
     @Test
     void fetchThatReadsACorruptBatchFailsWithAStorageError() {
-        var partition = damaged();
+        var partition = corruptLeader();
         var fetch = partition.consume(0, 30_000);
         assertThat(fetch.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
         assertThat(fetch.outcome()).isEqualTo(Outcome.NOT_APPLIED);
         assertThat(fetch.error().message()).contains(SEGMENT);
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.IDLE);
-        assertThat(partition.events).containsExactly("damaged at 0");
+        assertThat(partition.events).containsExactly("corrupt at 0");
         assertThat(partition.storage.health().isOffline()).isFalse();
     }
 
@@ -160,7 +160,7 @@ class FailingLogTest {
 
     @Test
     void allFollowerFetchesFailWhenOneFindsCorruption() {
-        var partition = damaged();
+        var partition = corruptLeader();
         var upToDate = partition.fetchedBy(3, 1, EPOCH);
         var behind = partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
         assertThat(behind.get().header().error().code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
@@ -173,11 +173,11 @@ class FailingLogTest {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1);
         partition.storage.health().fail(new DiskException(DiskException.Kind.IO, "another log's append"));
-        assertThat(partition.deletesBelow(1, 30_000).isSilent()).isFalse();
+        assertThat(partition.deletesBelow(1, 30_000).isPending()).isFalse();
     }
 
     /** A leader whose only batch is corrupt on disk. */
-    private static PartitionFixture damaged() {
+    private static PartitionFixture corruptLeader() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1);
         partition.storage.disk().flipBit(SEGMENT, 0, 3);

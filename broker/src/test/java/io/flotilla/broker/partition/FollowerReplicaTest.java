@@ -24,51 +24,51 @@ class FollowerReplicaTest {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         assertThat(partition.lastFetch().logEnd()).isZero();
         assertThat(partition.lastFetch().lastEpoch()).isEqualTo(EpochEnd.NO_EPOCH);
-        partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
         assertThat(partition.log().logEnd()).isEqualTo(2);
-        assertThat(partition.asked.get(1).type()).isEqualTo(new ReplicaRequestType.Fetch(2, 0, EPOCH, 0, 1 << 20, 16));
+        assertThat(partition.sent.get(1).type()).isEqualTo(new ReplicaRequestType.Fetch(2, 0, EPOCH, 0, 1 << 20, 16));
     }
 
     @Test
     void syncedFollowerReportsOnlyFsyncedOffsets() {
         var partition = PartitionFixture.synced().holdingSyncs().follows(2, EPOCH);
-        partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
         assertThat(partition.lastFetch().reportedOffset()).isZero();
         partition.syncsFinish();
-        assertThat(partition.lastAsked().type()).isEqualTo(new ReplicaRequestType.Report(2));
+        assertThat(partition.lastSent().type()).isEqualTo(new ReplicaRequestType.Report(2));
     }
 
     @Test
     void followerReportsItsLogEndWhenTheTopicBecomesReplicated() {
         var partition = PartitionFixture.synced().holdingSyncs().follows(2, EPOCH);
-        partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
         partition.partition.configure(new PartitionTopicConfig(Durability.REPLICATED, 1_000));
-        assertThat(partition.settle().lastAsked().type()).isEqualTo(new ReplicaRequestType.Report(2));
+        assertThat(partition.settle().lastSent().type()).isEqualTo(new ReplicaRequestType.Report(2));
     }
 
     @Test
     void replicatedFollowerReportsItsLogEnd() {
         var partition = PartitionFixture.replicated().holdingSyncs().follows(2, EPOCH);
-        partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
         assertThat(partition.lastFetch().reportedOffset()).isEqualTo(2);
     }
 
     @Test
     void r1FollowerTruncatesAndRefetchesUntilTheLogsMatch() {
-        var partition = PartitionFixture.synced().follows(2, 3).answered(2, 0, TestBatches.stored(0, 3, 1, 2));
-        partition.follows(3, 5).answered(3, 0, TestBatches.stored(2, 5, 3, 4));
+        var partition = PartitionFixture.synced().follows(2, 3).receives(2, 0, TestBatches.stored(0, 3, 1, 2));
+        partition.follows(3, 5).receives(3, 0, TestBatches.stored(2, 5, 3, 4));
         partition.follows(2, EPOCH).diverges(2, 4, 3); // no local epoch 4: truncate to the end of epoch 3
         assertThat(partition.log().logEnd()).isEqualTo(2);
         assertThat(partition.lastFetch().lastEpoch()).isEqualTo(3);
         partition.diverges(2, 3, 1);
         assertThat(partition.log().logEnd()).isZero(); // the batch of two records is truncated as a whole
-        assertThat(partition.answered(2, 1, TestBatches.stored(0, 3, 9)).log().logEnd())
+        assertThat(partition.receives(2, 1, TestBatches.stored(0, 3, 9)).log().logEnd())
                 .isEqualTo(1);
     }
 
     @Test
     void r1WithoutACommonEpochTheFollowerRestartsAtTheLeadersLogStart() {
-        var partition = PartitionFixture.synced().follows(2, 3).answered(2, 0, TestBatches.stored(0, 3, 1, 2));
+        var partition = PartitionFixture.synced().follows(2, 3).receives(2, 0, TestBatches.stored(0, 3, 1, 2));
         partition.follows(3, EPOCH).diverges(3, EpochEnd.NO_EPOCH, 0);
         assertThat(partition.log().logEnd()).isZero();
         assertThat(partition.lastFetch().lastEpoch()).isEqualTo(EpochEnd.NO_EPOCH);
@@ -76,12 +76,12 @@ class FollowerReplicaTest {
 
     @Test
     void r9FollowerTruncatesBeforeItAdoptsTheWatermark() {
-        var partition = PartitionFixture.synced().follows(2, 3).answered(2, 1, TestBatches.stored(0, 3, 1));
-        partition.answered(2, 1, TestBatches.stored(1, 3, 2));
-        partition.follows(3, EPOCH).answered(3, partition.lastAsked(), 2, new EpochEnd(3, 1), ByteBuffer.allocate(0));
+        var partition = PartitionFixture.synced().follows(2, 3).receives(2, 1, TestBatches.stored(0, 3, 1));
+        partition.receives(2, 1, TestBatches.stored(1, 3, 2));
+        partition.follows(3, EPOCH).receives(3, partition.lastSent(), 2, new EpochEnd(3, 1), ByteBuffer.allocate(0));
         assertThat(partition.log().logEnd()).isEqualTo(1);
         assertThat(partition.status().highWatermark()).isEqualTo(1); // not the leader's 2
-        partition.answered(3, 2, TestBatches.stored(1, EPOCH, 9));
+        partition.receives(3, 2, TestBatches.stored(1, EPOCH, 9));
         assertThat(partition.status().highWatermark()).isEqualTo(2);
         assertThat(partition.events).isEmpty();
     }
@@ -89,22 +89,22 @@ class FollowerReplicaTest {
     @Test
     void r10ResponsesFromAnEarlierSessionAreDiscarded() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
-        ReplicaRequest first = partition.lastAsked();
+        ReplicaRequest first = partition.lastSent();
         partition.partition.onStreamOpened(2);
-        partition.settle().answered(2, first, 0, null, TestBatches.stored(0, EPOCH, 1));
+        partition.settle().receives(2, first, 0, null, TestBatches.stored(0, EPOCH, 1));
         assertThat(partition.log().logEnd()).isZero();
-        partition.answered(2, 0, TestBatches.stored(0, EPOCH, 2));
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 2));
         assertThat(partition.log().logEnd()).isEqualTo(1);
     }
 
     @Test
     void r10BatchesAboveTheFollowersEpochAreDiscarded() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
-        partition.answered(2, 0, TestBatches.stored(0, EPOCH + 1, 1));
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH + 1, 1));
         assertThat(partition.log().logEnd()).isZero();
         assertThat(partition.events).hasSize(1);
-        int asked = partition.asked.size();
-        assertThat(partition.after(100).asked).hasSizeGreaterThan(asked); // it fetches again
+        int sent = partition.sent.size();
+        assertThat(partition.after(100).sent).hasSizeGreaterThan(sent); // it fetches again
     }
 
     @Test
@@ -112,23 +112,23 @@ class FollowerReplicaTest {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         ByteBuffer corrupt = TestBatches.stored(0, EPOCH, 1);
         corrupt.put(corrupt.limit() - 1, (byte) 99);
-        partition.answered(2, 0, corrupt);
+        partition.receives(2, 0, corrupt);
         assertThat(partition.log().logEnd()).isZero();
-        partition.after(100).answered(2, 1, TestBatches.stored(0, EPOCH, 1));
+        partition.after(100).receives(2, 1, TestBatches.stored(0, EPOCH, 1));
         assertThat(partition.log().logEnd()).isEqualTo(1);
     }
 
     @Test
     void r10ResponseFromAnotherBrokerIsDiscarded() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
-        partition.answered(3, 0, TestBatches.stored(0, EPOCH, 1));
+        partition.receives(3, 0, TestBatches.stored(0, EPOCH, 1));
         assertThat(partition.log().logEnd()).isZero();
     }
 
     @Test
     void r11TruncationTrimsTheEpochHistoryEvenAtTheEnd() {
-        var partition = PartitionFixture.synced().follows(2, 3).answered(2, 0, TestBatches.stored(0, 3, 1));
-        partition.follows(3, 5).answered(3, 0, TestBatches.stored(1, 5, 2));
+        var partition = PartitionFixture.synced().follows(2, 3).receives(2, 0, TestBatches.stored(0, 3, 1));
+        partition.follows(3, 5).receives(3, 0, TestBatches.stored(1, 5, 2));
         partition.follows(2, EPOCH).diverges(2, 3, 1);
         assertThat(partition.log().endOffsetForEpoch(5)).isEqualTo(new EpochEnd(3, 1));
         assertThat(partition.log().lastEpoch()).isEqualTo(3);
@@ -136,7 +136,7 @@ class FollowerReplicaTest {
 
     @Test
     void truncationOfCommittedRecordsIsReported() {
-        var partition = PartitionFixture.synced().follows(2, 3).answered(2, 1, TestBatches.stored(0, 3, 1));
+        var partition = PartitionFixture.synced().follows(2, 3).receives(2, 1, TestBatches.stored(0, 3, 1));
         partition.follows(3, EPOCH).diverges(3, EpochEnd.NO_EPOCH, 0);
         assertThat(partition.events).containsExactly("committed truncated at 0 below 1");
     }
@@ -162,10 +162,10 @@ class FollowerReplicaTest {
         int recovered = MetadataImage.EPOCHS_PER_RECOVERY + 3;
         return PartitionFixture.synced()
                 .follows(2, 3)
-                .answered(2, 0, TestBatches.stored(0, 3, 1))
-                .answered(2, 0, TestBatches.stored(1, 3, 2))
+                .receives(2, 0, TestBatches.stored(0, 3, 1))
+                .receives(2, 0, TestBatches.stored(1, 3, 2))
                 .follows(2, recovered)
-                .answered(2, 0, TestBatches.stored(2, recovered, 3))
+                .receives(2, 0, TestBatches.stored(2, recovered, 3))
                 .follows(3, recovered + 1);
     }
 
@@ -178,7 +178,7 @@ class FollowerReplicaTest {
 
     @Test
     void restartedFollowerDoesNotFollowMetadataOlderThanItsLog() {
-        var partition = PartitionFixture.synced().follows(2, EPOCH).answered(2, 0, TestBatches.stored(0, EPOCH, 1));
+        var partition = PartitionFixture.synced().follows(2, EPOCH).receives(2, 0, TestBatches.stored(0, EPOCH, 1));
         var restarted = PartitionFixture.restartedFrom(partition).follows(3, EPOCH - 1);
         assertThat(restarted.status().role()).isEqualTo(PartitionStatus.Role.IDLE); // broker 3 was deposed before
         assertThat(restarted.leadsIn(EPOCH - 1, 1, 2).status().role()).isEqualTo(PartitionStatus.Role.IDLE);
@@ -188,23 +188,23 @@ class FollowerReplicaTest {
     @Test
     void followerSendsStopToItsOldLeader() {
         var partition = PartitionFixture.synced().follows(2, EPOCH).leadsIn(EPOCH + 1, 1, 2);
-        assertThat(partition.lastAsked().type()).isEqualTo(new ReplicaRequestType.Stop());
-        assertThat(partition.lastAsked().leaderEpoch()).isEqualTo(EPOCH);
+        assertThat(partition.lastSent().type()).isEqualTo(new ReplicaRequestType.Stop());
+        assertThat(partition.lastSent().leaderEpoch()).isEqualTo(EPOCH);
     }
 
     @Test
     void followerReturnsItsDigestRange() {
-        var partition = PartitionFixture.synced().follows(2, EPOCH).answered(2, 1, TestBatches.stored(0, EPOCH, 1));
-        var heard = new RecordingCallback<DigestRange>();
-        partition.partition.digestRange(new DigestParams(-1, -1, -1), heard);
+        var partition = PartitionFixture.synced().follows(2, EPOCH).receives(2, 1, TestBatches.stored(0, EPOCH, 1));
+        var callback = new RecordingCallback<DigestRange>();
+        partition.partition.digestRange(new DigestParams(-1, -1, -1), callback);
         partition.settle();
-        assertThat(heard.get().startOffset()).isZero();
-        assertThat(heard.get().endOffset()).isEqualTo(1);
+        assertThat(callback.get().startOffset()).isZero();
+        assertThat(callback.get().endOffset()).isEqualTo(1);
     }
 
     @Test
     void digestRangeCoversOnlyCommittedRecordsAndChecksTheEpoch() {
-        var partition = PartitionFixture.synced().follows(2, EPOCH).answered(2, 1, TestBatches.stored(0, EPOCH, 1));
+        var partition = PartitionFixture.synced().follows(2, EPOCH).receives(2, 1, TestBatches.stored(0, EPOCH, 1));
         assertThat(digestOf(partition, 0, 9, EPOCH).get().endOffset()).isEqualTo(1);
         var beyond = digestOf(partition, 5, 9, EPOCH).get();
         assertThat(beyond.endOffset()).isEqualTo(beyond.startOffset());
@@ -214,9 +214,9 @@ class FollowerReplicaTest {
 
     private static RecordingCallback<DigestRange> digestOf(
             PartitionFixture partition, long start, long end, int epoch) {
-        var heard = new RecordingCallback<DigestRange>();
-        partition.partition.digestRange(new DigestParams(start, end, epoch), heard);
+        var callback = new RecordingCallback<DigestRange>();
+        partition.partition.digestRange(new DigestParams(start, end, epoch), callback);
         partition.settle();
-        return heard;
+        return callback;
     }
 }

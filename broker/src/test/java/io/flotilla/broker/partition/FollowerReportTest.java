@@ -52,8 +52,8 @@ class FollowerReportTest {
         startLoop();
 
         report(2, 1);
-        assertThat(ack.isSilent()).isFalse();
-        assertThat(fetch.isSilent()).isTrue();
+        assertThat(ack.isPending()).isFalse();
+        assertThat(fetch.isPending()).isTrue();
 
         wokenWorkers.remove().run();
         assertThat(fetch.get().highWatermark()).isEqualTo(1);
@@ -67,7 +67,7 @@ class FollowerReportTest {
         leader.loop.execute(() -> {});
 
         report(2, 1);
-        assertThat(ack.isSilent()).isTrue();
+        assertThat(ack.isPending()).isTrue();
 
         wokenWorkers.remove().run();
         assertThat(ack.get().baseOffset()).isZero();

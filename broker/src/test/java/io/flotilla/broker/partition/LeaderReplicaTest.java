@@ -27,7 +27,7 @@ class LeaderReplicaTest {
     void pendingFollowerFetchCompletesOnAppend() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var held = partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
-        assertThat(held.isSilent()).isTrue();
+        assertThat(held.isPending()).isTrue();
         partition.produce(Acks.ALL, 1, 2);
         assertThat(TestBatches.values(held.get().records().copy())).containsExactly(1L, 2L);
         assertThat(held.get().header().leaderEpoch()).isEqualTo(EPOCH);
@@ -39,7 +39,7 @@ class LeaderReplicaTest {
         var first = partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
         var second = partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
         partition.produce(Acks.ALL, 1);
-        assertThat(first.isSilent()).isTrue();
+        assertThat(first.isPending()).isTrue();
         assertThat(second.get().records().nextOffset()).isEqualTo(1);
     }
 
@@ -47,8 +47,8 @@ class LeaderReplicaTest {
     void fetchFromAnOlderSessionGetsARetriableError() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var fetch = new ReplicaRequestType.Fetch(0, 0, EpochEnd.NO_EPOCH, 0, 1 << 20);
-        partition.asks(2, new ReplicaRequest(EPOCH, 42, 5, 0, fetch));
-        var late = partition.asks(2, new ReplicaRequest(EPOCH, 42, 4, 0, fetch));
+        partition.handles(2, new ReplicaRequest(EPOCH, 42, 5, 0, fetch));
+        var late = partition.handles(2, new ReplicaRequest(EPOCH, 42, 4, 0, fetch));
         assertThat(late.get().header().session()).isEqualTo(4);
         assertThat(late.get().header().error().code().retriable()).isTrue();
         assertThat(late.get().header().error().message()).contains("session 4", "broker 2");
@@ -60,11 +60,11 @@ class LeaderReplicaTest {
         var held = partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
         partition.partition.onReplicaStreamClosed(new FollowerStream(2, 102, 0)); // an earlier one
         partition.produce(Acks.LEADER, 1);
-        assertThat(held.isSilent()).isFalse();
+        assertThat(held.isPending()).isFalse();
         var next = partition.fetchedBy(2, 1, EPOCH);
         partition.partition.onReplicaStreamClosed(stream(2));
         partition.produce(Acks.LEADER, 2);
-        assertThat(next.isSilent()).isTrue();
+        assertThat(next.isPending()).isTrue();
     }
 
     @Test
@@ -72,12 +72,12 @@ class LeaderReplicaTest {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.ALL, 1);
         var held = partition.fetchedBy(2, 1, EPOCH);
-        assertThat(held.isSilent()).isTrue();
+        assertThat(held.isPending()).isTrue();
         assertThat(partition.after(50).status().highWatermark()).isEqualTo(1);
-        assertThat(held.isSilent()).as("the next records may still carry it").isTrue();
+        assertThat(held.isPending()).as("the next records may still carry it").isTrue();
         partition.after(50);
         assertThat(held.get().header().highWatermark()).isEqualTo(1);
-        assertThat(partition.fetchedBy(2, 1, EPOCH).isSilent()).isTrue();
+        assertThat(partition.fetchedBy(2, 1, EPOCH).isPending()).isTrue();
         partition.after(100);
         assertThat(partition.loop.nextTickNanos()).isEqualTo(Long.MAX_VALUE); // an idle partition costs nothing
     }
@@ -87,7 +87,7 @@ class LeaderReplicaTest {
         var partition = PartitionFixture.synced().leads(1, 2);
         var held = partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
         partition.after(100);
-        assertThat(held.isSilent()).isTrue();
+        assertThat(held.isPending()).isTrue();
         assertThat(partition.loop.nextTickNanos()).isEqualTo(Long.MAX_VALUE);
     }
 
@@ -96,8 +96,8 @@ class LeaderReplicaTest {
         var partition = PartitionFixture.synced().leadsWith(3, 0, 1, 1);
         partition.produce(Acks.LEADER, 1, 2);
         partition.leadsIn(EPOCH, 1, 2).produce(Acks.LEADER, 3);
-        var answer = partition.fetchedBy(2, 9, 5);
-        assertThat(answer.get().header().diverging()).isEqualTo(new EpochEnd(3, 2));
+        var response = partition.fetchedBy(2, 9, 5);
+        assertThat(response.get().header().diverging()).isEqualTo(new EpochEnd(3, 2));
         assertThat(partition.status().highWatermark()).isEqualTo(2); // committed in the first epoch
         assertThat(partition.fetchedBy(2, 3, 3).get().header().diverging()).isEqualTo(new EpochEnd(3, 2));
         assertThat(partition.fetchedBy(2, 2, 3).get().records().baseOffset()).isEqualTo(2);
@@ -107,9 +107,9 @@ class LeaderReplicaTest {
     void r2StaleEpochIsFencedAndANewerOneIsUnknown() {
         var partition = PartitionFixture.synced().leads(1, 2);
         ReplicaRequestType fetch = new ReplicaRequestType.Fetch(0, 0, -1, 0, 100);
-        var stale = partition.asks(2, new ReplicaRequest(EPOCH - 1, 42, 1, 0, fetch));
+        var stale = partition.handles(2, new ReplicaRequest(EPOCH - 1, 42, 1, 0, fetch));
         assertThat(stale.get().header().error().code()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
-        var newer = partition.asks(2, new ReplicaRequest(EPOCH + 1, 42, 1, 0, fetch));
+        var newer = partition.handles(2, new ReplicaRequest(EPOCH + 1, 42, 1, 0, fetch));
         assertThat(newer.get().header().error().code()).isEqualTo(ErrorCode.UNKNOWN_LEADER_EPOCH);
     }
 
@@ -120,7 +120,7 @@ class LeaderReplicaTest {
         var params = new ReplicaRequest(EPOCH, 42, 1, 0, fetch);
         partition.partition.onReplicaRequest(
                 new FollowerStream(2, 500, 2), params, new RecordingCallback<ReplicaResponse>());
-        var old = partition.asks(2, params);
+        var old = partition.handles(2, params);
         assertThat(old.get().header().error().code()).isEqualTo(ErrorCode.STALE_BROKER_EPOCH);
     }
 
@@ -155,7 +155,7 @@ class LeaderReplicaTest {
         partition.fetchedBy(2, 1, EPOCH);
         partition.after(1_500).controllerHeard().after(1_500);
         assertThat(partition.proposals.get(0).brokerIds()).containsExactly(1, 2);
-        assertThat(ack.isSilent()).isTrue();
+        assertThat(ack.isPending()).isTrue();
         partition.controllerAgrees();
         assertThat(ack.get().baseOffset()).isZero();
     }
@@ -172,10 +172,10 @@ class LeaderReplicaTest {
     void r13NewerEpochStopsWritesAtOnce() {
         var partition = PartitionFixture.synced().leads(1, 2);
         var params = new ReplicaRequest(EPOCH + 1, 42, 1, 0, new ReplicaRequestType.Report(0));
-        partition.asks(2, params);
-        var refused = partition.produce(Acks.ALL, 1);
-        assertThat(refused.code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-        assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        partition.handles(2, params);
+        var rejected = partition.produce(Acks.ALL, 1);
+        assertThat(rejected.code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.NOT_APPLIED);
         assertThat(partition.log().logEnd()).isZero();
     }
 
@@ -245,8 +245,8 @@ class LeaderReplicaTest {
         var partition = PartitionFixture.synced().leads(1, 2);
         var pending = partition.produce(Acks.ALL, 1);
         partition.partition.drain();
-        var refused = partition.produce(Acks.ALL, 2);
-        assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        var rejected = partition.produce(Acks.ALL, 2);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.NOT_APPLIED);
         assertThat(partition.proposals).isEmpty();
         partition.fetchedBy(2, 1, EPOCH);
         assertThat(pending.get().baseOffset()).isZero();
@@ -282,7 +282,7 @@ class LeaderReplicaTest {
 
         var last = new RecordingCallback<FetchResult>();
         partition.consume(99, 30_000, 1 << 20, last);
-        assertThat(last.isSilent()).isTrue();
+        assertThat(last.isPending()).isTrue();
     }
 
     @Test
@@ -298,7 +298,7 @@ class LeaderReplicaTest {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.ALL, 1);
         var read = partition.consume(0, 1_000);
-        assertThat(read.isSilent()).isTrue();
+        assertThat(read.isPending()).isTrue();
         partition.fetchedBy(2, 1, EPOCH);
         assertThat(TestBatches.values(read.get().records().copy())).containsExactly(1L);
     }
@@ -308,7 +308,7 @@ class LeaderReplicaTest {
         var partition = PartitionFixture.synced().leads(1, 2);
         var read = partition.consume(0, 500);
         partition.after(450);
-        assertThat(read.isSilent()).isTrue();
+        assertThat(read.isPending()).isTrue();
         partition.after(100);
         assertThat(read.get().records().isEmpty()).isTrue();
     }
@@ -319,7 +319,7 @@ class LeaderReplicaTest {
         partition.produce(Acks.ALL, 1);
         var read = new RecordingCallback<FetchResult>();
         partition.consume(0, 1_000, 200, read);
-        assertThat(read.isSilent()).isTrue();
+        assertThat(read.isPending()).isTrue();
         partition.produce(Acks.ALL, 2);
         assertThat(TestBatches.values(read.get().records().copy())).containsExactly(1L, 2L);
     }
@@ -330,7 +330,7 @@ class LeaderReplicaTest {
         var read = new RecordingCallback<FetchResult>();
         partition.consume(0, 60_000, 1, read).cancel();
         partition.settle().produce(Acks.ALL, 1);
-        assertThat(read.isSilent()).isTrue();
+        assertThat(read.isPending()).isTrue();
         assertThat(partition.after(100).loop.nextTickNanos()).isEqualTo(Long.MAX_VALUE);
     }
 
@@ -339,7 +339,7 @@ class LeaderReplicaTest {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH);
         var read = partition.consume(5, 1_000);
-        assertThat(read.isSilent()).isTrue();
+        assertThat(read.isPending()).isTrue();
         partition.fetchedBy(2, 0, EpochEnd.NO_EPOCH, 1);
         assertThat(read.code()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
     }
@@ -349,8 +349,8 @@ class LeaderReplicaTest {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.ALL, 1);
         var held = partition.fetchedBy(2, 1, EPOCH);
-        var latest = partition.ask(OffsetSpec.LATEST);
-        assertThat(latest.isSilent()).isTrue();
+        var latest = partition.findOffset(OffsetSpec.LATEST);
+        assertThat(latest.isPending()).isTrue();
         assertThat(held.get().header().round()).isEqualTo(1); // completed early, so that the follower fetches again
         partition.fetchedBy(2, 1, EPOCH, held.get().header().round());
         assertThat(latest.get().run().offset()).isEqualTo(1);
@@ -359,7 +359,7 @@ class LeaderReplicaTest {
     @Test
     void r15UnconfirmedLatestOffsetIsNotAvailable() {
         var partition = PartitionFixture.synced().leads(1, 2);
-        var latest = partition.ask(OffsetSpec.LATEST);
+        var latest = partition.findOffset(OffsetSpec.LATEST);
         partition.after(3_050);
         assertThat(latest.code()).isEqualTo(ErrorCode.OFFSET_NOT_AVAILABLE);
     }
@@ -376,27 +376,27 @@ class LeaderReplicaTest {
     @Test
     void offsetLookupReturnsTheLeaderEpochOfItsRecord() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
-        assertThat(partition.ask(OffsetSpec.EARLIEST).get().run().recordEpoch()).isEqualTo(EPOCH);
+        assertThat(partition.findOffset(OffsetSpec.EARLIEST).get().run().recordEpoch()).isEqualTo(EPOCH);
         partition.produce(Acks.ALL, 1);
         partition.leadsWith(EPOCH + 1, 1, 1, 1).produce(Acks.ALL, 9);
         partition.leadsWith(EPOCH + 2, 2, 1, 1).produce(Acks.ALL, 5);
 
-        assertThat(partition.ask(OffsetSpec.EARLIEST).get().run().recordEpoch()).isEqualTo(EPOCH);
-        assertThat(partition.ask(OffsetSpec.MAX_TIMESTAMP).get().run().recordEpoch())
+        assertThat(partition.findOffset(OffsetSpec.EARLIEST).get().run().recordEpoch()).isEqualTo(EPOCH);
+        assertThat(partition.findOffset(OffsetSpec.MAX_TIMESTAMP).get().run().recordEpoch())
                 .isEqualTo(EPOCH + 1);
-        assertThat(partition.ask(OffsetSpec.LATEST).get().run().recordEpoch()).isEqualTo(EPOCH + 2);
+        assertThat(partition.findOffset(OffsetSpec.LATEST).get().run().recordEpoch()).isEqualTo(EPOCH + 2);
     }
 
     @Test
     void offsetsAreFoundByTime() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.produce(Acks.ALL, 1, 5, 9); // timestamps 1001, 1005, 1009
-        var heard = new RecordingCallback<OffsetSearch>();
+        var callback = new RecordingCallback<OffsetSearch>();
         partition.partition.findOffset(
-                new OffsetSearchParams(EPOCH, OffsetSpec.TIMESTAMP, 1_003, Long.MAX_VALUE), heard);
+                new OffsetSearchParams(EPOCH, OffsetSpec.TIMESTAMP, 1_003, Long.MAX_VALUE), callback);
         partition.settle();
-        assertThat(heard.get().run().offset()).isEqualTo(1);
-        assertThat(partition.ask(OffsetSpec.MAX_TIMESTAMP).get().run().offset()).isEqualTo(2);
-        assertThat(partition.ask(OffsetSpec.EARLIEST).get().run().offset()).isZero();
+        assertThat(callback.get().run().offset()).isEqualTo(1);
+        assertThat(partition.findOffset(OffsetSpec.MAX_TIMESTAMP).get().run().offset()).isEqualTo(2);
+        assertThat(partition.findOffset(OffsetSpec.EARLIEST).get().run().offset()).isZero();
     }
 }

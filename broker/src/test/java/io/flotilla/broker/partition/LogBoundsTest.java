@@ -9,33 +9,33 @@ import org.junit.jupiter.api.Test;
 
 /** A leader returns its log start and end offsets, but only for its current epoch. */
 class LogBoundsTest {
-    private final PartitionFixture story = PartitionFixture.synced().leads(1, 2);
+    private final PartitionFixture fixture = PartitionFixture.synced().leads(1, 2);
 
     @Test
     void endIsTheLogEndOffsetNotTheHighWatermark() {
-        story.produce(Acks.ALL, 1, 2, 3);
+        fixture.produce(Acks.ALL, 1, 2, 3);
 
-        assertThat(asks(PartitionFixture.EPOCH).get()).isEqualTo(new LogBounds(0, 3));
-        assertThat(story.status().highWatermark()).isZero();
+        assertThat(findBounds(PartitionFixture.EPOCH).get()).isEqualTo(new LogBounds(0, 3));
+        assertThat(fixture.status().highWatermark()).isZero();
     }
 
     @Test
     void otherEpochsAreRejected() {
-        assertThat(asks(PartitionFixture.EPOCH - 1).error().code()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
-        assertThat(asks(PartitionFixture.EPOCH + 1).error().code()).isEqualTo(ErrorCode.UNKNOWN_LEADER_EPOCH);
+        assertThat(findBounds(PartitionFixture.EPOCH - 1).error().code()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
+        assertThat(findBounds(PartitionFixture.EPOCH + 1).error().code()).isEqualTo(ErrorCode.UNKNOWN_LEADER_EPOCH);
     }
 
     @Test
     void followerRejectsTheRequest() {
-        story.follows(2, PartitionFixture.EPOCH + 1);
+        fixture.follows(2, PartitionFixture.EPOCH + 1);
 
-        assertThat(asks(PartitionFixture.EPOCH + 1).error().code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+        assertThat(findBounds(PartitionFixture.EPOCH + 1).error().code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
 
-    private RecordingCallback<LogBounds> asks(int epoch) {
-        RecordingCallback<LogBounds> heard = new RecordingCallback<>();
-        story.partition.findBounds(epoch, heard);
-        story.settle();
-        return heard;
+    private RecordingCallback<LogBounds> findBounds(int epoch) {
+        RecordingCallback<LogBounds> callback = new RecordingCallback<>();
+        fixture.partition.findBounds(epoch, callback);
+        fixture.settle();
+        return callback;
     }
 }

@@ -22,12 +22,12 @@ class LowSpaceTest {
     void rejectedWriteNamesTheFreeSpaceTheLimitAndTheRemedy() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         find(partition, FREE_BYTES_MIN - 1);
-        var refused = partition.produce(Acks.ALL, 1);
-        assertThat(refused.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
-        assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-        assertThat(refused.error().message())
+        var rejected = partition.produce(Acks.ALL, 1);
+        assertThat(rejected.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(rejected.error().message())
                 .contains("disk has 3999 bytes free", "log.free.bytes.min 4000", "Free space");
-        assertThat(refused.error().retryAfterMs()).isPositive();
+        assertThat(rejected.error().retryAfterMs()).isPositive();
         assertThat(partition.log().logEnd()).isZero();
     }
 
@@ -85,7 +85,7 @@ class LowSpaceTest {
     void followerStillAppendsJustBelowTheMinimum() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         find(partition, FREE_BYTES_MIN - 1);
-        partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1));
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1));
         assertThat(partition.status().reportedOffset()).isEqualTo(1);
         assertThat(partition.events).isEmpty();
     }
@@ -94,24 +94,24 @@ class LowSpaceTest {
     void followerPausesBelowHalfTheMinimumAndResumesOnceSpaceIsFreed() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         find(partition, FREE_BYTES_MIN / 2 - 1);
-        partition.answered(2, 1, TestBatches.stored(0, EPOCH, 1)).after(1_000);
-        partition.answered(2, 1, TestBatches.stored(0, EPOCH, 1)).after(1_000);
+        partition.receives(2, 1, TestBatches.stored(0, EPOCH, 1)).after(1_000);
+        partition.receives(2, 1, TestBatches.stored(0, EPOCH, 1)).after(1_000);
         assertThat(partition.log().logEnd()).isZero();
         assertThat(partition.status().role()).isEqualTo(PartitionStatus.Role.FOLLOWER);
         assertThat(partition.events).containsExactly("full"); // reported once
 
         find(partition, FREE_BYTES_MIN);
-        partition.answered(2, 1, TestBatches.stored(0, EPOCH, 1));
+        partition.receives(2, 1, TestBatches.stored(0, EPOCH, 1));
         assertThat(partition.status().reportedOffset()).isEqualTo(1);
     }
 
     @Test
     void followerOnAFullDiskStillAdvancesItsLogStart() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
-        partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1));
-        partition.answered(2, 0, TestBatches.stored(1, EPOCH, 2));
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1));
+        partition.receives(2, 0, TestBatches.stored(1, EPOCH, 2));
         find(partition, 0);
-        partition.answeredFrom(2, 1, 2, TestBatches.stored(2, EPOCH, 3));
+        partition.receivesWithLogStart(2, 1, 2, TestBatches.stored(2, EPOCH, 3));
         assertThat(partition.log().logStart()).isEqualTo(1);
         assertThat(partition.log().logEnd()).isEqualTo(2);
     }
@@ -119,8 +119,8 @@ class LowSpaceTest {
     @Test
     void followerOnAFullDiskStillTruncates() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
-        partition.answered(2, 0, TestBatches.stored(0, EPOCH, 1));
-        partition.answered(2, 0, TestBatches.stored(1, EPOCH, 2));
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1));
+        partition.receives(2, 0, TestBatches.stored(1, EPOCH, 2));
         find(partition, FREE_BYTES_MIN / 4);
         partition.follows(3, EPOCH + 1).diverges(3, EPOCH, 1);
         assertThat(partition.log().logEnd()).isEqualTo(1);

@@ -63,7 +63,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     final RestartableLog storage;
     final List<IsrProposal> proposals = new ArrayList<>();
     final List<Consumer<ProposalOutcome>> outcomes = new ArrayList<>();
-    final List<ReplicaRequest> asked = new ArrayList<>();
+    final List<ReplicaRequest> sent = new ArrayList<>();
     final List<String> events = new ArrayList<>();
     /** The metrics callbacks, as text. */
     final List<String> traffic = new ArrayList<>();
@@ -100,7 +100,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
                     proposals.add(proposal);
                     outcomes.add(outcome);
                 },
-                new DirectLink((leader, id, params) -> asked.add(params)),
+                new DirectLink((leader, id, params) -> sent.add(params)),
                 (broker, epoch) -> true,
                 this,
                 new ReplicaSessionIds(),
@@ -179,38 +179,38 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     }
 
     RecordingCallback<AppendResult> produce(Acks acks, ByteBuffer batches, long timeoutMs) {
-        RecordingCallback<AppendResult> heard = submit(acks, batches, timeoutMs);
+        RecordingCallback<AppendResult> callback = submit(acks, batches, timeoutMs);
         settle();
         while (!validations.isEmpty()) {
             validations.remove().run();
             settle();
         }
-        return heard;
+        return callback;
     }
 
     /** Queues an append without running the loop. */
     RecordingCallback<AppendResult> submit(Acks acks, ByteBuffer batches, long timeoutMs) {
-        RecordingCallback<AppendResult> heard = new RecordingCallback<>();
-        partition.append(new AppendRequest(caller(timeoutMs), Partition.ANY_EPOCH, acks, batches), heard);
-        return heard;
+        RecordingCallback<AppendResult> callback = new RecordingCallback<>();
+        partition.append(new AppendRequest(caller(timeoutMs), Partition.ANY_EPOCH, acks, batches), callback);
+        return callback;
     }
 
     /** From a Kafka client. */
     RecordingCallback<AppendResult> produceConverted(ByteBuffer batch, boolean mayStartAtAnySequence) {
-        RecordingCallback<AppendResult> heard = new RecordingCallback<>();
+        RecordingCallback<AppendResult> callback = new RecordingCallback<>();
         var converted = new AppendRequest.KafkaOrigin(batch.remaining(), null, () -> mayStartAtAnySequence);
         partition.append(
-                new AppendRequest(caller(1_000), Partition.ANY_EPOCH, Acks.ALL, batch, null, converted), heard);
+                new AppendRequest(caller(1_000), Partition.ANY_EPOCH, Acks.ALL, batch, null, converted), callback);
         settle();
-        return heard;
+        return callback;
     }
 
     /** With an explicit leader epoch. */
     RecordingCallback<AppendResult> produceIn(int epoch, ByteBuffer batches) {
-        RecordingCallback<AppendResult> heard = new RecordingCallback<>();
-        partition.append(new AppendRequest(caller(1_000), epoch, Acks.ALL, batches), heard);
+        RecordingCallback<AppendResult> callback = new RecordingCallback<>();
+        partition.append(new AppendRequest(caller(1_000), epoch, Acks.ALL, batches), callback);
         settle();
-        return heard;
+        return callback;
     }
 
     private CallContext caller(long timeoutMs) {
@@ -218,24 +218,24 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     }
 
     RecordingCallback<FetchResult> consume(long offset, long waitMs) {
-        RecordingCallback<FetchResult> heard = new RecordingCallback<>();
-        consume(offset, waitMs, 1, heard);
-        return heard;
+        RecordingCallback<FetchResult> callback = new RecordingCallback<>();
+        consume(offset, waitMs, 1, callback);
+        return callback;
     }
 
-    Cancellation consume(long offset, long waitMs, int minBytes, RecordingCallback<FetchResult> heard) {
+    Cancellation consume(long offset, long waitMs, int minBytes, RecordingCallback<FetchResult> callback) {
         FetchParams params =
                 new FetchParams(Partition.ANY_EPOCH, offset, 1 << 20, minBytes, clock.nanos() + waitMs * MS, 1 << 20);
-        Cancellation cancellation = partition.fetch(params, heard);
+        Cancellation cancellation = partition.fetch(params, callback);
         settle();
         return cancellation;
     }
 
-    RecordingCallback<OffsetSearch> ask(OffsetSpec spec) {
-        RecordingCallback<OffsetSearch> heard = new RecordingCallback<>();
-        partition.findOffset(new OffsetSearchParams(Partition.ANY_EPOCH, spec, 0, Long.MAX_VALUE), heard);
+    RecordingCallback<OffsetSearch> findOffset(OffsetSpec spec) {
+        RecordingCallback<OffsetSearch> callback = new RecordingCallback<>();
+        partition.findOffset(new OffsetSearchParams(Partition.ANY_EPOCH, spec, 0, Long.MAX_VALUE), callback);
         settle();
-        return heard;
+        return callback;
     }
 
     // ---- replicas ------------------------------------------------------------------------------------------------
@@ -245,36 +245,36 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     }
 
     RecordingCallback<ReplicaResponse> fetchedBy(int follower, long logEnd, int lastEpoch, long seenRound) {
-        ReplicaRequestType wish = new ReplicaRequestType.Fetch(logEnd, logEnd, lastEpoch, 0, 1 << 20);
-        return asks(follower, new ReplicaRequest(committed.leaderEpoch(), 40 + follower, 1, seenRound, wish));
+        ReplicaRequestType type = new ReplicaRequestType.Fetch(logEnd, logEnd, lastEpoch, 0, 1 << 20);
+        return handles(follower, new ReplicaRequest(committed.leaderEpoch(), 40 + follower, 1, seenRound, type));
     }
 
     /** A fetch by a follower with this durable log start offset. */
     RecordingCallback<ReplicaResponse> fetchedFrom(int follower, long logStart, long logEnd) {
-        ReplicaRequestType wish =
+        ReplicaRequestType type =
                 new ReplicaRequestType.Fetch(logEnd, logEnd, committed.leaderEpoch(), logStart, 1 << 20);
-        return asks(follower, new ReplicaRequest(committed.leaderEpoch(), 40 + follower, 1, 0, wish));
+        return handles(follower, new ReplicaRequest(committed.leaderEpoch(), 40 + follower, 1, 0, type));
     }
 
     /** A follower reports a new offset without fetching. */
     PartitionFixture reports(int follower, long reportedOffset) {
-        ReplicaRequestType wish = new ReplicaRequestType.Report(reportedOffset);
-        asks(follower, new ReplicaRequest(committed.leaderEpoch(), 40 + follower, 1, 0, wish));
+        ReplicaRequestType type = new ReplicaRequestType.Report(reportedOffset);
+        handles(follower, new ReplicaRequest(committed.leaderEpoch(), 40 + follower, 1, 0, type));
         return this;
     }
 
     RecordingCallback<Long> deletesBelow(long offset, long timeoutMs) {
-        RecordingCallback<Long> heard = new RecordingCallback<>();
-        partition.deleteRecords(new DeleteRecordsParams(offset, clock.nanos() + timeoutMs * MS), heard);
+        RecordingCallback<Long> callback = new RecordingCallback<>();
+        partition.deleteRecords(new DeleteRecordsParams(offset, clock.nanos() + timeoutMs * MS), callback);
         settle();
-        return heard;
+        return callback;
     }
 
-    RecordingCallback<ReplicaResponse> asks(int follower, ReplicaRequest params) {
-        RecordingCallback<ReplicaResponse> heard = new RecordingCallback<>();
-        partition.onReplicaRequest(stream(follower), params, heard);
+    RecordingCallback<ReplicaResponse> handles(int follower, ReplicaRequest params) {
+        RecordingCallback<ReplicaResponse> callback = new RecordingCallback<>();
+        partition.onReplicaRequest(stream(follower), params, callback);
         settle();
-        return heard;
+        return callback;
     }
 
     static FollowerStream stream(int follower) {
@@ -282,28 +282,28 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     }
 
     /** Delivers a leader's response to the last fetch. */
-    PartitionFixture answered(int leader, long highWatermark, ByteBuffer batches) {
-        return answered(leader, lastFetchQuestion(), highWatermark, null, batches);
+    PartitionFixture receives(int leader, long highWatermark, ByteBuffer batches) {
+        return receives(leader, lastFetchRequest(), highWatermark, null, batches);
     }
 
     PartitionFixture diverges(int leader, int epoch, long endOffset) {
-        return answered(leader, lastFetchQuestion(), 0, new EpochEnd(epoch, endOffset), ByteBuffer.allocate(0));
+        return receives(leader, lastFetchRequest(), 0, new EpochEnd(epoch, endOffset), ByteBuffer.allocate(0));
     }
 
     /** Delivers a response to the last fetch, with the leader's log start offset. */
-    PartitionFixture answeredFrom(int leader, long logStart, long highWatermark) {
-        return answeredFrom(leader, logStart, highWatermark, ByteBuffer.allocate(0));
+    PartitionFixture receivesWithLogStart(int leader, long logStart, long highWatermark) {
+        return receivesWithLogStart(leader, logStart, highWatermark, ByteBuffer.allocate(0));
     }
 
-    PartitionFixture answeredFrom(int leader, long logStart, long highWatermark, ByteBuffer batches) {
-        ReplicaRequest to = lastFetchQuestion();
+    PartitionFixture receivesWithLogStart(int leader, long logStart, long highWatermark, ByteBuffer batches) {
+        ReplicaRequest to = lastFetchRequest();
         ReplicaResponseHeader header = new ReplicaResponseHeader(
                 to.leaderEpoch(), to.session(), to.fetchOffset(), highWatermark, logStart, 0, null, null, null);
         partition.onResponse(leader, new ReceivedResponse(header, batches), () -> {});
         return settle();
     }
 
-    PartitionFixture answered(
+    PartitionFixture receives(
             int leader, ReplicaRequest to, long highWatermark, @Nullable EpochEnd diverging, ByteBuffer batches) {
         ReplicaResponseHeader header = new ReplicaResponseHeader(
                 to.leaderEpoch(), to.session(), to.fetchOffset(), highWatermark, 0, 0, diverging, null, null);
@@ -311,21 +311,21 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         return settle();
     }
 
-    ReplicaRequest lastAsked() {
-        return asked.get(asked.size() - 1);
+    ReplicaRequest lastSent() {
+        return sent.get(sent.size() - 1);
     }
 
-    private ReplicaRequest lastFetchQuestion() {
-        for (int i = asked.size() - 1; i >= 0; i--) {
-            if (asked.get(i).type() instanceof ReplicaRequestType.Fetch) {
-                return asked.get(i);
+    private ReplicaRequest lastFetchRequest() {
+        for (int i = sent.size() - 1; i >= 0; i--) {
+            if (sent.get(i).type() instanceof ReplicaRequestType.Fetch) {
+                return sent.get(i);
             }
         }
         throw new AssertionError("no fetch was sent");
     }
 
     ReplicaRequestType.Fetch lastFetch() {
-        return (ReplicaRequestType.Fetch) lastFetchQuestion().type();
+        return (ReplicaRequestType.Fetch) lastFetchRequest().type();
     }
 
     // ---- time and disk -------------------------------------------------------------------------------------------
@@ -400,7 +400,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
 
     @Override
     public void onCorrupt(PartitionId id, LogCorruption corruption) {
-        events.add("damaged at " + corruption.offset());
+        events.add("corrupt at " + corruption.offset());
     }
 
     @Override

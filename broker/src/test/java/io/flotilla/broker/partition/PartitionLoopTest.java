@@ -26,7 +26,7 @@ class PartitionLoopTest {
     private static final long MS = 1_000_000L;
 
     private final ManualClock clock = new ManualClock();
-    private final List<String> story = new ArrayList<>();
+    private final List<String> events = new ArrayList<>();
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
     private final ExecutorService threads = Executors.newCachedThreadPool(task -> {
         Thread thread = new Thread(task);
@@ -60,19 +60,19 @@ class PartitionLoopTest {
 
         @Override
         public void afterIteration(long nowNanos) {
-            story.add("end of turn");
+            events.add("end of iteration");
         }
 
         @Override
         public boolean onTick(long nowNanos) {
-            story.add("tick");
+            events.add("tick");
             clock.passMs(tickMs);
             return --ticksWanted > 0;
         }
     }
 
-    private PartitionLoop loop(int queueMax, int turnMax) {
-        return new PartitionLoop(new LoopSettings(queueMax, turnMax, 50 * MS), clock);
+    private PartitionLoop loop(int queueMax, int iterationTasksMax) {
+        return new PartitionLoop(new LoopSettings(queueMax, iterationTasksMax, 50 * MS), clock);
     }
 
     @Test
@@ -80,15 +80,15 @@ class PartitionLoopTest {
         var loop = loop(10, 10);
         var member = new Recorder(0, 0);
         loop.offer(() -> {
-            story.add("one");
+            events.add("one");
             loop.markDirty(member);
         });
         loop.offer(() -> {
-            story.add("two");
+            events.add("two");
             loop.markDirty(member);
         });
         assertThat(loop.runOne()).isEqualTo(2);
-        assertThat(story).containsExactly("one", "two", "end of turn");
+        assertThat(events).containsExactly("one", "two", "end of iteration");
         assertThat(loop.runOne()).isZero();
     }
 
@@ -96,7 +96,7 @@ class PartitionLoopTest {
     void longQueueTakesSeveralIterations() {
         var loop = loop(10, 2);
         for (int i = 0; i < 5; i++) {
-            loop.offer(() -> story.add("task"));
+            loop.offer(() -> events.add("task"));
         }
         assertThat(loop.runOne()).isEqualTo(2);
         assertThat(loop.queued()).isEqualTo(3);
@@ -107,10 +107,10 @@ class PartitionLoopTest {
         var loop = loop(2, 10);
         assertThat(loop.offer(() -> {})).isTrue();
         assertThat(loop.offer(() -> {})).isTrue();
-        assertThat(loop.offer(() -> story.add("refused"))).isFalse();
-        loop.execute(() -> story.add("completion"));
+        assertThat(loop.offer(() -> events.add("refused"))).isFalse();
+        loop.execute(() -> events.add("completion"));
         loop.runOne();
-        assertThat(story).containsExactly("completion");
+        assertThat(events).containsExactly("completion");
         assertThat(loop.offer(() -> {})).isTrue();
     }
 
@@ -119,12 +119,12 @@ class PartitionLoopTest {
         var loop = loop(10, 10);
         loop.keepTicking(new Recorder(2, 0));
         loop.runOne();
-        assertThat(story).isEmpty();
+        assertThat(events).isEmpty();
         for (int i = 0; i < 5; i++) {
             clock.passMs(50);
             loop.runOne();
         }
-        assertThat(story).containsExactly("tick", "tick");
+        assertThat(events).containsExactly("tick", "tick");
         assertThat(loop.nextTickNanos()).isEqualTo(Long.MAX_VALUE);
     }
 
@@ -134,14 +134,14 @@ class PartitionLoopTest {
         loop.keepTicking(new Recorder(3, 20));
         clock.passMs(50);
         loop.runOne();
-        assertThat(story).containsExactly("tick");
+        assertThat(events).containsExactly("tick");
 
         clock.passMs(179);
         loop.runOne();
-        assertThat(story).containsExactly("tick");
+        assertThat(events).containsExactly("tick");
         clock.passMs(1);
         loop.runOne();
-        assertThat(story).containsExactly("tick", "tick");
+        assertThat(events).containsExactly("tick", "tick");
     }
 
     @Test
@@ -182,7 +182,7 @@ class PartitionLoopTest {
             }
         });
         loop.runOne();
-        assertThat(story).containsExactly("end of turn");
+        assertThat(events).containsExactly("end of iteration");
     }
 
     @Test
@@ -193,8 +193,8 @@ class PartitionLoopTest {
         loop.execute(() -> loop.markDirty(new LoopMember() {
             @Override
             public void afterIteration(long nowNanos) {
-                story.add("call");
-                if (story.size() < 3) {
+                events.add("call");
+                if (events.size() < 3) {
                     loop.markDirty(this);
                 }
             }
@@ -207,7 +207,7 @@ class PartitionLoopTest {
 
         woken.remove().run();
 
-        assertThat(story).hasSize(3);
+        assertThat(events).hasSize(3);
     }
 
     @Test

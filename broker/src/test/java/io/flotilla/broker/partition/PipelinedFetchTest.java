@@ -36,7 +36,7 @@ class PipelinedFetchTest {
         var leader = fetchedBy(PartitionFixture.synced().leads(1, 2), 1 << 20, 16);
         var ack = leader.produce(Acks.ALL, 1);
         leader.produce(Acks.ALL, 2);
-        assertThat(ack.isSilent()).isTrue();
+        assertThat(ack.isPending()).isTrue();
         assertThat(leader.reports(2, 1).status().highWatermark()).isEqualTo(1);
     }
 
@@ -48,7 +48,7 @@ class PipelinedFetchTest {
 
     @Test
     void endOffsetQueryEndsTheFetchSoThatTheFollowerConfirmsTheRound() {
-        fetchedBy(PartitionFixture.synced().leads(1, 2), 1 << 20, 16).ask(OffsetSpec.LATEST);
+        fetchedBy(PartitionFixture.synced().leads(1, 2), 1 << 20, 16).findOffset(OffsetSpec.LATEST);
         assertThat(responses)
                 .extracting(ReplicaResponseHeader::round, ReplicaResponseHeader::fetchContinues)
                 .containsExactly(tuple(1L, false));
@@ -57,12 +57,12 @@ class PipelinedFetchTest {
     @Test
     void syncedFollowerSendsOneReportAfterItsFsync() {
         var follower = PartitionFixture.synced().holdingSyncs().follows(2, EPOCH);
-        ReplicaRequest fetch = follower.lastAsked();
+        ReplicaRequest fetch = follower.lastSent();
         receive(follower, fetch, 0, TestBatches.stored(0, EPOCH, 1, 2));
-        assertThat(follower.asked).containsExactly(fetch);
+        assertThat(follower.sent).containsExactly(fetch);
 
         follower.syncsFinish();
-        assertThat(follower.asked)
+        assertThat(follower.sent)
                 .extracting(ReplicaRequest::type)
                 .containsExactly(fetch.type(), new ReplicaRequestType.Report(2));
     }
@@ -70,10 +70,10 @@ class PipelinedFetchTest {
     @Test
     void replicatedFollowerReportsEachResponse() {
         var follower = PartitionFixture.replicated().follows(2, EPOCH);
-        ReplicaRequest fetch = follower.lastAsked();
+        ReplicaRequest fetch = follower.lastSent();
         receive(follower, fetch, 0, TestBatches.stored(0, EPOCH, 1));
         receive(follower, fetch, 1, TestBatches.stored(1, EPOCH, 2));
-        assertThat(follower.asked)
+        assertThat(follower.sent)
                 .extracting(ReplicaRequest::type)
                 .containsExactly(fetch.type(), new ReplicaRequestType.Report(1), new ReplicaRequestType.Report(2));
     }
@@ -81,7 +81,7 @@ class PipelinedFetchTest {
     @Test
     void followerIgnoresTheRestOfAFetchAfterAnInvalidResponse() {
         var follower = PartitionFixture.synced().follows(2, EPOCH);
-        ReplicaRequest fetch = follower.lastAsked();
+        ReplicaRequest fetch = follower.lastSent();
         receive(follower, fetch, 0, ByteBuffer.allocate(10));
         int events = follower.events.size();
         receive(follower, fetch, 1, TestBatches.stored(1, EPOCH, 2));
@@ -89,7 +89,7 @@ class PipelinedFetchTest {
 
         follower.after(1_000);
         assertThat(follower.lastFetch().logEnd()).isZero();
-        assertThat(follower.lastAsked().session()).isGreaterThan(fetch.session());
+        assertThat(follower.lastSent().session()).isGreaterThan(fetch.session());
     }
 
     private PartitionFixture fetchedBy(PartitionFixture leader, int maxBytes, int maxResponses) {

@@ -25,32 +25,32 @@ import org.junit.jupiter.api.Test;
 /** Without a leader, a corrupt replica serves committed records below the corruption, and nothing else (R19). */
 class ReadOnlyReplicaTest {
     private static final String SEGMENT = "p/00000000000000000000.log";
-    private static final int NOBODY = PartitionState.NO_LEADER;
+    private static final int NO_LEADER = PartitionState.NO_LEADER;
 
     @Test
     void recordsBelowTheCorruptionAreServedOnceThereIsNoLeader() {
-        var partition = damagedAt(1);
+        var partition = corruptAt(1);
         assertThat(partition.consume(0, 0).code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
-        partition.follows(NOBODY, EPOCH + 1);
-        FetchResult answer = partition.consume(0, 0).get();
-        assertThat(answer.records().baseOffset()).isZero();
-        assertThat(answer.records().nextOffset()).isEqualTo(1);
-        assertThat(answer.highWatermark()).isEqualTo(1);
-        assertThat(answer.leaderEpoch()).isEqualTo(EPOCH + 1);
-        answer.records().close();
+        partition.follows(NO_LEADER, EPOCH + 1);
+        FetchResult response = partition.consume(0, 0).get();
+        assertThat(response.records().baseOffset()).isZero();
+        assertThat(response.records().nextOffset()).isEqualTo(1);
+        assertThat(response.highWatermark()).isEqualTo(1);
+        assertThat(response.leaderEpoch()).isEqualTo(EPOCH + 1);
+        response.records().close();
     }
 
     @Test
     void recordsAreAlsoServedAfterARestart() {
-        var partition = PartitionFixture.restartedFrom(damagedAt(2)).follows(NOBODY, EPOCH + 1);
-        FetchResult answer = partition.consume(0, 0).get();
-        assertThat(answer.records().nextOffset()).isEqualTo(2);
-        answer.records().close();
+        var partition = PartitionFixture.restartedFrom(corruptAt(2)).follows(NO_LEADER, EPOCH + 1);
+        FetchResult response = partition.consume(0, 0).get();
+        assertThat(response.records().nextOffset()).isEqualTo(2);
+        response.records().close();
     }
 
     @Test
     void fetchAtOrAboveTheCorruptionGetsARetriableErrorNamingFileAndRemedy() {
-        var partition = damagedAt(1).follows(NOBODY, EPOCH + 1);
+        var partition = corruptAt(1).follows(NO_LEADER, EPOCH + 1);
         for (long offset : new long[] {1, 2, 3, 1_000}) {
             assertUnreadable(partition.consume(offset, 0).error());
         }
@@ -63,61 +63,61 @@ class ReadOnlyReplicaTest {
         partition.fetchedBy(2, 1, EPOCH); // the high watermark is 1
         partition.produce(Acks.LEADER, 2);
         partition.produce(Acks.LEADER, 3);
-        spoil(partition, 2);
+        corruptBatch(partition, 2);
         partition.fetchedBy(2, 1, EPOCH);
-        partition.asks(2, new ReplicaRequest(EPOCH, 42, 1, 0, new ReplicaRequestType.CorruptionReport(1, 1)));
-        assertThat(partition.events).containsExactly("damaged at 2");
-        partition.follows(NOBODY, EPOCH + 1);
+        partition.handles(2, new ReplicaRequest(EPOCH, 42, 1, 0, new ReplicaRequestType.CorruptionReport(1, 1)));
+        assertThat(partition.events).containsExactly("corrupt at 2");
+        partition.follows(NO_LEADER, EPOCH + 1);
         assertUnreadable(partition.consume(1, 0).error());
     }
 
     @Test
     void fetchDetectsCorruptionAtALowerOffset() {
-        var partition = damagedAt(2).follows(NOBODY, EPOCH + 1);
+        var partition = corruptAt(2).follows(NO_LEADER, EPOCH + 1);
         partition.storage.disk().flipBit(SEGMENT, 0, 3);
-        FlotillaError refused = partition.consume(0, 0).error();
-        assertThat(refused.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
-        assertThat(refused.message()).contains("corrupt from offset 0", SEGMENT);
+        FlotillaError rejected = partition.consume(0, 0).error();
+        assertThat(rejected.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
+        assertThat(rejected.message()).contains("corrupt from offset 0", SEGMENT);
     }
 
     @Test
     void earliestOffsetIsAvailableButLatestIsNot() {
-        var partition = damagedAt(1).follows(NOBODY, EPOCH + 1);
-        assertThat(partition.ask(OffsetSpec.EARLIEST).get().run().offset()).isZero();
-        assertUnreadable(partition.ask(OffsetSpec.LATEST).error());
-        assertUnreadable(partition.ask(OffsetSpec.MAX_TIMESTAMP).error());
-        assertThat(partition.ask(OffsetSpec.TIMESTAMP).get().run().offset()).isZero();
+        var partition = corruptAt(1).follows(NO_LEADER, EPOCH + 1);
+        assertThat(partition.findOffset(OffsetSpec.EARLIEST).get().run().offset()).isZero();
+        assertUnreadable(partition.findOffset(OffsetSpec.LATEST).error());
+        assertUnreadable(partition.findOffset(OffsetSpec.MAX_TIMESTAMP).error());
+        assertThat(partition.findOffset(OffsetSpec.TIMESTAMP).get().run().offset()).isZero();
     }
 
     @Test
     void timestampSearchThatReachesTheCorruptionFails() {
-        var partition = damagedAt(1).follows(NOBODY, EPOCH + 1);
-        var heard = new RecordingCallback<OffsetSearch>();
+        var partition = corruptAt(1).follows(NO_LEADER, EPOCH + 1);
+        var callback = new RecordingCallback<OffsetSearch>();
         partition.partition.findOffset(
                 new OffsetSearchParams(Partition.ANY_EPOCH, OffsetSpec.TIMESTAMP, Long.MAX_VALUE, Long.MAX_VALUE),
-                heard);
+                callback);
         partition.settle();
-        assertThatThrownBy(heard.get()::run).isInstanceOf(CorruptLogException.class);
+        assertThatThrownBy(callback.get()::run).isInstanceOf(CorruptLogException.class);
     }
 
     /** R16: only proof of truncation may reset a consumer's position, and corruption is no proof. */
     @Test
     void epochThatExtendsIntoTheCorruptionHasNoEndOffset() {
-        var partition = damagedAt(1).follows(NOBODY, EPOCH + 1);
+        var partition = corruptAt(1).follows(NO_LEADER, EPOCH + 1);
         assertThat(epochEnd(partition, EPOCH).get().end()).isEqualTo(new EpochEnd(EpochEnd.NO_EPOCH, -1));
         assertUnreadable(epochEnd(partition, EPOCH + 1).error());
     }
 
     private static RecordingCallback<EpochEndResult> epochEnd(PartitionFixture partition, int epoch) {
-        var heard = new RecordingCallback<EpochEndResult>();
-        partition.partition.findEpochEnd(new EpochEndParams(Partition.ANY_EPOCH, epoch, Long.MAX_VALUE), heard);
+        var callback = new RecordingCallback<EpochEndResult>();
+        partition.partition.findEpochEnd(new EpochEndParams(Partition.ANY_EPOCH, epoch, Long.MAX_VALUE), callback);
         partition.settle();
-        return heard;
+        return callback;
     }
 
     @Test
     void staleEpochIsFencedWithoutALeaderHint() {
-        var partition = damagedAt(1).follows(NOBODY, EPOCH + 1);
+        var partition = corruptAt(1).follows(NO_LEADER, EPOCH + 1);
         var old = new RecordingCallback<FetchResult>();
         partition.partition.fetch(new FetchParams(EPOCH, 0, 1 << 20, 1, 0, 1 << 20), old);
         partition.settle();
@@ -127,13 +127,13 @@ class ReadOnlyReplicaTest {
 
     @Test
     void appendsReplicaRequestsAndDeletionsAreRejected() {
-        var partition = damagedAt(1).follows(NOBODY, EPOCH + 1);
-        FlotillaError refused = partition.produce(Acks.ALL, 9).error();
-        assertUnreadable(refused);
-        assertThat(refused.message()).contains("writes are rejected");
+        var partition = corruptAt(1).follows(NO_LEADER, EPOCH + 1);
+        FlotillaError rejected = partition.produce(Acks.ALL, 9).error();
+        assertUnreadable(rejected);
+        assertThat(rejected.message()).contains("writes are rejected");
         for (int epoch : new int[] {EPOCH, EPOCH + 1}) {
-            var told = partition.asks(2, new ReplicaRequest(epoch, 42, 1, 0, new ReplicaRequestType.EpochEndOf(EPOCH)));
-            assertThat(told.get().header().error()).isNotNull();
+            var response = partition.handles(2, new ReplicaRequest(epoch, 42, 1, 0, new ReplicaRequestType.EpochEndOf(EPOCH)));
+            assertThat(response.get().header().error()).isNotNull();
         }
         assertThat(partition.deletesBelow(1, 0).code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
         assertThat(partition.log().logStart()).isZero();
@@ -141,43 +141,43 @@ class ReadOnlyReplicaTest {
 
     @Test
     void uncleanElectionDoesNotMakeTheOpenLogWritable() {
-        var partition = damagedAt(1).leadsIn(EPOCH + 2, 1);
+        var partition = corruptAt(1).leadsIn(EPOCH + 2, 1);
         assertUnreadable(partition.produce(Acks.ALL, 9).error());
-        FetchResult answer = partition.consume(0, 0).get();
-        assertThat(answer.records().nextOffset()).isEqualTo(1);
-        answer.records().close();
+        FetchResult response = partition.consume(0, 0).get();
+        assertThat(response.records().nextOffset()).isEqualTo(1);
+        response.records().close();
     }
 
     @Test
     void fetchesAreRejectedOnceAnotherReplicaLeads() {
-        var partition = damagedAt(1).follows(NOBODY, EPOCH + 1).follows(2, EPOCH + 2);
-        FlotillaError refused = partition.consume(0, 0).error();
-        assertThat(refused.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
-        assertThat(refused.message()).contains("Another replica that has the records takes over");
+        var partition = corruptAt(1).follows(NO_LEADER, EPOCH + 1).follows(2, EPOCH + 2);
+        FlotillaError rejected = partition.consume(0, 0).error();
+        assertThat(rejected.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
+        assertThat(rejected.message()).contains("Another replica that has the records takes over");
     }
 
     /** Three committed batches of one record each; the one at the offset is corrupt. */
-    private static PartitionFixture damagedAt(int offset) {
+    private static PartitionFixture corruptAt(int offset) {
         var partition = PartitionFixture.synced().leads(1, 2);
         for (int value = 1; value <= 3; value++) {
             partition.produce(Acks.LEADER, value);
         }
         partition.fetchedBy(2, 3, EPOCH);
-        spoil(partition, offset);
-        partition.asks(2, new ReplicaRequest(EPOCH, 42, 1, 0, new ReplicaRequestType.CorruptionReport(0, 3)));
-        assertThat(partition.events).containsExactly("damaged at " + offset);
+        corruptBatch(partition, offset);
+        partition.handles(2, new ReplicaRequest(EPOCH, 42, 1, 0, new ReplicaRequestType.CorruptionReport(0, 3)));
+        assertThat(partition.events).containsExactly("corrupt at " + offset);
         return partition;
     }
 
-    private static void spoil(PartitionFixture partition, int batch) {
+    private static void corruptBatch(PartitionFixture partition, int batch) {
         int bytes = TestBatches.of(1).remaining();
         partition.storage.disk().flipBit(SEGMENT, (batch + 1L) * bytes - 1, 3);
     }
 
-    private static void assertUnreadable(FlotillaError refused) {
-        assertThat(refused.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
-        assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-        assertThat(refused.code().retriable()).isTrue();
-        assertThat(refused.message()).contains("corrupt from offset ", SEGMENT, "restore the file");
+    private static void assertUnreadable(FlotillaError rejected) {
+        assertThat(rejected.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
+        assertThat(rejected.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(rejected.code().retriable()).isTrue();
+        assertThat(rejected.message()).contains("corrupt from offset ", SEGMENT, "restore the file");
     }
 }

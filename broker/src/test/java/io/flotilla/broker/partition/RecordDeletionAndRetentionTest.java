@@ -34,14 +34,14 @@ class RecordDeletionAndRetentionTest {
         var held = partition.fetchedBy(2, 3, EPOCH);
         var deleted = partition.deletesBelow(2, 10_000);
         assertThat(partition.status().logStart()).isEqualTo(2);
-        assertThat(deleted.isSilent()).isTrue();
+        assertThat(deleted.isPending()).isTrue();
 
         partition.after(50);
         assertThat(held.get().header().logStart())
                 .as("an idle follower gets the new log start")
                 .isEqualTo(2);
-        assertThat(partition.fetchedFrom(2, 1, 3).isSilent()).isTrue();
-        assertThat(deleted.isSilent()).isTrue();
+        assertThat(partition.fetchedFrom(2, 1, 3).isPending()).isTrue();
+        assertThat(deleted.isPending()).isTrue();
         partition.fetchedFrom(2, 2, 3);
         partition.after(50);
         assertThat(deleted.get()).isEqualTo(2);
@@ -57,7 +57,7 @@ class RecordDeletionAndRetentionTest {
             assertThat(held.get().header().logStart()).isEqualTo(2);
         }
         partition.fetchedFrom(2, 2, 3);
-        assertThat(partition.after(50).fetchedFrom(2, 2, 3).isSilent()).isTrue();
+        assertThat(partition.after(50).fetchedFrom(2, 2, 3).isPending()).isTrue();
         assertThat(deleted.get()).isEqualTo(2);
         partition.after(150);
         assertThat(partition.loop.nextTickNanos())
@@ -73,7 +73,7 @@ class RecordDeletionAndRetentionTest {
         var deleted = partition.deletesBelow(2, 10_000);
         partition.fetchedFrom(2, 2, 3);
         assertThat(partition.after(100).status().logStart()).isEqualTo(2);
-        assertThat(deleted.isSilent()).isTrue();
+        assertThat(deleted.isPending()).isTrue();
         partition.syncsFinish();
         assertThat(deleted.get()).isEqualTo(2);
     }
@@ -114,7 +114,7 @@ class RecordDeletionAndRetentionTest {
         partition.leadsWith(EPOCH, 1, 2, 1);
         var deleted = partition.deletesBelow(2, 10_000);
         assertThat(partition.after(100).status().logStart()).isEqualTo(2);
-        assertThat(deleted.isSilent()).isTrue();
+        assertThat(deleted.isPending()).isTrue();
         partition.leadsWith(EPOCH, 2, 2, 1, 2).fetchedFrom(2, 2, 3);
         assertThat(partition.after(50).status().isr()).containsExactly(1, 2);
         assertThat(deleted.get()).isEqualTo(2);
@@ -137,9 +137,9 @@ class RecordDeletionAndRetentionTest {
     void aboveTheHighWatermarkNothingCanBeDeleted() {
         var partition = leader();
         partition.produce(Acks.ALL, 4);
-        var refused = partition.deletesBelow(4, 10_000);
-        assertThat(refused.error().code()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
-        assertThat(refused.error().message()).contains("high watermark 3", "not 4");
+        var rejected = partition.deletesBelow(4, 10_000);
+        assertThat(rejected.error().code()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
+        assertThat(rejected.error().message()).contains("high watermark 3", "not 4");
         assertThat(partition.deletesBelow(-2, 10_000).error().code()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
         assertThat(partition.status().logStart()).isZero();
     }
@@ -176,34 +176,34 @@ class RecordDeletionAndRetentionTest {
     void fetchBelowTheLogStartFailsWithTheValidRange() {
         var partition = leader();
         partition.deletesBelow(2, 10_000);
-        var refused = partition.consume(0, 0);
-        assertThat(refused.error().code()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
-        assertThat(refused.error().message()).contains("offset 0", "[2, 3]");
+        var rejected = partition.consume(0, 0);
+        assertThat(rejected.error().code()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
+        assertThat(rejected.error().message()).contains("offset 0", "[2, 3]");
         assertThat(partition.consume(2, 0).get().logStart()).isEqualTo(2);
     }
 
     @Test
     void followerAdoptsTheLeadersLogStartAndReportsItOnceDurable() {
         var partition =
-                PartitionFixture.synced().follows(2, EPOCH).answered(2, 3, TestBatches.stored(0, EPOCH, 1, 2, 3));
-        partition.holdingSyncs().answeredFrom(2, 2, 3);
+                PartitionFixture.synced().follows(2, EPOCH).receives(2, 3, TestBatches.stored(0, EPOCH, 1, 2, 3));
+        partition.holdingSyncs().receivesWithLogStart(2, 2, 3);
         assertThat(partition.status().logStart()).isEqualTo(2);
         assertThat(partition.lastFetch().logStart()).isZero();
-        partition.syncsFinish().answeredFrom(2, 2, 3);
+        partition.syncsFinish().receivesWithLogStart(2, 2, 3);
         assertThat(partition.lastFetch().logStart()).isEqualTo(2);
         assertThat(PartitionFixture.restartedFrom(partition).log().logStart()).isEqualTo(2);
     }
 
     @Test
     void emptyFollowerAppendsTheBatchThatContainsTheLeadersLogStart() {
-        var partition = PartitionFixture.synced().follows(2, EPOCH).answeredFrom(2, 2, 3);
+        var partition = PartitionFixture.synced().follows(2, EPOCH).receivesWithLogStart(2, 2, 3);
         assertThat(partition.lastFetch().logEnd()).isEqualTo(2);
-        partition.answeredFrom(2, 2, 3, TestBatches.stored(0, EPOCH, 1, 2, 3));
+        partition.receivesWithLogStart(2, 2, 3, TestBatches.stored(0, EPOCH, 1, 2, 3));
         assertThat(partition.events).isEmpty();
         assertThat(partition.status().logStart()).isEqualTo(2);
         assertThat(partition.status().logEnd()).isEqualTo(3);
         assertThat(partition.lastFetch().lastEpoch()).isEqualTo(EPOCH);
-        partition.answeredFrom(2, 2, 4, TestBatches.stored(3, EPOCH, 4));
+        partition.receivesWithLogStart(2, 2, 4, TestBatches.stored(3, EPOCH, 4));
         assertThat(partition.lastFetch().logStart()).isEqualTo(2);
         var restarted = PartitionFixture.restartedFrom(partition).log();
         assertThat(restarted.logStart()).isEqualTo(2);
@@ -213,13 +213,13 @@ class RecordDeletionAndRetentionTest {
     @Test
     void followerThatEndsAtTheLeadersLogStartKeepsItsLastEpoch() {
         var partition =
-                PartitionFixture.synced().follows(2, EPOCH).answered(2, 3, TestBatches.stored(0, EPOCH, 1, 2, 3));
-        partition.answeredFrom(2, 3, 3);
+                PartitionFixture.synced().follows(2, EPOCH).receives(2, 3, TestBatches.stored(0, EPOCH, 1, 2, 3));
+        partition.receivesWithLogStart(2, 3, 3);
         assertThat(partition.status().logStart()).isEqualTo(3);
         assertThat(partition.lastFetch().lastEpoch()).isEqualTo(EPOCH);
         var leader = leader();
         leader.deletesBelow(3, 10_000);
-        assertThat(leader.fetchedBy(2, 3, EPOCH).isSilent())
+        assertThat(leader.fetchedBy(2, 3, EPOCH).isPending())
                 .as("an emptied leader log reports no divergence")
                 .isTrue();
     }
@@ -232,7 +232,7 @@ class RecordDeletionAndRetentionTest {
         assertThat(partition.settle().status().logStart()).isEqualTo(3);
 
         var follower =
-                PartitionFixture.synced().follows(2, EPOCH).answered(2, 3, TestBatches.stored(0, EPOCH, 1, 2, 3));
+                PartitionFixture.synced().follows(2, EPOCH).receives(2, 3, TestBatches.stored(0, EPOCH, 1, 2, 3));
         follower.clock.passMs(WEEK_MS + 10_000);
         follower.partition.deleteOldSegments();
         assertThat(follower.settle().status().logStart()).isZero();

@@ -12,37 +12,37 @@ import org.jspecify.annotations.Nullable;
 
 /** Records the result of a request, and fails if it completes twice. */
 final class RecordingCallback<T> implements ResultCallback<T>, AppendCallback, ReplicaResponseCallback {
-    private @Nullable Object answer;
+    private @Nullable Object response;
     private @Nullable FlotillaError error;
     private int consumed;
-    private int placed;
+    private int appended;
 
     @Override
-    public void onResult(T heard) {
-        hear(heard);
+    public void onResult(T result) {
+        complete(result);
     }
 
     @Override
     public void onAcknowledged(AppendResult result) {
-        hear(result);
+        complete(result);
     }
 
     @Override
-    public void onResult(ReplicaResponse heard) {
-        hear(heard);
+    public void onResult(ReplicaResponse result) {
+        complete(result);
     }
 
     @Override
-    public void onFailure(FlotillaError refusal) {
-        if (!isSilent()) {
-            throw new AssertionError("completed twice: " + refusal);
+    public void onFailure(FlotillaError failure) {
+        if (!isPending()) {
+            throw new AssertionError("completed twice: " + failure);
         }
-        error = refusal;
+        error = failure;
     }
 
     @Override
-    public void onFailed(FlotillaError refusal) {
-        onFailure(refusal);
+    public void onFailed(FlotillaError failure) {
+        onFailure(failure);
     }
 
     @Override
@@ -52,42 +52,42 @@ final class RecordingCallback<T> implements ResultCallback<T>, AppendCallback, R
 
     @Override
     public void onLocalAppend() {
-        if (consumed == 0 || !isSilent()) {
+        if (consumed == 0 || !isPending()) {
             throw new AssertionError("onLocalAppend must follow onConsumed and precede the result");
         }
-        placed++;
+        appended++;
     }
 
-    private void hear(Object heard) {
-        if (!isSilent()) {
-            throw new AssertionError("completed twice: " + heard);
+    private void complete(Object result) {
+        if (!isPending()) {
+            throw new AssertionError("completed twice: " + result);
         }
-        answer = heard;
+        response = result;
     }
 
-    boolean isSilent() {
-        return answer == null && error == null;
+    boolean isPending() {
+        return response == null && error == null;
     }
 
     int timesConsumed() {
         return consumed;
     }
 
-    int timesPlaced() {
-        return placed;
+    int timesAppended() {
+        return appended;
     }
 
     @SuppressWarnings("unchecked") // each instance serves one request type
     T get() {
-        if (answer == null) {
+        if (response == null) {
             throw new AssertionError("expected a result, but got " + error);
         }
-        return (T) answer;
+        return (T) response;
     }
 
     FlotillaError error() {
         if (error == null) {
-            throw new AssertionError("expected an error, but got " + answer);
+            throw new AssertionError("expected an error, but got " + response);
         }
         return error;
     }

@@ -89,7 +89,7 @@ class SparseAppendTest {
         append(ANY, batch(10));
         RecordingCallback<AppendResult> stored = append(ANY, batch(10));
         RecordingCallback<AppendResult> skipped = append(ANY, batch(9));
-        assertThat(List.of(stored, skipped)).allMatch(RecordingCallback::isSilent);
+        assertThat(List.of(stored, skipped)).allMatch(RecordingCallback::isPending);
 
         leader.fetchedBy(2, 2, PartitionFixture.EPOCH);
 
@@ -149,12 +149,12 @@ class SparseAppendTest {
         leader.produce(Acks.ALL, 1, 2);
         leader.deletesBelow(logStart, 1_000);
         PartitionFixture follower = PartitionFixture.synced().follows(2, 7);
-        ReplicaRequest fetch = follower.lastAsked();
+        ReplicaRequest fetch = follower.lastSent();
         ReplicaResponseHeader sent = leader.fetchedBy(2, 0, -1).get().header();
         var header = new ReplicaResponseHeader(
                 7, fetch.session(), 0, 4, sent.logStart(), 0, null, null, null, sent.producerSnapshot(), false);
         follower.partition.onResponse(2, new ReceivedResponse(header, ByteBuffer.allocate(0)), () -> {});
-        follower.settle().answeredFrom(2, logStart, 4, TestBatches.stored(2, 7, 1, 2));
+        follower.settle().receivesWithLogStart(2, logStart, 4, TestBatches.stored(2, 7, 1, 2));
 
         leader = (restarts ? PartitionFixture.restartedFrom(follower) : follower).leadsWith(8, 1, 1, 1);
 

@@ -99,7 +99,7 @@ class BrokerLifecycleTest {
         lifecycle.start();
         loop.run();
         for (int attempt = 0; attempt < 3; attempt++) {
-            last(controller.registrationAnswers).completeExceptionally(UNREACHABLE.exception());
+            last(controller.registrationResults).completeExceptionally(UNREACHABLE.exception());
             loop.pass(200);
         }
 
@@ -107,7 +107,7 @@ class BrokerLifecycleTest {
         assertThat(logs.markedFor).hasSize(1);
         assertThat(lifecycle.registered()).isNotDone();
 
-        last(controller.registrationAnswers).complete(new Registered(EPOCH, EPOCH));
+        last(controller.registrationResults).complete(new Registered(EPOCH, EPOCH));
         loop.run();
         assertThat(lifecycle.registered()).isCompletedWithValue(new Registered(EPOCH, EPOCH));
         assertThat(lifecycle.brokerEpoch()).isEqualTo(EPOCH);
@@ -119,10 +119,10 @@ class BrokerLifecycleTest {
         lifecycle.start();
         loop.run();
         for (int attempt = 0; attempt < 5; attempt++) {
-            last(controller.registrationAnswers).completeExceptionally(UNREACHABLE.exception());
+            last(controller.registrationResults).completeExceptionally(UNREACHABLE.exception());
             loop.pass(200);
         }
-        last(controller.registrationAnswers).completeExceptionally(UNREACHABLE.exception());
+        last(controller.registrationResults).completeExceptionally(UNREACHABLE.exception());
         loop.run();
         assertThat(controller.registrations).hasSize(6);
 
@@ -140,7 +140,7 @@ class BrokerLifecycleTest {
         lifecycle.start();
         loop.run();
 
-        last(controller.registrationAnswers)
+        last(controller.registrationResults)
                 .completeExceptionally(FlotillaError.notApplied(ErrorCode.INCONSISTENT_CLUSTER_ID, "cluster c2")
                         .exception());
         loop.pass(10_000);
@@ -155,7 +155,7 @@ class BrokerLifecycleTest {
         lifecycle.start();
         loop.run();
 
-        last(controller.registrationAnswers).completeExceptionally(duplicate.exception());
+        last(controller.registrationResults).completeExceptionally(duplicate.exception());
         loop.run();
 
         assertThat(fatal).containsExactly(duplicate);
@@ -169,13 +169,13 @@ class BrokerLifecycleTest {
         lifecycle.start();
         loop.run();
         while (loop.nanos() < 29_000 * MS) {
-            last(controller.registrationAnswers).completeExceptionally(duplicate.exception());
+            last(controller.registrationResults).completeExceptionally(duplicate.exception());
             loop.pass(200);
         }
         assertThat(fatal).isEmpty();
 
         while (loop.nanos() < 32_000 * MS && fatal.isEmpty()) {
-            last(controller.registrationAnswers).completeExceptionally(duplicate.exception());
+            last(controller.registrationResults).completeExceptionally(duplicate.exception());
             loop.pass(200);
         }
         assertThat(fatal).containsExactly(duplicate);
@@ -197,7 +197,7 @@ class BrokerLifecycleTest {
         assertThat(lifecycle.ready()).isNotDone();
         assertThat(lifecycle.fenced()).isTrue();
 
-        controller.stream().answers(false, false);
+        controller.stream().responds(false, false);
         loop.run();
         assertThat(lifecycle.ready()).isCompleted();
         assertThat(lifecycle.fenced()).isFalse();
@@ -210,17 +210,17 @@ class BrokerLifecycleTest {
         MetadataImage outside = registeredImage(isrOf(2, 3));
         apply(outside);
         assertThat(heartbeat().lostReplicas()).containsExactly(LOST);
-        MetadataImage let = change(outside, new PartitionSet(ORDERS_0.topic(), 0, isrOf(1, 2, 3)))
+        MetadataImage readmitted = change(outside, new PartitionSet(ORDERS_0.topic(), 0, isrOf(1, 2, 3)))
                 .after();
-        apply(let);
+        apply(readmitted);
         assertThat(heartbeat().lostReplicas()).containsExactly(LOST);
 
-        PartitionState known = withoutLogOf(1, let.revision() + 1, led(2, 1, 1));
-        apply(change(let, new PartitionSet(ORDERS_0.topic(), 0, known)).after());
+        PartitionState known = withoutLogOf(1, readmitted.revision() + 1, led(2, 1, 1));
+        apply(change(readmitted, new PartitionSet(ORDERS_0.topic(), 0, known)).after());
         assertThat(heartbeat().lostReplicas()).isEmpty();
         assertThat(heartbeat().recoveryReported()).isTrue();
 
-        logs.lost = List.of(new LostLog(ORDERS_0, let.revision() + 1));
+        logs.lost = List.of(new LostLog(ORDERS_0, readmitted.revision() + 1));
         lifecycle.onLogsLost();
         loop.run();
         assertThat(heartbeat().lostReplicas()).as("the new log, too").isEqualTo(logs.lost);
@@ -229,14 +229,14 @@ class BrokerLifecycleTest {
     @Test
     void heartbeatIsSentEveryInterval() {
         serve();
-        int told = controller.stream().heartbeats.size();
+        int sentBefore = controller.stream().heartbeats.size();
 
         for (int i = 0; i < 10; i++) {
             loop.pass(HEARTBEAT_MS);
-            controller.stream().answers(false, false);
+            controller.stream().responds(false, false);
         }
 
-        assertThat(controller.stream().heartbeats).hasSize(told + 10);
+        assertThat(controller.stream().heartbeats).hasSize(sentBefore + 10);
         assertThat(controller.streams).hasSize(1);
         assertThat(loop.run().nanos() - lifecycle.controllerHeardAtNanos()).isZero();
     }
@@ -245,13 +245,13 @@ class BrokerLifecycleTest {
     void appliedRevisionIsSentImmediatelyWhileAnotherBrokerShutsDown() {
         serve();
         MetadataImage image = metadata.applied().image();
-        int told = controller.stream().heartbeats.size();
+        int sentBefore = controller.stream().heartbeats.size();
 
         metadata.show(change(image, new BrokerSet(broker(2, 2).withShuttingDown(true))));
         lifecycle.onMetadataApplied();
         loop.run();
 
-        assertThat(controller.stream().heartbeats).hasSize(told + 1);
+        assertThat(controller.stream().heartbeats).hasSize(sentBefore + 1);
         assertThat(heartbeat().appliedRevision()).isEqualTo(image.revision() + 1);
     }
 
@@ -273,7 +273,7 @@ class BrokerLifecycleTest {
     void notControllerErrorReopensTheStream() {
         serve();
 
-        controller.stream().refuses(FlotillaError.notApplied(ErrorCode.NOT_CONTROLLER, "node 2 is"));
+        controller.stream().rejects(FlotillaError.notApplied(ErrorCode.NOT_CONTROLLER, "node 2 is"));
         loop.pass(20);
 
         assertThat(controller.streams).hasSize(2);
@@ -283,13 +283,13 @@ class BrokerLifecycleTest {
     @Test
     void streamToASilentControllerTimesOut() {
         serve();
-        long heard = lifecycle.controllerHeardAtNanos();
+        long lastResponseNanos = lifecycle.controllerHeardAtNanos();
 
         loop.pass(SILENCE_MS + 2 * HEARTBEAT_MS + 20);
 
         assertThat(controller.streams.get(0).abandoned).isTrue();
         assertThat(controller.streams).hasSize(2);
-        assertThat(lifecycle.controllerHeardAtNanos()).isEqualTo(heard);
+        assertThat(lifecycle.controllerHeardAtNanos()).isEqualTo(lastResponseNanos);
     }
 
     @Test
@@ -312,12 +312,12 @@ class BrokerLifecycleTest {
     void fencedBrokerKeepsRequestingUnfencing() {
         serve();
 
-        controller.stream().answers(true, false);
+        controller.stream().responds(true, false);
         loop.pass(HEARTBEAT_MS);
         assertThat(lifecycle.fenced()).isTrue();
         assertThat(heartbeat().wantUnfenced()).isTrue();
 
-        controller.stream().answers(false, false);
+        controller.stream().responds(false, false);
         loop.run();
         assertThat(lifecycle.fenced()).isFalse();
     }
@@ -326,7 +326,7 @@ class BrokerLifecycleTest {
     void staleBrokerEpochIsFatal() {
         serve();
 
-        controller.stream().refuses(FlotillaError.notApplied(ErrorCode.STALE_BROKER_EPOCH, "run 9 has registered"));
+        controller.stream().rejects(FlotillaError.notApplied(ErrorCode.STALE_BROKER_EPOCH, "run 9 has registered"));
         loop.pass(5_000);
 
         assertThat(fatal).extracting(FlotillaError::code).containsExactly(ErrorCode.STALE_BROKER_EPOCH);
@@ -340,7 +340,7 @@ class BrokerLifecycleTest {
     void controlledShutdownDrainsAndThenWaitsForTheControllersApproval() {
         serve();
 
-        CompletableFuture<Boolean> consent = lifecycle.shutDown();
+        CompletableFuture<Boolean> approved = lifecycle.shutDown();
         loop.run();
         assertThat(logs.drains).hasSize(1);
         assertThat(heartbeat().wantShutdown()).isFalse();
@@ -350,12 +350,12 @@ class BrokerLifecycleTest {
         assertThat(heartbeat().wantShutdown()).isTrue();
         assertThat(heartbeat().wantUnfenced()).isFalse();
 
-        controller.stream().answers(false, false);
+        controller.stream().responds(false, false);
         loop.pass(HEARTBEAT_MS);
-        assertThat(consent).isNotDone();
-        controller.stream().answers(false, true);
+        assertThat(approved).isNotDone();
+        controller.stream().responds(false, true);
         loop.run();
-        assertThat(consent).isCompletedWithValue(true);
+        assertThat(approved).isCompletedWithValue(true);
     }
 
     @Test
@@ -371,27 +371,27 @@ class BrokerLifecycleTest {
     @Test
     void shutdownEndsEarlyIfTheControllerIsSilent() {
         serve();
-        CompletableFuture<Boolean> consent = lifecycle.shutDown();
+        CompletableFuture<Boolean> approved = lifecycle.shutDown();
 
         loop.pass(4 * SILENCE_MS - 1);
-        assertThat(consent).isNotDone();
+        assertThat(approved).isNotDone();
         loop.pass(1);
 
-        assertThat(consent).isCompletedWithValue(false);
+        assertThat(approved).isCompletedWithValue(false);
     }
 
     @Test
     void shutdownTimesOutIfTheControllerNeverApproves() {
         serve();
-        CompletableFuture<Boolean> consent = lifecycle.shutDown();
+        CompletableFuture<Boolean> approved = lifecycle.shutDown();
 
         for (long passed = 0; passed < SHUTDOWN_MS_MAX; passed += HEARTBEAT_MS) {
-            assertThat(consent).isNotDone();
-            controller.stream().answers(false, false);
+            assertThat(approved).isNotDone();
+            controller.stream().responds(false, false);
             loop.pass(HEARTBEAT_MS);
         }
 
-        assertThat(consent).isCompletedWithValue(false);
+        assertThat(approved).isCompletedWithValue(false);
     }
 
     @Test
@@ -399,10 +399,10 @@ class BrokerLifecycleTest {
         lifecycle.start();
         loop.run();
 
-        CompletableFuture<Boolean> consent = lifecycle.shutDown();
+        CompletableFuture<Boolean> approved = lifecycle.shutDown();
         loop.run();
 
-        assertThat(consent).isCompletedWithValue(false);
+        assertThat(approved).isCompletedWithValue(false);
     }
 
     @Test
@@ -411,25 +411,25 @@ class BrokerLifecycleTest {
 
         lifecycle.stop();
         loop.run();
-        int told = controller.stream().heartbeats.size();
+        int sentBefore = controller.stream().heartbeats.size();
         loop.pass(10_000);
 
         assertThat(controller.stream().closed).isTrue();
-        assertThat(controller.stream().heartbeats).hasSize(told);
+        assertThat(controller.stream().heartbeats).hasSize(sentBefore);
         assertThat(controller.streams).hasSize(1);
     }
 
     private void register() {
         lifecycle.start();
         loop.run();
-        last(controller.registrationAnswers).complete(new Registered(EPOCH, EPOCH));
+        last(controller.registrationResults).complete(new Registered(EPOCH, EPOCH));
         loop.run();
     }
 
     private void serve() {
         register();
         apply(registeredImage(led(1, 2, 2)));
-        controller.stream().answers(false, false);
+        controller.stream().responds(false, false);
         loop.run();
     }
 
@@ -439,7 +439,7 @@ class BrokerLifecycleTest {
         loop.run();
         loop.pass(HEARTBEAT_MS);
         if (!lifecycle.fenced()) {
-            controller.stream().answers(false, false);
+            controller.stream().responds(false, false);
             loop.run();
         }
     }

@@ -12,7 +12,7 @@ import io.flotilla.broker.isr.IsrProposal;
 import io.flotilla.broker.log.directory.MetadataPosition;
 import io.flotilla.broker.metadata.GrpcChannels;
 import io.flotilla.broker.registration.ControllerClient.Heartbeat;
-import io.flotilla.broker.registration.ControllerClient.HeartbeatAnswer;
+import io.flotilla.broker.registration.ControllerClient.HeartbeatResult;
 import io.flotilla.broker.registration.ControllerClient.HeartbeatSink;
 import io.flotilla.broker.registration.ControllerClient.HeartbeatStream;
 import io.flotilla.broker.registration.ControllerClient.Registered;
@@ -58,9 +58,9 @@ class GrpcControllerClientTest {
     private static final FlotillaError STALE =
             FlotillaError.notApplied(ErrorCode.STALE_BROKER_EPOCH, "broker 1 has epoch 9");
 
-    private final BlockingQueue<Object> asked = new LinkedBlockingQueue<>();
-    private final BlockingQueue<Object> heard = new LinkedBlockingQueue<>();
-    private volatile StreamObserver<HeartbeatResponse> heartbeatAnswers;
+    private final BlockingQueue<Object> requests = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
+    private volatile StreamObserver<HeartbeatResponse> heartbeatResponses;
     private volatile FlotillaError producerIdError = STALE;
     private final FakeQuorum quorum = new FakeQuorum(3, new Script());
     private final GrpcChannels channels = quorum.channels();
@@ -71,7 +71,7 @@ class GrpcControllerClientTest {
     private final class Script extends ControllerServiceGrpc.ControllerServiceImplBase {
         @Override
         public void registerBroker(RegisterBrokerRequest request, StreamObserver<RegisterBrokerResponse> response) {
-            answer(
+            respond(
                     request,
                     response,
                     RegisterBrokerResponse.newBuilder()
@@ -82,7 +82,7 @@ class GrpcControllerClientTest {
 
         @Override
         public void alterPartition(AlterPartitionRequest request, StreamObserver<AlterPartitionResponse> response) {
-            answer(
+            respond(
                     request,
                     response,
                     AlterPartitionResponse.newBuilder()
@@ -94,7 +94,7 @@ class GrpcControllerClientTest {
         @Override
         public void allocateProducerIds(
                 AllocateProducerIdsRequest request, StreamObserver<AllocateProducerIdsResponse> response) {
-            answer(
+            respond(
                     request,
                     response,
                     AllocateProducerIdsResponse.newBuilder()
@@ -104,28 +104,28 @@ class GrpcControllerClientTest {
 
         @Override
         public StreamObserver<HeartbeatRequest> heartbeat(StreamObserver<HeartbeatResponse> responses) {
-            heartbeatAnswers = responses;
+            heartbeatResponses = responses;
             return new StreamObserver<>() {
                 @Override
                 public void onNext(HeartbeatRequest request) {
-                    asked.add(request);
+                    requests.add(request);
                 }
 
                 @Override
                 public void onError(Throwable failure) {
-                    asked.add("cancelled");
+                    requests.add("cancelled");
                 }
 
                 @Override
                 public void onCompleted() {
-                    asked.add("completed");
+                    requests.add("completed");
                 }
             };
         }
 
-        private <P> void answer(Object request, StreamObserver<P> response, P answer) {
-            asked.add(request);
-            response.onNext(answer);
+        private <P> void respond(Object request, StreamObserver<P> response, P message) {
+            requests.add(request);
+            response.onNext(message);
             response.onCompleted();
         }
     }
@@ -152,7 +152,7 @@ class GrpcControllerClientTest {
                 List.of(new DirectoryMark(directory, List.of(run(3), run(4)))));
 
         assertThat(result(client.register(registration))).isEqualTo(new Registered(4, 5));
-        assertThat(asked.take())
+        assertThat(requests.take())
                 .isEqualTo(RegisterBrokerRequest.newBuilder()
                         .setClusterId("c1")
                         .setBrokerId(1)
@@ -174,14 +174,14 @@ class GrpcControllerClientTest {
 
     @Test
     void eachProposalGetsItsOwnResult() throws Exception {
-        List<Optional<FlotillaError>> verdicts = result(client.propose(
+        List<Optional<FlotillaError>> results = result(client.propose(
                 4,
                 List.of(
                         new Proposal(ORDERS_0, new IsrProposal(2, 7, List.of(new IsrMember(1, 4)), true)),
                         new Proposal(ORDERS_0, new IsrProposal(2, 7, List.of(), false)))));
 
-        assertThat(verdicts).containsExactly(Optional.empty(), Optional.of(STALE));
-        assertThat(((AlterPartitionRequest) asked.take()).getProposals(0))
+        assertThat(results).containsExactly(Optional.empty(), Optional.of(STALE));
+        assertThat(((AlterPartitionRequest) requests.take()).getProposals(0))
                 .isEqualTo(PartitionProposal.newBuilder()
                         .setTopicId(Ids.bytes(ORDERS))
                         .setLeaderEpoch(2)
@@ -213,8 +213,8 @@ class GrpcControllerClientTest {
         CompletionStage<Object> call = client.attempt(
                 10_000,
                 stub -> stub.alterPartition(AlterPartitionRequest.getDefaultInstance()),
-                answer -> Optional.empty(),
-                answer -> {
+                response -> Optional.empty(),
+                response -> {
                     throw new IllegalStateException("not to be read");
                 });
 
@@ -283,7 +283,7 @@ class GrpcControllerClientTest {
                 true,
                 BrokerHealth.getDefaultInstance()));
 
-        HeartbeatRequest request = (HeartbeatRequest) asked.poll(WAIT_S_MAX, TimeUnit.SECONDS);
+        HeartbeatRequest request = (HeartbeatRequest) requests.poll(WAIT_S_MAX, TimeUnit.SECONDS);
         assertThat(request.getClusterId()).isEqualTo("c1");
         assertThat(request.getAppliedRevision()).isEqualTo(17);
         assertThat(request.getWantUnfenced()).isTrue();
@@ -292,10 +292,10 @@ class GrpcControllerClientTest {
         assertThat(request.getLostReplicas(0).getLogRevision()).isEqualTo(4);
         assertThat(request.getFailedLogDirs(0)).isEqualTo(Ids.bytes(new DirectoryId(new UUID(3, 3))));
 
-        heartbeatAnswers.onNext(
+        heartbeatResponses.onNext(
                 HeartbeatResponse.newBuilder().setRevision(18).setLeaderships(2).build());
-        assertThat(heard.poll(WAIT_S_MAX, TimeUnit.SECONDS))
-                .isEqualTo(new HeartbeatAnswer(false, false, 18, 2, Optional.empty()));
+        assertThat(received.poll(WAIT_S_MAX, TimeUnit.SECONDS))
+                .isEqualTo(new HeartbeatResult(false, false, 18, 2, Optional.empty()));
         assertThat(stream.controller()).isEqualTo(node(1));
     }
 
@@ -305,7 +305,7 @@ class GrpcControllerClientTest {
 
         stream.abandon();
 
-        assertThat(asked.poll(WAIT_S_MAX, TimeUnit.SECONDS)).isEqualTo("cancelled");
+        assertThat(requests.poll(WAIT_S_MAX, TimeUnit.SECONDS)).isEqualTo("cancelled");
         assertThat(client.openHeartbeats(sink()).controller()).isEqualTo(node(2));
     }
 
@@ -315,7 +315,7 @@ class GrpcControllerClientTest {
 
         client.openHeartbeats(sink());
 
-        assertThat(((FlotillaError) heard.poll(WAIT_S_MAX, TimeUnit.SECONDS)).code())
+        assertThat(((FlotillaError) received.poll(WAIT_S_MAX, TimeUnit.SECONDS)).code())
                 .isEqualTo(ErrorCode.NOT_CONTROLLER);
         assertThat(client.openHeartbeats(sink()).controller()).isEqualTo(node(3));
     }
@@ -340,13 +340,13 @@ class GrpcControllerClientTest {
     private HeartbeatSink sink() {
         return new HeartbeatSink() {
             @Override
-            public void onAnswer(HeartbeatAnswer answer) {
-                heard.add(answer);
+            public void onResponse(HeartbeatResult respond) {
+                received.add(respond);
             }
 
             @Override
             public void onClosed(FlotillaError reason) {
-                heard.add(reason);
+                received.add(reason);
             }
         };
     }

@@ -59,7 +59,7 @@ class PartitionProposalsTest {
         propose(3, 1);
         loop.run();
 
-        last(controller.proposalAnswers)
+        last(controller.proposalResults)
                 .complete(List.of(
                         Optional.empty(),
                         Optional.of(FlotillaError.notApplied(ErrorCode.INVALID_UPDATE_VERSION, "epoch 7, not 6")),
@@ -83,7 +83,7 @@ class PartitionProposalsTest {
         loop.run();
         assertThat(controller.proposals).hasSize(1);
 
-        last(controller.proposalAnswers).complete(List.of(Optional.empty()));
+        last(controller.proposalResults).complete(List.of(Optional.empty()));
         loop.run();
 
         assertThat(sent()).containsExactly(partition(1), partition(2));
@@ -94,7 +94,7 @@ class PartitionProposalsTest {
         propose(0, 1);
         loop.run();
 
-        last(controller.proposalAnswers).completeExceptionally(BROKEN.exception());
+        last(controller.proposalResults).completeExceptionally(BROKEN.exception());
         loop.pass(1_000);
 
         assertThat(outcomes).containsEntry(partition(0), List.of(ProposalOutcome.UNKNOWN));
@@ -109,7 +109,7 @@ class PartitionProposalsTest {
         propose(1, 2);
         loop.run();
 
-        last(controller.proposalAnswers)
+        last(controller.proposalResults)
                 .completeExceptionally(FlotillaError.notApplied(ErrorCode.NOT_CONTROLLER, "node 2 is")
                         .exception());
         loop.pass(100);
@@ -178,7 +178,7 @@ class PartitionProposalsTest {
     }
 
     private void acceptAll() {
-        last(controller.proposalAnswers)
+        last(controller.proposalResults)
                 .complete(last(controller.proposals).stream()
                         .map(proposal -> Optional.<FlotillaError>empty())
                         .toList());

@@ -19,7 +19,7 @@ class ProducerIdsTest {
 
     @Test
     void idsComeFromABlockUntilItIsUsedUp() {
-        List<CompletableFuture<Long>> asked =
+        List<CompletableFuture<Long>> requests =
                 IntStream.range(0, 5).mapToObj(i -> ids.next()).toList();
         loop.run();
         assertThat(controller.blocks).hasSize(1);
@@ -30,7 +30,7 @@ class ProducerIdsTest {
         last(controller.blocks).complete(new ProducerIdBlock(7_000, 1_000));
         loop.run();
 
-        assertThat(asked).extracting(CompletableFuture::join).containsExactly(2_000L, 2_001L, 2_002L, 7_000L, 7_001L);
+        assertThat(requests).extracting(CompletableFuture::join).containsExactly(2_000L, 2_001L, 2_002L, 7_000L, 7_001L);
     }
 
     @Test
@@ -64,11 +64,11 @@ class ProducerIdsTest {
 
     @Test
     void requestsBeyondTheLimitAreRejected() {
-        List<CompletableFuture<Long>> asked =
+        List<CompletableFuture<Long>> requests =
                 IntStream.range(0, 10_001).mapToObj(i -> ids.next()).toList();
         loop.run();
 
-        assertThat(asked.get(9_999)).isNotDone();
-        assertThat(asked.get(10_000)).isCompletedExceptionally();
+        assertThat(requests.get(9_999)).isNotDone();
+        assertThat(requests.get(10_000)).isCompletedExceptionally();
     }
 }

@@ -11,9 +11,9 @@ import java.util.concurrent.CompletionStage;
 /** A controller on which the test completes each call. */
 final class ScriptedController implements ControllerClient {
     final List<Registration> registrations = new ArrayList<>();
-    final List<CompletableFuture<Registered>> registrationAnswers = new ArrayList<>();
+    final List<CompletableFuture<Registered>> registrationResults = new ArrayList<>();
     final List<List<Proposal>> proposals = new ArrayList<>();
-    final List<CompletableFuture<List<Optional<FlotillaError>>>> proposalAnswers = new ArrayList<>();
+    final List<CompletableFuture<List<Optional<FlotillaError>>>> proposalResults = new ArrayList<>();
     final List<CompletableFuture<ProducerIdBlock>> blocks = new ArrayList<>();
     final List<Opened> streams = new ArrayList<>();
     Endpoint active = new Endpoint("node1", 9093);
@@ -35,12 +35,12 @@ final class ScriptedController implements ControllerClient {
             return heartbeats.get(heartbeats.size() - 1);
         }
 
-        void answers(boolean fenced, boolean mayShutDown) {
-            sink.onAnswer(new HeartbeatAnswer(fenced, mayShutDown, 0, 0, Optional.empty()));
+        void responds(boolean fenced, boolean mayShutDown) {
+            sink.onResponse(new HeartbeatResult(fenced, mayShutDown, 0, 0, Optional.empty()));
         }
 
-        void refuses(FlotillaError error) {
-            sink.onAnswer(new HeartbeatAnswer(false, false, 0, 0, Optional.of(error)));
+        void rejects(FlotillaError error) {
+            sink.onResponse(new HeartbeatResult(false, false, 0, 0, Optional.of(error)));
         }
 
         @Override
@@ -67,18 +67,18 @@ final class ScriptedController implements ControllerClient {
     @Override
     public CompletionStage<Registered> register(Registration registration) {
         registrations.add(registration);
-        return answer(registrationAnswers);
+        return pendingCall(registrationResults);
     }
 
     @Override
     public CompletionStage<List<Optional<FlotillaError>>> propose(long brokerEpoch, List<Proposal> batch) {
         proposals.add(batch);
-        return answer(proposalAnswers);
+        return pendingCall(proposalResults);
     }
 
     @Override
     public CompletionStage<ProducerIdBlock> allocateProducerIds(long brokerEpoch) {
-        return answer(blocks);
+        return pendingCall(blocks);
     }
 
     @Override
@@ -101,9 +101,9 @@ final class ScriptedController implements ControllerClient {
         return list.get(list.size() - 1);
     }
 
-    private static <T> CompletableFuture<T> answer(List<CompletableFuture<T>> answers) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        answers.add(answer);
-        return answer;
+    private static <T> CompletableFuture<T> pendingCall(List<CompletableFuture<T>> calls) {
+        CompletableFuture<T> call = new CompletableFuture<>();
+        calls.add(call);
+        return call;
     }
 }

@@ -26,7 +26,7 @@ class LogDirMoverTest {
 
     @Test
     void leaderKeepsItsEpochAndLogAcrossAMove() {
-        assertThat(broker.place()).isEqualTo("/data/1");
+        assertThat(broker.directory()).isEqualTo("/data/1");
         assertThat(broker.produce(10)).containsExactly("appended at 0");
         int epoch = broker.partition().status().leaderEpoch();
         Partition before = broker.partition();
@@ -34,7 +34,7 @@ class LogDirMoverTest {
         assertThat(broker.move("/data/2")).isEmpty();
         broker.rounds(5);
 
-        assertThat(broker.place()).isEqualTo("/data/2");
+        assertThat(broker.directory()).isEqualTo("/data/2");
         assertThat(broker.partition()).isSameAs(before);
         assertThat(broker.partition().status().role()).isEqualTo(Role.LEADER);
         assertThat(broker.partition().status().leaderEpoch()).isEqualTo(epoch);
@@ -45,7 +45,7 @@ class LogDirMoverTest {
 
         assertThat(broker.move("/data/1/")).as("and back").isEmpty();
         broker.rounds(5);
-        assertThat(broker.place()).isEqualTo("/data/1");
+        assertThat(broker.directory()).isEqualTo("/data/1");
         assertThat(broker.produce(10)).containsExactly("appended at 2");
     }
 
@@ -60,7 +60,7 @@ class LogDirMoverTest {
         assertThat(broker.copies()).hasSize(1);
         assertThat(broker.copies().get(0).offsetLag()).as("5 of 20 KB in 5 s").isBetween(13L, 16L);
         assertThat(broker.copies().get(0).sizeBytes()).isBetween(4_000L, 8_000L);
-        assertThat(broker.place()).isEqualTo("/data/1");
+        assertThat(broker.directory()).isEqualTo("/data/1");
 
         assertThat(broker.move("/data/1")).isEmpty();
         broker.rounds(1);
@@ -70,7 +70,7 @@ class LogDirMoverTest {
         broker.move("/data/2");
         broker.limit(1_000_000);
         broker.rounds(10);
-        assertThat(broker.place()).isEqualTo("/data/2");
+        assertThat(broker.directory()).isEqualTo("/data/2");
     }
 
     @Test
@@ -82,11 +82,11 @@ class LogDirMoverTest {
         broker.move("/data/2");
         broker.rounds(20);
         broker.restart();
-        assertThat(broker.place()).isEqualTo("/data/1");
+        assertThat(broker.directory()).isEqualTo("/data/1");
 
         broker.limit(1_000_000);
         broker.rounds(10);
-        assertThat(broker.place()).isEqualTo("/data/2");
+        assertThat(broker.directory()).isEqualTo("/data/2");
         assertThat(broker.produce(10)).containsExactly("appended at 20");
     }
 
@@ -162,13 +162,13 @@ class LogDirMoverTest {
         broker.move("/data/2");
         broker.disks.get(0).limitFreeBytes(10);
         broker.rounds(50);
-        assertThat(broker.rests()).isZero();
-        assertThat(broker.place()).isEqualTo("/data/1");
+        assertThat(broker.pauses()).isZero();
+        assertThat(broker.directory()).isEqualTo("/data/1");
 
         broker.disks.get(0).limitFreeBytes(Long.MAX_VALUE);
         broker.rounds(10);
-        assertThat(broker.rests()).isPositive();
-        assertThat(broker.place()).isEqualTo("/data/2");
+        assertThat(broker.pauses()).isPositive();
+        assertThat(broker.directory()).isEqualTo("/data/2");
     }
 
     @Test

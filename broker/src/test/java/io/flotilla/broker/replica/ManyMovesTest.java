@@ -38,8 +38,8 @@ class ManyMovesTest {
             produceToEach(1, 10);
         }
         assertThat(moved()).isEqualTo(PARTITIONS);
-        assertThat(broker.restsAtOnceMax()).isOne();
-        assertThat(broker.writtenWhileOneRestsMax()).isLessThanOrEqualTo(CHUNK_BYTES);
+        assertThat(broker.concurrentPausesMax()).isOne();
+        assertThat(broker.writtenDuringPauseMax()).isLessThanOrEqualTo(CHUNK_BYTES);
     }
 
     @Test

@@ -58,11 +58,11 @@ final class MovingReplicas {
     MetadataImage image;
     Node node;
     /** Bytes written to the second directory while a paused log waits for the mover. */
-    private long writtenWhileOneRests;
+    private long writtenDuringPause;
 
-    private long writtenWhileOneRestsMax;
-    private int restsAtOnceMax;
-    private int rests;
+    private long writtenDuringPauseMax;
+    private int concurrentPausesMax;
+    private int pauses;
     private boolean inRound;
 
     /** Runs after each write of the mover to the second directory. */
@@ -125,12 +125,12 @@ final class MovingReplicas {
                     SELF,
                     loop,
                     (id, proposal, outcome) -> {},
-                    new DirectLink((leader, id, question) -> {}),
+                    new DirectLink((leader, id, request) -> {}),
                     (broker, epoch) -> true,
-                    new Quiet(),
+                    new NoEvents(),
                     new ReplicaSessionIds(),
                     broker -> "client" + broker + ":9092",
-                    new Quiet(),
+                    new NoEvents(),
                     tasks::add,
                     new Validators(Runnable::run));
         }
@@ -141,7 +141,7 @@ final class MovingReplicas {
             while (ran) {
                 loop.run();
                 ran = partitionLoop.runOne() > 0;
-                restsAtOnceMax = Math.max(restsAtOnceMax, moverTasks.size());
+                concurrentPausesMax = Math.max(concurrentPausesMax, moverTasks.size());
                 for (Queue<Runnable> queue : List.of(tasks, moverTasks)) {
                     while (!queue.isEmpty()) {
                         queue.remove().run();
@@ -152,7 +152,7 @@ final class MovingReplicas {
         }
     }
 
-    private final class Quiet implements LastContactTimes, PartitionListener {
+    private final class NoEvents implements LastContactTimes, PartitionListener {
         @Override
         public long controllerHeardAtNanos() {
             return loop.nanos();
@@ -167,7 +167,7 @@ final class MovingReplicas {
         public void onOffline(PartitionId partition, DiskException cause) {}
 
         @Override
-        public void onCorrupt(PartitionId partition, LogCorruption damage) {}
+        public void onCorrupt(PartitionId partition, LogCorruption corruption) {}
 
         @Override
         public void onDiskFull(PartitionId full, DiskException cause) {}
@@ -184,13 +184,13 @@ final class MovingReplicas {
         if (!inRound) {
             return;
         }
-        writtenWhileOneRests = node.moverTasks.isEmpty() ? 0 : writtenWhileOneRests + bytes;
-        writtenWhileOneRestsMax = Math.max(writtenWhileOneRestsMax, writtenWhileOneRests);
+        writtenDuringPause = node.moverTasks.isEmpty() ? 0 : writtenDuringPause + bytes;
+        writtenDuringPauseMax = Math.max(writtenDuringPauseMax, writtenDuringPause);
         inRound = false;
         node.partitionLoop.runOne();
         afterWrites.run();
         inRound = true;
-        restsAtOnceMax = Math.max(restsAtOnceMax, node.moverTasks.size());
+        concurrentPausesMax = Math.max(concurrentPausesMax, node.moverTasks.size());
     }
 
     void rounds(int count) {
@@ -200,24 +200,24 @@ final class MovingReplicas {
             node.moves.doWork();
             inRound = false;
             node.partitionLoop.runOne();
-            rests += node.moverTasks.size();
+            pauses += node.moverTasks.size();
             node.settle();
         }
     }
 
     /** The number of log pauses. */
-    int rests() {
-        return rests;
+    int pauses() {
+        return pauses;
     }
 
     /** The maximum number of logs that were paused at the same time. */
-    int restsAtOnceMax() {
-        return restsAtOnceMax;
+    int concurrentPausesMax() {
+        return concurrentPausesMax;
     }
 
     /** The most bytes that the mover wrote while a paused log was waiting for it. */
-    long writtenWhileOneRestsMax() {
-        return writtenWhileOneRestsMax;
+    long writtenDuringPauseMax() {
+        return writtenDuringPauseMax;
     }
 
     void restart() {
@@ -230,9 +230,9 @@ final class MovingReplicas {
     }
 
     Optional<FlotillaError> move(int partition, String path) {
-        var answer = node.moves.move(id(partition), path).toCompletableFuture();
+        var result = node.moves.move(id(partition), path).toCompletableFuture();
         node.settle();
-        return answer.join();
+        return result.join();
     }
 
     private static PartitionId id(int partition) {
@@ -247,11 +247,11 @@ final class MovingReplicas {
         return node.registry.find(id(number)).orElseThrow();
     }
 
-    String place() {
-        return place(0);
+    String directory() {
+        return directory(0);
     }
 
-    String place(int partition) {
+    String directory(int partition) {
         var holders = node.directories.stream()
                 .filter(directory -> directory.holds(id(partition)))
                 .toList();
@@ -264,7 +264,7 @@ final class MovingReplicas {
     }
 
     List<String> produce(int partition, int bytes) {
-        List<String> heard = new ArrayList<>();
+        List<String> results = new ArrayList<>();
         partition(partition)
                 .append(
                         new AppendRequest(
@@ -277,16 +277,16 @@ final class MovingReplicas {
                         new AppendCallback() {
                             @Override
                             public void onAcknowledged(AppendResult result) {
-                                heard.add("appended at " + result.baseOffset());
+                                results.add("appended at " + result.baseOffset());
                             }
 
                             @Override
                             public void onFailed(FlotillaError error) {
-                                heard.add(error.toString());
+                                results.add(error.toString());
                             }
                         });
         node.settle();
-        return heard;
+        return results;
     }
 
     List<LogDirState.Log> copies() {

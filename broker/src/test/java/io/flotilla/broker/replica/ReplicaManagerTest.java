@@ -83,8 +83,8 @@ class ReplicaManagerTest {
     private final SimulatedLoop loop = new SimulatedLoop();
     private final SimulatedDisk disk = new SimulatedDisk("disk-a");
     private final SimulatedDisk secondDisk = new SimulatedDisk("disk-b");
-    private final List<Integer> askedLeaders = new ArrayList<>();
-    private final List<Long> askedSessions = new ArrayList<>();
+    private final List<Integer> fetchedLeaders = new ArrayList<>();
+    private final List<Long> fetchSessions = new ArrayList<>();
     private final FailingDisk failing = new FailingDisk(disk);
     private Node node = new Node(1);
 
@@ -145,15 +145,15 @@ class ReplicaManagerTest {
                     SELF,
                     loop,
                     (id, proposal, outcome) -> {},
-                    new DirectLink((leader, id, question) -> {
-                        askedLeaders.add(leader);
-                        askedSessions.add(question.session());
+                    new DirectLink((leader, id, request) -> {
+                        fetchedLeaders.add(leader);
+                        fetchSessions.add(request.session());
                     }),
                     (broker, epoch) -> true,
-                    new QuietContacts(),
+                    new NoContacts(),
                     sessions,
                     broker -> "client" + broker + ":9092",
-                    new QuietEvents(),
+                    new NoEvents(),
                     diskTasks::add,
                     new Validators(Runnable::run));
         }
@@ -171,7 +171,7 @@ class ReplicaManagerTest {
         }
     }
 
-    private static final class QuietContacts implements LastContactTimes {
+    private static final class NoContacts implements LastContactTimes {
         @Override
         public long controllerHeardAtNanos() {
             return 0;
@@ -183,12 +183,12 @@ class ReplicaManagerTest {
         }
     }
 
-    private static final class QuietEvents implements PartitionListener {
+    private static final class NoEvents implements PartitionListener {
         @Override
         public void onOffline(PartitionId partition, DiskException cause) {}
 
         @Override
-        public void onCorrupt(PartitionId partition, LogCorruption damage) {}
+        public void onCorrupt(PartitionId partition, LogCorruption corruption) {}
 
         @Override
         public void onDiskFull(PartitionId full, DiskException cause) {}
@@ -208,7 +208,7 @@ class ReplicaManagerTest {
         assertThat(status(0).isr()).containsExactly(1, 2, 3);
         assertThat(status(1).role()).isEqualTo(Role.FOLLOWER);
         assertThat(status(1).leaderId()).isEqualTo(2);
-        assertThat(askedLeaders).contains(2);
+        assertThat(fetchedLeaders).contains(2);
         assertThat(node.directories)
                 .allSatisfy(directory -> assertThat(directory.logs()).hasSize(1));
     }
@@ -335,11 +335,11 @@ class ReplicaManagerTest {
     void replacedLogUsesLaterSessionIds() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 0, 0))).after();
         show(created);
-        long last = askedSessions.get(askedSessions.size() - 1);
+        long last = fetchSessions.get(fetchSessions.size() - 1);
 
         apply(created, readded());
 
-        assertThat(askedSessions.get(askedSessions.size() - 1)).isGreaterThan(last);
+        assertThat(fetchSessions.get(fetchSessions.size() - 1)).isGreaterThan(last);
     }
 
     @Test
@@ -441,7 +441,7 @@ class ReplicaManagerTest {
     void corruptLogIsQuarantinedAndRefetchedOnceItsLogRevisionChanges() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 0, 0))).after();
         show(created);
-        damage(ORDERS_0);
+        markCorrupt(ORDERS_0);
         assertThat(lost()).as("while it is in the ISR").containsExactly(ORDERS_0);
 
         apply(created, withoutLogOf(1, 9, led(2, 0, 0)));
@@ -457,14 +457,14 @@ class ReplicaManagerTest {
         PartitionState outside = isr(led(2, 0, 1), 2, 3);
         MetadataImage created = change(threeBrokers(), orders(outside)).after();
         show(created);
-        damage(ORDERS_0);
+        markCorrupt(ORDERS_0);
         MetadataImage later = apply(created, isr(led(2, 0, 2), 2));
         assertThat(node.replicas.lostLogs()).containsExactly(new LostLog(ORDERS_0, 4));
 
         PartitionState known = withoutLogOf(1, 9, outside);
         MetadataImage decided = apply(later, known);
         assertThat(node.replicas.lostLogs()).isEmpty();
-        damage(ORDERS_0);
+        markCorrupt(ORDERS_0);
         apply(decided, isr(known, 2, 3));
         assertThat(node.replicas.lostLogs()).as("the new log, too").containsExactly(new LostLog(ORDERS_0, 9));
     }
@@ -474,7 +474,7 @@ class ReplicaManagerTest {
     void electedCorruptReplicaIsReportedAgainWhenItStopsLeading() {
         MetadataImage created = change(threeBrokers(), orders(led(2, 0, 0))).after();
         show(created);
-        damage(ORDERS_0);
+        markCorrupt(ORDERS_0);
         restart(40);
         MetadataImage registered = change(created, new BrokerSet(broker(1, 40))).after();
         show(registered);
@@ -495,7 +495,7 @@ class ReplicaManagerTest {
     }
 
     /** Marks a log corrupt, as a reader would. */
-    private void damage(PartitionId id) {
+    private void markCorrupt(PartitionId id) {
         PartitionLog log = node.local.log(id).orElseThrow().log();
         log.markCorrupt(new LogCorruption(0, "found by a reader"));
         log.writeCorruptionMarker();

@@ -30,14 +30,14 @@ class BatchesResponseTest {
 
     @Test
     void responsesWithoutBatchesAreMergedInOrder() {
-        var waiting = new ArrayDeque<>(List.of(answer(2), answer(3), withBatches(4), answer(5)));
-        assertThat(partitions(answer(1).coalesce(waiting, MANY, false))).containsExactly(1, 2, 3);
+        var waiting = new ArrayDeque<>(List.of(withoutBatches(2), withoutBatches(3), withBatches(4), withoutBatches(5)));
+        assertThat(partitions(withoutBatches(1).coalesce(waiting, MANY, false))).containsExactly(1, 2, 3);
         assertThat(waiting).extracting(BatchesResponseTest::partitions).containsExactly(List.of(4), List.of(5));
     }
 
     @Test
     void batchesAreNotMergedForAReleasedFollower() {
-        var waiting = new ArrayDeque<>(List.of(answer(2)));
+        var waiting = new ArrayDeque<>(List.of(withoutBatches(2)));
         BatchesResponse first = withBatches(1);
         assertThat(first.coalesce(waiting, MANY, false)).isSameAs(first);
         assertThat(waiting).hasSize(1);
@@ -45,7 +45,7 @@ class BatchesResponseTest {
 
     @Test
     void batchesOfSeveralPartitionsAreMergedInOrder() throws IOException {
-        var waiting = new ArrayDeque<>(List.of(answer(2), withBatches(3), withBatches(4)));
+        var waiting = new ArrayDeque<>(List.of(withoutBatches(2), withBatches(3), withBatches(4)));
         BatchesResponse merged = withBatches(1).coalesce(waiting, MANY, true);
 
         var bytes = new ByteArrayOutputStream();
@@ -56,7 +56,7 @@ class BatchesResponseTest {
 
     @Test
     void responseThatFillsAMessageIsNotMerged() {
-        var full = new BatchesResponse(answer(2).fields(), RegionBytes.of(ByteBuffer.allocate(1 << 20)));
+        var full = new BatchesResponse(withoutBatches(2).fields(), RegionBytes.of(ByteBuffer.allocate(1 << 20)));
         var waiting = new ArrayDeque<>(List.of(full));
 
         assertThat(partitions(withBatches(1).coalesce(waiting, MANY, true))).containsExactly(1);
@@ -65,12 +65,12 @@ class BatchesResponseTest {
 
     @Test
     void mergingStopsAtTheResponseLimit() {
-        var waiting = new ArrayDeque<>(List.of(answer(2), answer(3), answer(4)));
-        assertThat(partitions(answer(1).coalesce(waiting, 3, false))).containsExactly(1, 2, 3);
+        var waiting = new ArrayDeque<>(List.of(withoutBatches(2), withoutBatches(3), withoutBatches(4)));
+        assertThat(partitions(withoutBatches(1).coalesce(waiting, 3, false))).containsExactly(1, 2, 3);
         assertThat(partitions(waiting.remove().coalesce(waiting, 3, false))).containsExactly(4);
     }
 
-    private static BatchesResponse answer(int partition) {
+    private static BatchesResponse withoutBatches(int partition) {
         return BatchesResponse.of(FetchReplicaResponse.newBuilder()
                 .addAnswers(ReplicaAnswer.newBuilder().setPartition(partition))
                 .build());
@@ -78,7 +78,7 @@ class BatchesResponseTest {
 
     private static BatchesResponse withBatches(int partition) {
         return new BatchesResponse(
-                answer(partition).fields(), RegionBytes.of(ByteBuffer.wrap(new byte[] {(byte) partition})));
+                withoutBatches(partition).fields(), RegionBytes.of(ByteBuffer.wrap(new byte[] {(byte) partition})));
     }
 
     private static List<Integer> partitions(BatchesResponse response) {

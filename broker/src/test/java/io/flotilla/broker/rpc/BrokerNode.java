@@ -233,8 +233,8 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
     }
 
     @Override
-    public void onCorrupt(PartitionId damaged, LogCorruption damage) {
-        events.add("damaged: " + damage.description());
+    public void onCorrupt(PartitionId corrupt, LogCorruption corruption) {
+        events.add("damaged: " + corruption.description());
     }
 
     @Override

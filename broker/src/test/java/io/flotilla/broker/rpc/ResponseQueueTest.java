@@ -32,8 +32,8 @@ class ResponseQueueTest {
 
     @Test
     void responsesAreSentInOrder() {
-        writer.add(answer(1));
-        writer.add(answer(2));
+        writer.add(newResponse(1));
+        writer.add(newResponse(2));
         assertThat(sent()).containsExactly(1L, 2L);
     }
 
@@ -41,12 +41,12 @@ class ResponseQueueTest {
     void callerSendsOneMessageAndTheExecutorTheRest() {
         List<Runnable> tasks = new ArrayList<>();
         var queue = new ResponseQueue<>(call, tasks::add, hooks);
-        queue.enqueue(answer(1));
+        queue.enqueue(newResponse(1));
         queue.sendOne();
         assertThat(tasks).isEmpty();
 
-        queue.enqueue(answer(2));
-        queue.enqueue(answer(3));
+        queue.enqueue(newResponse(2));
+        queue.enqueue(newResponse(3));
         queue.sendOne();
         queue.sendOne();
         assertThat(sent()).containsExactly(1L, 2L);
@@ -57,8 +57,8 @@ class ResponseQueueTest {
     @Test
     void nothingIsSentUntilTheTransportIsReady() {
         call.ready = false;
-        writer.add(answer(1));
-        writer.addUrgent(answer(2));
+        writer.add(newResponse(1));
+        writer.addUrgent(newResponse(2));
         assertThat(call.sent).isEmpty();
         call.ready = true;
         writer.resume();
@@ -68,9 +68,9 @@ class ResponseQueueTest {
     @Test
     void blockedResponseDelaysLaterOnesButNotUrgentOnes() {
         mayGo = false;
-        writer.add(answer(1));
-        writer.add(answer(2));
-        writer.addUrgent(answer(3));
+        writer.add(newResponse(1));
+        writer.add(newResponse(2));
+        writer.addUrgent(newResponse(3));
         assertThat(sent()).containsExactly(3L);
         mayGo = true;
         writer.resume();
@@ -80,7 +80,7 @@ class ResponseQueueTest {
     @Test
     void finishWaitsForQueuedResponses() {
         call.ready = false;
-        writer.add(answer(1));
+        writer.add(newResponse(1));
         writer.finish();
         assertThat(call.closed).isNull();
         call.ready = true;
@@ -92,9 +92,9 @@ class ResponseQueueTest {
     @Test
     void failDropsQueuedAndLaterResponses() {
         call.ready = false;
-        writer.add(answer(1));
+        writer.add(newResponse(1));
         writer.fail(Status.INVALID_ARGUMENT, new Metadata());
-        writer.add(answer(2));
+        writer.add(newResponse(2));
         writer.finish();
         assertThat(call.closed).isEqualTo(Status.INVALID_ARGUMENT);
         assertThat(dropped).containsExactly(1L, 2L);
@@ -103,7 +103,7 @@ class ResponseQueueTest {
     @Test
     void cancelledCallIsNotClosed() {
         writer.stop();
-        writer.add(answer(1));
+        writer.add(newResponse(1));
         assertThat(call.closed).isNull();
         assertThat(dropped).containsExactly(1L);
     }
@@ -111,8 +111,8 @@ class ResponseQueueTest {
     @Test
     void failedSendEndsTheCall() {
         call.close(Status.CANCELLED, new Metadata());
-        writer.add(answer(1));
-        writer.add(answer(2));
+        writer.add(newResponse(1));
+        writer.add(newResponse(2));
         assertThat(dropped).containsExactly(1L, 2L);
     }
 
@@ -124,8 +124,8 @@ class ResponseQueueTest {
                     throw new RejectedExecutionException();
                 },
                 hooks);
-        late.add(answer(1));
-        late.add(answer(2));
+        late.add(newResponse(1));
+        late.add(newResponse(2));
         assertThat(dropped).containsExactly(1L, 2L);
     }
 
@@ -140,7 +140,7 @@ class ResponseQueueTest {
             Thread thread = new Thread(() -> {
                 awaitUninterruptibly(go);
                 for (int i = 0; i < each; i++) {
-                    writer.add(answer(first + i));
+                    writer.add(newResponse(first + i));
                 }
             });
             thread.start();
@@ -163,7 +163,7 @@ class ResponseQueueTest {
         return call.sent.stream().map(ProduceResponse::getCorrelationId).toList();
     }
 
-    private static ProduceResponse answer(long correlationId) {
+    private static ProduceResponse newResponse(long correlationId) {
         return ProduceResponse.newBuilder().setCorrelationId(correlationId).build();
     }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class StubStream<Q, A> {
     private static final int PATIENCE_SECONDS = 30;
 
-    private final BlockingQueue<Object> heard = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
     private volatile @Nullable Throwable failure;
     private StreamObserver<Q> requests;
     private ClientCallStreamObserver<Q> call;
@@ -24,7 +24,7 @@ public final class StubStream<Q, A> {
 
     public static <Q, A> StubStream<Q, A> open(Function<StreamObserver<A>, StreamObserver<Q>> method) {
         StubStream<Q, A> stream = new StubStream<>();
-        stream.requests = method.apply(stream.new Answers());
+        stream.requests = method.apply(stream.new Responses());
         return stream;
     }
 
@@ -67,7 +67,7 @@ public final class StubStream<Q, A> {
 
     private Object take() {
         try {
-            Object next = heard.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            Object next = received.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
             if (next == null) {
                 throw new AssertionError("nothing received for " + PATIENCE_SECONDS + " s");
             }
@@ -78,7 +78,7 @@ public final class StubStream<Q, A> {
         }
     }
 
-    private final class Answers implements ClientResponseObserver<Q, A> {
+    private final class Responses implements ClientResponseObserver<Q, A> {
         @Override
         public void beforeStart(ClientCallStreamObserver<Q> started) {
             call = started;
@@ -86,18 +86,18 @@ public final class StubStream<Q, A> {
 
         @Override
         public void onNext(A response) {
-            heard.add(response);
+            received.add(response);
         }
 
         @Override
         public void onError(Throwable ended) {
             failure = ended;
-            heard.add(Status.fromThrowable(ended));
+            received.add(Status.fromThrowable(ended));
         }
 
         @Override
         public void onCompleted() {
-            heard.add(Status.OK);
+            received.add(Status.OK);
         }
     }
 }

@@ -88,7 +88,7 @@ public final class TwoBrokers implements AutoCloseable {
                 false,
                 false,
                 false)));
-        tell();
+        applyToPartitions();
         return node;
     }
 
@@ -147,11 +147,11 @@ public final class TwoBrokers implements AutoCloseable {
 
     private void decide(PartitionState state) {
         apply(new PartitionSet(PARTITION.topic(), PARTITION.partition(), state));
-        tell();
+        applyToPartitions();
     }
 
     /** Applies the metadata to the partition of every running broker. */
-    private void tell() {
+    private void applyToPartitions() {
         Optional<PartitionState> known = state();
         for (BrokerNode node : nodes) {
             if (node == null || known.isEmpty()) {

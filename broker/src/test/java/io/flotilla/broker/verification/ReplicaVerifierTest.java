@@ -80,7 +80,7 @@ class ReplicaVerifierTest {
         final List<DigestReplicaRequest> requested = new ArrayList<>();
         final long start;
         final long end;
-        String flavour = "same";
+        String suffix = "same";
         boolean more;
         FlotillaError error;
 
@@ -101,7 +101,7 @@ class ReplicaVerifierTest {
             response.onNext(DigestReplicaResponse.newBuilder()
                     .setStartOffset(from)
                     .setEndOffset(to)
-                    .setSha256(ByteString.copyFromUtf8(from + ".." + to + flavour))
+                    .setSha256(ByteString.copyFromUtf8(from + ".." + to + suffix))
                     .setMore(more && request.getBytesMax() > 0)
                     .build());
             response.onCompleted();
@@ -136,13 +136,13 @@ class ReplicaVerifierTest {
     @Test
     void replicasWithDifferentRangesAreComparedOverTheirOverlap() throws Exception {
         replicas(new Replica(5, 90), new Replica(0, 80), new Replica(0, 90));
-        replicas.get(3).flavour = "spoilt";
+        replicas.get(3).suffix = "corrupt";
 
         VerifyReplicasResponse response = verify(0).get();
 
         assertThat(response.getDigestsList())
                 .extracting(digest -> digest.getSha256().toStringUtf8())
-                .containsExactly("5..80same", "5..80same", "5..80spoilt");
+                .containsExactly("5..80same", "5..80same", "5..80corrupt");
     }
 
     @Test

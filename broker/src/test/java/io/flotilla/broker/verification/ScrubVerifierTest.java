@@ -48,13 +48,13 @@ class ScrubVerifierTest {
                     .directExecutor()
                     .build());
     /** Partitions that the verifier looked up in order to mark them corrupt. */
-    private final List<PartitionId> givesWay = new ArrayList<>();
+    private final List<PartitionId> markedCorrupt = new ArrayList<>();
 
     private final ScrubVerifier comparison = comparisonOf(1);
 
     private ScrubVerifier comparisonOf(int broker) {
         return new ScrubVerifier(broker, new GrpcPeerClient(channels, new SimulatedLoop()), () -> image, partition -> {
-            givesWay.add(partition);
+            markedCorrupt.add(partition);
             return Optional.empty();
         });
     }
@@ -67,12 +67,12 @@ class ScrubVerifierTest {
     private final class Replica extends ReplicationServiceGrpc.ReplicationServiceImplBase {
         final InProcessBroker host = new InProcessBroker(bindService());
         final List<DigestReplicaRequest> requested = new ArrayList<>();
-        final List<CompareReplicaRequest> errorSent = new ArrayList<>();
+        final List<CompareReplicaRequest> compareRequests = new ArrayList<>();
         final String content;
         long logStart;
         long highWatermark = 90;
         boolean cleaned;
-        Runnable meanwhile = () -> {};
+        Runnable onDigest = () -> {};
 
         Replica(String content) {
             this.content = content;
@@ -81,7 +81,7 @@ class ScrubVerifierTest {
         @Override
         public void digestReplica(DigestReplicaRequest request, StreamObserver<DigestReplicaResponse> response) {
             requested.add(request);
-            meanwhile.run();
+            onDigest.run();
             response.onNext(DigestReplicaResponse.newBuilder()
                     .setStartOffset(Math.max(logStart, request.getStartOffset()))
                     .setEndOffset(Math.min(highWatermark, request.getEndOffset()))
@@ -94,7 +94,7 @@ class ScrubVerifierTest {
 
         @Override
         public void compareReplica(CompareReplicaRequest request, StreamObserver<CompareReplicaResponse> response) {
-            errorSent.add(request);
+            compareRequests.add(request);
             response.onNext(CompareReplicaResponse.getDefaultInstance());
             response.onCompleted();
         }
@@ -141,20 +141,20 @@ class ScrubVerifierTest {
     void outvotedFollowerIsOnlyAskedToRunItsOwnComparison() {
         hold("same", "same", "other");
         assertThat(compare().outcome()).isEqualTo(Outcome.DIFFERENT);
-        assertThat(replicas.get(2).errorSent).isEmpty();
-        assertThat(replicas.get(3).errorSent)
+        assertThat(replicas.get(2).compareRequests).isEmpty();
+        assertThat(replicas.get(3).compareRequests)
                 .singleElement()
                 .satisfies(request -> assertThat(request.getEndOffset()).isEqualTo(80));
-        assertThat(givesWay).isEmpty();
+        assertThat(markedCorrupt).isEmpty();
     }
 
     @Test
     void outvotedLeaderMarksItselfCorrupt() {
         hold("other", "same", "same");
         assertThat(compare().outcome()).isEqualTo(Outcome.DIFFERENT);
-        assertThat(givesWay).containsExactly(ORDERS_0);
+        assertThat(markedCorrupt).containsExactly(ORDERS_0);
         assertThat(replicas.values())
-                .allSatisfy(replica -> assertThat(replica.errorSent).isEmpty());
+                .allSatisfy(replica -> assertThat(replica.compareRequests).isEmpty());
     }
 
     @Test
@@ -164,9 +164,9 @@ class ScrubVerifierTest {
         assertThat(follower.compare(ORDERS_0, 10, 80).join()).isEqualTo(Comparison.NOTHING);
         assertThat(replicas.get(1).requested).isEmpty();
         follower.compareAgain(ORDERS_0, 10, 80);
-        assertThat(givesWay).containsExactly(ORDERS_0);
+        assertThat(markedCorrupt).containsExactly(ORDERS_0);
         assertThat(replicas.values())
-                .allSatisfy(replica -> assertThat(replica.errorSent).isEmpty());
+                .allSatisfy(replica -> assertThat(replica.compareRequests).isEmpty());
     }
 
     @Test
@@ -174,8 +174,8 @@ class ScrubVerifierTest {
         hold("same", "other", "same");
         replicas.get(3).host.close();
         assertThat(compare().outcome()).isEqualTo(Outcome.DIFFERENT);
-        assertThat(replicas.get(2).errorSent).isEmpty();
-        assertThat(givesWay).isEmpty();
+        assertThat(replicas.get(2).compareRequests).isEmpty();
+        assertThat(markedCorrupt).isEmpty();
     }
 
     @Test
@@ -183,7 +183,7 @@ class ScrubVerifierTest {
         hold("same", "same", "cleaned");
         replicas.get(3).cleaned = true;
         assertThat(compare()).isEqualTo(new Comparison(Outcome.NOT_COMPARED, 3 * BYTES));
-        assertThat(replicas.get(3).errorSent).isEmpty();
+        assertThat(replicas.get(3).compareRequests).isEmpty();
     }
 
     /** Retention or DeleteRecords runs during the comparison. */
@@ -192,16 +192,16 @@ class ScrubVerifierTest {
         hold("from 10", "from 10", "from 30");
         Replica shorter = replicas.get(3);
         shorter.highWatermark = 50;
-        shorter.meanwhile = () -> shorter.logStart = shorter.requested.size() > 1 ? 30 : 0;
+        shorter.onDigest = () -> shorter.logStart = shorter.requested.size() > 1 ? 30 : 0;
         assertThat(compare().outcome()).isEqualTo(Outcome.NOT_COMPARED);
-        assertThat(shorter.errorSent).isEmpty();
+        assertThat(shorter.compareRequests).isEmpty();
     }
 
     @Test
     void leaderChangeDiscardsTheComparison() {
         hold("other", "same", "same");
-        replicas.get(3).meanwhile = () -> image = ledIn(EPOCH + 1, 2);
+        replicas.get(3).onDigest = () -> image = ledIn(EPOCH + 1, 2);
         assertThat(compare().outcome()).isEqualTo(Outcome.NOT_COMPARED);
-        assertThat(givesWay).isEmpty();
+        assertThat(markedCorrupt).isEmpty();
     }
 }

@@ -167,11 +167,11 @@ record LogOffsetsHandler(KafkaContext context) {
     /**
      * An epoch that retention has deleted ends at the log start. Given -1, the Java consumer would reset its position.
      */
-    private static void fill(EpochEndOffset result, EpochResult end, int askedEpoch) {
+    private static void fill(EpochEndOffset result, EpochResult end, int requestedEpoch) {
         if (end.hasError()) {
             result.setErrorCode(code(end.getError(), false));
-        } else if (askedEpoch >= 0) {
-            result.setLeaderEpoch(end.getEpoch() < 0 ? askedEpoch : end.getEpoch())
+        } else if (requestedEpoch >= 0) {
+            result.setLeaderEpoch(end.getEpoch() < 0 ? requestedEpoch : end.getEpoch())
                     .setEndOffset(end.getEndOffset());
         }
     }

@@ -35,7 +35,7 @@ public record CleanerStats(
         /** The log was truncated or deleted. */
         LOG_CHANGED,
         /** A segment is corrupt. */
-        DAMAGED,
+        CORRUPT,
         /** There is no disk space for the cleaned segment. */
         NO_SPACE,
         /** The node is shutting down. */

@@ -35,7 +35,7 @@ final class CleanerTask {
     private final CleanableRange part;
     private final CompactionRules rules;
     private final Limits limits;
-    private final CleanerThrottler pace;
+    private final CleanerThrottler throttler;
     private final DirectorySpace space;
     private final long nowMs;
     private final long expiryMs;
@@ -57,7 +57,7 @@ final class CleanerTask {
             CompactionState.Claim claim,
             CleanableRange part,
             Limits limits,
-            CleanerThrottler pace,
+            CleanerThrottler throttler,
             DirectorySpace space,
             Clock clock) {
         this.log = log;
@@ -65,7 +65,7 @@ final class CleanerTask {
         this.part = part;
         this.rules = log.compaction().config().compaction();
         this.limits = limits;
-        this.pace = pace;
+        this.throttler = throttler;
         this.space = space;
         this.nowMs = clock.wallMs();
         this.expiryMs = clock.expiryMs();
@@ -175,7 +175,7 @@ final class CleanerTask {
     private Set<Long> retainedProducerBatches(List<LogSegment> segments) {
         var offsets = new HashSet<Long>();
         ProducerStateLoader.upTo(
-                        log.compaction().home(),
+                        log.compaction().storage(),
                         segments,
                         segments.get(segments.size() - 1).nextOffset())
                 .forEach((id, entry) -> offsets.addAll(entry.baseOffsets()));
@@ -301,7 +301,7 @@ final class CleanerTask {
     }
 
     private boolean acquire(int bytes) {
-        if (!pace.acquire(bytes)) {
+        if (!throttler.acquire(bytes)) {
             abortReason = CleanerStats.Outcome.STOPPED;
         }
         return abortReason == null;
@@ -334,7 +334,7 @@ final class CleanerTask {
     private CleanerStats.Outcome abortAsCorrupt(LogCorruption found) {
         var end = CleanerStats.Outcome.LOG_CHANGED;
         if (claim.view().isCurrent()) {
-            end = CleanerStats.Outcome.DAMAGED;
+            end = CleanerStats.Outcome.CORRUPT;
             claim.view().reportCorruption(found);
         }
         abortReason = end;

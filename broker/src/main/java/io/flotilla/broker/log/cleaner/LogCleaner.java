@@ -30,21 +30,21 @@ public final class LogCleaner {
 
     private final List<LogDirectory> directories;
     private final CleanerTask.Limits limits;
-    private final CleanerThrottler pace;
+    private final CleanerThrottler throttler;
     private final Clock clock;
 
     /** Directories whose lack of space has been logged. */
     private final Set<LogDirectory> waiting = ConcurrentHashMap.newKeySet();
 
     /** @param keyBytes offset map memory per cleaner thread */
-    public LogCleaner(List<LogDirectory> directories, long keyBytes, CleanerThrottler pace, Clock clock) {
-        this(directories, new CleanerTask.Limits(OffsetMap.keysIn(keyBytes), CLEANED_BYTES_MAX), pace, clock);
+    public LogCleaner(List<LogDirectory> directories, long keyBytes, CleanerThrottler throttler, Clock clock) {
+        this(directories, new CleanerTask.Limits(OffsetMap.keysIn(keyBytes), CLEANED_BYTES_MAX), throttler, clock);
     }
 
-    LogCleaner(List<LogDirectory> directories, CleanerTask.Limits limits, CleanerThrottler pace, Clock clock) {
+    LogCleaner(List<LogDirectory> directories, CleanerTask.Limits limits, CleanerThrottler throttler, Clock clock) {
         this.directories = List.copyOf(directories);
         this.limits = limits;
-        this.pace = pace;
+        this.throttler = throttler;
         this.clock = clock;
     }
 
@@ -75,7 +75,7 @@ public final class LogCleaner {
     }
 
     private @Nullable LogToClean claimDirtiest(Set<PartitionId> tried) {
-        if (!pace.acquire(0)) {
+        if (!throttler.acquire(0)) {
             return null;
         }
         LogToClean worst = null;
@@ -126,7 +126,7 @@ public final class LogCleaner {
         var space = chosen.directory().space();
         CleanerStats report;
         try {
-            report = new CleanerTask(chosen.log(), chosen.claim(), chosen.part(), limits, pace, space, clock).run();
+            report = new CleanerTask(chosen.log(), chosen.claim(), chosen.part(), limits, throttler, space, clock).run();
         } catch (DiskException | CorruptLogException e) {
             if (!(e instanceof DiskException disk && disk.isFull())) {
                 failed(chosen.id(), chosen.log(), e);
@@ -194,7 +194,7 @@ public final class LogCleaner {
                         "Cannot compact partition {}: a segment would grow past 2 GiB when its batches are"
                                 + " rewritten. No data is lost; lower segment.bytes to avoid this in new segments",
                         id);
-            case DAMAGED ->
+            case CORRUPT ->
                 LOG.warn(
                         "Compaction of partition {} aborted: the log is corrupt; see the earlier error for details",
                         id);

@@ -129,12 +129,12 @@ final class FutureLogs {
         if (!copy.needsSync()) {
             return true;
         }
-        var ticket = copy.beginSync();
-        ticket.run();
+        var flushTask = copy.beginSync();
+        flushTask.run();
         directory.completeRecovery();
-        copy.completeSync(ticket);
+        copy.completeSync(flushTask);
         directory.health().checkOnline();
-        return ticket.isCheckpointed();
+        return flushTask.isCheckpointed();
     }
 
     /** Checkpoints the future log's offsets; durable on return. */

@@ -45,10 +45,10 @@ public final class LogMove {
     private final PartitionLog copy;
 
     /** The source view that the future log matches; invalid after a truncation. */
-    private @Nullable LogView agreed;
+    private @Nullable LogView matchedView;
 
-    /** The log that {@link #agreed} belongs to. */
-    private @Nullable PartitionLog agreedWith;
+    /** The log that {@link #matchedView} belongs to. */
+    private @Nullable PartitionLog matchedLog;
 
     /** The log whose cleaning is paused until the move ends. */
     private @Nullable PartitionLog uncleaned;
@@ -97,8 +97,8 @@ public final class LogMove {
      * {@link #finish}. The source may be truncated concurrently.
      */
     public synchronized int copyNext(PartitionLog log, int bytesMax) {
-        var sameHistory = agreed;
-        if (ended || sameHistory == null || agreedWith != log || log.corruption() != null) {
+        var sameHistory = matchedView;
+        if (ended || sameHistory == null || matchedLog != log || log.corruption() != null) {
             return 0;
         }
         var batches = read(log.view(), bytesMax);
@@ -168,25 +168,25 @@ public final class LogMove {
      * Truncates the future log to match the source and, if it is nearly caught up, completes and durably promotes it.
      * Returns false if the source is still the current log. Blocks.
      *
-     * @param rest the source, which is not written or flushed and has no segments renamed during the pause
+     * @param paused the source, which is not written or flushed and has no segments renamed during the pause
      * @param bytesMax the most to copy; at most {@link #PAUSED_BYTES_MAX} to bound client latency
-     * @param decides called just before the commit; true if the pause will last until this method returns
+     * @param commitPause called just before the commit; true if the pause will last until this method returns
      */
-    public synchronized boolean finish(PausedLog rest, int bytesMax, long nowNanos, BooleanSupplier decides) {
-        if (ended || rest.log().corruption() != null || from.health().isOffline() || !pauseCleaning(rest.log())) {
+    public synchronized boolean finish(PausedLog paused, int bytesMax, long nowNanos, BooleanSupplier commitPause) {
+        if (ended || paused.log().corruption() != null || from.health().isOffline() || !pauseCleaning(paused.log())) {
             return false;
         }
-        truncateToMatch(rest);
-        agreed = rest.view();
-        agreedWith = rest.log();
-        return catchUp(rest, bytesMax, nowNanos) && tryCommit(rest.log(), decides);
+        truncateToMatch(paused);
+        matchedView = paused.view();
+        matchedLog = paused.log();
+        return catchUp(paused, bytesMax, nowNanos) && tryCommit(paused.log(), commitPause);
     }
 
     /** Locks both directories first, as the pause cannot end during the commit. No other code locks two. */
-    private boolean tryCommit(PartitionLog log, BooleanSupplier decides) {
+    private boolean tryCommit(PartitionLog log, BooleanSupplier commitPause) {
         synchronized (from) {
             synchronized (to) {
-                if (!decides.getAsBoolean()) {
+                if (!commitPause.getAsBoolean()) {
                     return false;
                 }
                 replace(log);
@@ -229,7 +229,7 @@ public final class LogMove {
 
     /** Resolves divergence as a follower does: see {@link FollowerState}. */
     private void truncateToMatch(PausedLog log) {
-        boolean cleanedSince = agreedWith != log.log() && log.log().compaction().isEnabled();
+        boolean cleanedSince = matchedLog != log.log() && log.log().compaction().isEnabled();
         boolean restartCopy = cleanedSince && copy.logEnd() > copy.logStart();
         if (restartCopy || copy.logStart() > log.logStart()) { // or it followed another log, which was lost
             copy.truncateFullyAndStartAt(log.logStart());

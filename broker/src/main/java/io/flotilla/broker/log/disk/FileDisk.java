@@ -90,7 +90,7 @@ public final class FileDisk implements Disk {
             entries.forEach(entry -> names.add(entry.getFileName().toString()));
         } catch (IOException e) {
             throw Failures.of("cannot list " + resolve(directory), e);
-        } catch (DirectoryIteratorException e) { // how it reports what fails halfway
+        } catch (DirectoryIteratorException e) { // thrown for a failure during the iteration
             throw Failures.of("cannot list " + resolve(directory), new IOException(e));
         }
         names.sort(null);

@@ -48,7 +48,7 @@ public record StoredBatchCheck(
                                 slice.location() + ": where offset " + offset + " was, " + follows + " is found"));
             }
             var region = slice.copy();
-            long next = validEnd(region, slice.baseOffset()); // the slice's own end is read off headers
+            long next = validEnd(region, slice.baseOffset()); // the slice's own end comes from unchecked headers
             var defect = BatchCheck.storedRegion(region);
             return new StoredBatchCheck(
                     next,

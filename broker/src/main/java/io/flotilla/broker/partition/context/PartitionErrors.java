@@ -151,27 +151,27 @@ public final class PartitionErrors {
     }
 
     /** The error for a failed producer sequence check. The verdict must be a rejection. */
-    public FlotillaError sequence(SequenceCheckResult verdict) {
-        if (verdict instanceof SequenceCheckResult.OutOfOrder wrong) {
+    public FlotillaError sequence(SequenceCheckResult sequenceCheck) {
+        if (sequenceCheck instanceof SequenceCheckResult.OutOfOrder wrong) {
             return notApplied(
                     ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
                     "producer " + wrong.producerId() + " sent sequence " + wrong.baseSequence() + " to partition "
                             + partition + ", but " + wrong.expectedSequence() + " was expected");
         }
-        if (verdict instanceof SequenceCheckResult.SparseOutOfOrder wrong) {
+        if (sequenceCheck instanceof SequenceCheckResult.SparseOutOfOrder wrong) {
             return notApplied(
                     ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
                     "producer " + wrong.producerId() + " sent sparse sequence " + wrong.sequence() + " to partition "
                             + partition + ", where its last is " + wrong.lastSequence()
                             + "; resend the unacknowledged batches in order, one per request");
         }
-        if (verdict instanceof SequenceCheckResult.UnknownProducer unknown) {
+        if (sequenceCheck instanceof SequenceCheckResult.UnknownProducer unknown) {
             return notApplied(
                     ErrorCode.UNKNOWN_PRODUCER_ID,
                     "partition " + partition + " does not know producer " + unknown.producerId()
                             + ", whose first sequence must be 0, not " + unknown.baseSequence());
         }
-        if (verdict instanceof SequenceCheckResult.TooManyProducers full) {
+        if (sequenceCheck instanceof SequenceCheckResult.TooManyProducers full) {
             return notApplied(
                             ErrorCode.OVERLOADED,
                             "partition " + partition + " has reached its limit of "
@@ -181,13 +181,13 @@ public final class PartitionErrors {
                                     + "; retry later, and reuse producers")
                     .withRetryAfterMs(Math.min(full.retryAfterMs(), LONG_BACKOFF_MS));
         }
-        if (verdict instanceof SequenceCheckResult.InvalidEpoch old) {
+        if (sequenceCheck instanceof SequenceCheckResult.InvalidEpoch old) {
             return notApplied(
                     ErrorCode.INVALID_PRODUCER_EPOCH,
                     "producer " + old.producerId() + " is at epoch " + old.currentEpoch() + ", not "
                             + old.producerEpoch());
         }
-        throw new IllegalArgumentException(verdict + " is not a rejection");
+        throw new IllegalArgumentException(sequenceCheck + " is not a rejection");
     }
 
     public FlotillaError outOfRange(long offset, long logStart, long logEnd) {

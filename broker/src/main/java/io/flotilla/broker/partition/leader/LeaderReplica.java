@@ -116,16 +116,16 @@ public final class LeaderReplica implements ReplicaRole {
         long expiryMs = context.services().clock().expiryMs();
         BatchRegion batches = BatchRegion.of(request.batches());
         AppendRequest.Sparse sparse = request.sparse();
-        SequenceCheckResult verdict = sparse == null
+        SequenceCheckResult sequenceCheck = sparse == null
                 ? checkSequence(request, batches, expiryMs)
                 : context.log().producers().checkSparse(batches, sparse.previous(), expiryMs);
-        if (sparse != null && verdict instanceof SequenceCheckResult.Retry retry) {
+        if (sparse != null && sequenceCheck instanceof SequenceCheckResult.Retry retry) {
             // Only the committed log proves that a batch is stored, or that it never will be.
             AppendCallback lookup = new SparseRetry(context, request, sparse.readers(), callback);
             delayAck(request, lookup, result(retry.baseOffsetMax(), retry.baseOffsetMax(), -1, true));
             return;
         }
-        if (verdict instanceof SequenceCheckResult.Duplicate duplicate) {
+        if (sequenceCheck instanceof SequenceCheckResult.Duplicate duplicate) {
             callback.onConsumed();
             delayAck(request, callback, result(duplicate.baseOffset(), duplicate.lastOffset(), -1, true));
             return;
@@ -133,7 +133,7 @@ public final class LeaderReplica implements ReplicaRole {
         RecordRules rules = recordRules(context.services().clock().wallMs());
         FlotillaError error = checkRecords(valid, rules);
         if (error == null) {
-            error = checkCapacityAndSequence(verdict, request);
+            error = checkCapacityAndSequence(sequenceCheck, request);
         } else {
             callback.onInvalidRecords(rules);
         }
@@ -145,14 +145,14 @@ public final class LeaderReplica implements ReplicaRole {
     }
 
     private SequenceCheckResult checkSequence(AppendRequest request, BatchRegion batches, long nowMs) {
-        SequenceCheckResult verdict = context.log().producers().check(batches, nowMs);
+        SequenceCheckResult sequenceCheck = context.log().producers().check(batches, nowMs);
         AppendRequest.KafkaOrigin kafka = request.kafka();
-        if (verdict instanceof SequenceCheckResult.UnknownProducer unknown
+        if (sequenceCheck instanceof SequenceCheckResult.UnknownProducer unknown
                 && kafka != null
                 && kafka.mayStartAtAnySequence().getAsBoolean()) {
             return context.log().producers().checkCapacity(Set.of(unknown.producerId()), nowMs);
         }
-        return verdict;
+        return sequenceCheck;
     }
 
     private void rejectAppend(AppendRequest request, AppendCallback callback, FlotillaError error) {
@@ -222,8 +222,8 @@ public final class LeaderReplica implements ReplicaRole {
         if (epoch != null) {
             return epoch;
         }
-        WriteStatus verdict = state.mayWrite(nowNanos, context.services().contacts());
-        return switch (verdict) {
+        WriteStatus sequenceCheck = state.mayWrite(nowNanos, context.services().contacts());
+        return switch (sequenceCheck) {
             case DEPOSED -> errors.deposed(state.leaderEpoch());
             case ISOLATED -> errors.isolated();
             case DRAINING -> errors.draining();
@@ -259,21 +259,21 @@ public final class LeaderReplica implements ReplicaRole {
      * Disk and ISR errors come first, because they cause the gaps that later batches of a pipeline run into. On a
      * sequence error librdkafka bumps its epoch and resends every unacknowledged batch, even those already in the log.
      */
-    private @Nullable FlotillaError checkCapacityAndSequence(SequenceCheckResult verdict, AppendRequest request) {
+    private @Nullable FlotillaError checkCapacityAndSequence(SequenceCheckResult sequenceCheck, AppendRequest request) {
         if (!context.space().acceptsLeaderAppends()) {
             return context.errors().noSpace(context.space().lowSpaceMessage());
         }
         if (request.acks() == Acks.ALL && state.committed().belowMinIsr()) {
             return context.errors().notEnoughReplicas(state.committed());
         }
-        if (verdict instanceof SequenceCheckResult.UnknownProducer unknown
+        if (sequenceCheck instanceof SequenceCheckResult.UnknownProducer unknown
                 && context.rejectedProducers().contains(unknown.producerId())) {
             return context.errors()
                     .sequence(new SequenceCheckResult.OutOfOrder(unknown.producerId(), 0, unknown.baseSequence()));
         }
-        return verdict instanceof SequenceCheckResult.Accept
+        return sequenceCheck instanceof SequenceCheckResult.Accept
                 ? null
-                : context.errors().sequence(verdict);
+                : context.errors().sequence(sequenceCheck);
     }
 
     private AppendResult result(long baseOffset, long lastOffset, long appendTimeMs, boolean duplicate) {
@@ -426,7 +426,7 @@ public final class LeaderReplica implements ReplicaRole {
         } else if (request.type() instanceof ReplicaRequestType.CorruptionReport body) {
             onReport(from, request, body.reportedOffset());
             context.markDirty();
-            if (state.validate(report(from, request, -1)) == ReportStatus.TAKEN) { // even if its log diverges
+            if (state.validate(report(from, request, -1)) == ReportStatus.ACCEPTED) { // even if its log diverges
                 context.checkForCorruption(body.offset()); // the leader verifies the report before it resigns
             }
         } else if (request.type() instanceof ReplicaRequestType.EpochEndOf body) {
@@ -445,7 +445,7 @@ public final class LeaderReplica implements ReplicaRole {
      */
     private void onReport(FollowerStream from, ReplicaRequest request, long reportedOffset) {
         long highWatermark = state.highWatermark();
-        if (state.onReport(report(from, request, reportedOffset), context.nowNanos()) != ReportStatus.TAKEN) {
+        if (state.onReport(report(from, request, reportedOffset), context.nowNanos()) != ReportStatus.ACCEPTED) {
             return;
         }
         completeAcks();
@@ -494,15 +494,15 @@ public final class LeaderReplica implements ReplicaRole {
     }
 
     private boolean acceptOrReject(
-            ReportStatus verdict, FollowerStream from, ReplicaRequest request, ReplicaResponseCallback callback) {
-        switch (verdict) {
+            ReportStatus sequenceCheck, FollowerStream from, ReplicaRequest request, ReplicaResponseCallback callback) {
+        switch (sequenceCheck) {
             case STALE_BROKER_EPOCH -> request.reject(callback, context.errors().staleBroker(from));
             case UNKNOWN_REPLICA ->
                 request.reject(callback, context.errors().unknownReplica(from, request.logRevision()));
             case LATE -> request.reject(callback, context.errors().staleSession(from, request.session()));
-            case TAKEN -> {}
+            case ACCEPTED -> {}
         }
-        return verdict == ReportStatus.TAKEN;
+        return sequenceCheck == ReportStatus.ACCEPTED;
     }
 
     private static ReplicaReport report(FollowerStream from, ReplicaRequest request, long reportedOffset) {

@@ -13,7 +13,7 @@ public record LoopSettings(int queueTasksMax, int iterationTasksMax, long tickNa
     public LoopSettings {
         Invariant.check(
                 queueTasksMax > 0 && iterationTasksMax > 0 && tickNanos > 0,
-                "queue %d, turn %d and tick %d must be positive",
+                "queueTasksMax %d, iterationTasksMax %d and tickNanos %d must be positive",
                 queueTasksMax,
                 iterationTasksMax,
                 tickNanos);

@@ -48,7 +48,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
     private final CallMemory memory;
     private final @Nullable CallControl transport;
     /** Requests received; call thread only. */
-    private long taken;
+    private long received;
 
     private volatile boolean ended;
 
@@ -70,7 +70,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
         BatchConversion conversion = request.getAcceptKafkaEncoding()
                 ? null
                 : new BatchConversion(request.getOffset(), api.bytesMax(request), FetchApi.batchBytesMax(request));
-        PendingFetch fetch = new PendingFetch(request, taken++, nowNanos, conversion);
+        PendingFetch fetch = new PendingFetch(request, received++, nowNanos, conversion);
         waiting.add(fetch);
         api.fetch(request, context, nowNanos, fetch);
     }

@@ -29,11 +29,11 @@ public final class GrpcFailureProbe implements FailureProbe {
     /** Probe timeout. A refusal is immediate, but a busy machine may be slow to report it. */
     public static final long TIMEOUT_MS = 2_000;
 
-    private static final int PROOFS = 2;
-    private static final long BETWEEN_PROOFS_NANOS = 50_000_000L;
-    private static final long BETWEEN_LOOKS_NANOS = 250_000_000L;
+    private static final int CONFIRMATIONS = 2;
+    private static final long CONFIRMATION_DELAY_NANOS = 50_000_000L;
+    private static final long RETRY_NANOS = 250_000_000L;
     /** About one session timeout in total, after which the controller fences the broker anyway. */
-    private static final int LOOKS_WITHOUT_PROOF_MAX = 12;
+    private static final int RETRIES_MAX = 12;
 
     private static final int INCARNATION_BYTES = 16;
 
@@ -67,29 +67,29 @@ public final class GrpcFailureProbe implements FailureProbe {
             // A later incarnation has registered, so the controller has already handled this one.
             return;
         }
-        IncarnationId run = suspect.get().incarnation();
+        IncarnationId incarnation = suspect.get().incarnation();
         suspect.get()
                 .listener(BrokerRegistration.INTERNAL_LISTENER)
-                .ifPresent(endpoint -> attempt(new Suspicion(endpoint, run, proven), 0, LOOKS_WITHOUT_PROOF_MAX));
+                .ifPresent(endpoint -> attempt(new Suspicion(endpoint, incarnation, proven), 0, RETRIES_MAX));
     }
 
     /** The incarnation to probe, and the action to run if it is dead. */
-    private record Suspicion(Endpoint endpoint, IncarnationId run, Runnable proven) {}
+    private record Suspicion(Endpoint endpoint, IncarnationId incarnation, Runnable proven) {}
 
     /** An exiting process closes its connections before its listener, so an inconclusive probe is retried. */
-    private void attempt(Suspicion suspicion, int proofs, int looksLeft) {
-        isGone(suspicion.endpoint(), suspicion.run(), gone -> {
-            if (gone && proofs + 1 == PROOFS) {
+    private void attempt(Suspicion suspicion, int confirmations, int retriesLeft) {
+        isGone(suspicion.endpoint(), suspicion.incarnation(), gone -> {
+            if (gone && confirmations + 1 == CONFIRMATIONS) {
                 suspicion.proven().run();
             } else if (gone) {
-                loop.after(BETWEEN_PROOFS_NANOS, () -> attempt(suspicion, proofs + 1, looksLeft));
-            } else if (looksLeft > 0) {
-                loop.after(BETWEEN_LOOKS_NANOS, () -> attempt(suspicion, 0, looksLeft - 1));
+                loop.after(CONFIRMATION_DELAY_NANOS, () -> attempt(suspicion, confirmations + 1, retriesLeft));
+            } else if (retriesLeft > 0) {
+                loop.after(RETRY_NANOS, () -> attempt(suspicion, 0, retriesLeft - 1));
             }
         });
     }
 
-    private void isGone(Endpoint endpoint, IncarnationId run, Consumer<Boolean> found) {
+    private void isGone(Endpoint endpoint, IncarnationId incarnation, Consumer<Boolean> found) {
         ManagedChannel channel = channels.apply(endpoint);
         Futures.addCallback(
                 ProbeServiceGrpc.newFutureStub(channel)
@@ -100,7 +100,7 @@ public final class GrpcFailureProbe implements FailureProbe {
                     public void onSuccess(@Nullable WhoAreYouResponse response) {
                         found.accept(response != null
                                 && response.getIncarnation().size() == INCARNATION_BYTES
-                                && !response.getIncarnation().equals(Ids.bytes(run)));
+                                && !response.getIncarnation().equals(Ids.bytes(incarnation)));
                         channel.shutdownNow();
                     }
 

@@ -13,13 +13,13 @@ import io.grpc.stub.StreamObserver;
  * Served on the internal listener from before registration until shutdown. Thread-safe.
  */
 public final class ProbeService extends ProbeServiceGrpc.ProbeServiceImplBase {
-    private final WhoAreYouResponse answer;
+    private final WhoAreYouResponse identity;
     private final Clock clock;
 
     /** @param clock the system clock; an estimate taken from peers would confirm itself */
     public ProbeService(int brokerId, IncarnationId incarnation, Clock clock) {
         this.clock = clock;
-        this.answer = WhoAreYouResponse.newBuilder()
+        this.identity = WhoAreYouResponse.newBuilder()
                 .setBrokerId(brokerId)
                 .setIncarnation(Ids.bytes(incarnation))
                 .build();
@@ -27,7 +27,7 @@ public final class ProbeService extends ProbeServiceGrpc.ProbeServiceImplBase {
 
     @Override
     public void whoAreYou(WhoAreYouRequest request, StreamObserver<WhoAreYouResponse> response) {
-        response.onNext(answer.toBuilder().setWallClockMs(clock.wallMs()).build());
+        response.onNext(identity.toBuilder().setWallClockMs(clock.wallMs()).build());
         response.onCompleted();
     }
 }

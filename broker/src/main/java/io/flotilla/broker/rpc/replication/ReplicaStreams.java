@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * breaks. Thread-safe.
  */
 public final class ReplicaStreams implements AutoCloseable {
-    private static final int LOOKS_PER_HEARTBEAT = 2;
+    private static final int CHECKS_PER_HEARTBEAT = 2;
 
     private final ReplicaAdmission admission;
     private final FailureProbe probe;
@@ -35,7 +35,7 @@ public final class ReplicaStreams implements AutoCloseable {
         this.loop = loop;
         this.clock = clock;
         this.heartbeatNanos = settings.heartbeatNanos();
-        beatLater();
+        scheduleHeartbeats();
     }
 
     /** When the follower's last message arrived; Long.MIN_VALUE if it has no open stream. */
@@ -73,12 +73,12 @@ public final class ReplicaStreams implements AutoCloseable {
         });
     }
 
-    private void beatLater() {
-        loop.after(heartbeatNanos / LOOKS_PER_HEARTBEAT, () -> {
+    private void scheduleHeartbeats() {
+        loop.after(heartbeatNanos / CHECKS_PER_HEARTBEAT, () -> {
             if (!closed) {
                 long nowNanos = clock.nanos();
                 open.values().forEach(stream -> stream.heartbeatAfter(heartbeatNanos, nowNanos));
-                beatLater();
+                scheduleHeartbeats();
             }
         });
     }

@@ -92,8 +92,8 @@ class LagMeterTest {
     }
 
     private void assertAppended(long offset, long appendedMs) {
-        long askedMs = clock.wallMs();
-        assertThat(lag(offset).getAgeMs()).isBetween(askedMs - appendedMs, clock.wallMs() - appendedMs);
+        long beforeMs = clock.wallMs();
+        assertThat(lag(offset).getAgeMs()).isBetween(beforeMs - appendedMs, clock.wallMs() - appendedMs);
     }
 
     @Test

@@ -69,9 +69,9 @@ class CleaningSpaceTest {
                     0,
                     1_000);
         }
-        var ticket = log.beginSync();
-        ticket.run();
-        log.completeSync(ticket);
+        var task = log.beginSync();
+        task.run();
+        log.completeSync(task);
         log.updateHighWatermark(log.durableEnd());
     }
 

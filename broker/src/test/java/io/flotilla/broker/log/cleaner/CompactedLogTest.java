@@ -71,7 +71,7 @@ class CompactedLogTest {
     private int epoch;
     private boolean stopped;
     /** The truncation removes committed records, so earlier records of their keys may already be compacted away. */
-    private boolean committedCut;
+    private boolean truncatesCommitted;
 
     private int cleanings;
     private int crashesInCleanings;
@@ -111,8 +111,8 @@ class CompactedLogTest {
         directory.create(Map.of(ID, "orders"));
         log = directory.openLog(ID);
         log.onCorruption(complaints::add);
-        threads.respect(log.compaction());
-        threads.respect(log.pendingDeletion());
+        threads.neverYieldHolding(log.compaction());
+        threads.neverYieldHolding(log.pendingDeletion());
         cleaner = new LogCleaner(List.of(directory), 24 * (1 + random.nextInt(60)), this::mayYield, new Clock() {
             @Override
             public long nanos() {
@@ -138,7 +138,7 @@ class CompactedLogTest {
         if (random.nextInt(100) < (cleans ? 12 : 2)) {
             disk.failPowerAfter(random.nextInt(12), this::stop);
         }
-        threads.changePlaces(percent(), percent());
+        threads.setYieldPercent(percent(), percent());
         nowMs += random.nextInt(100);
         boolean cleaning = threads.isRunning();
         try {
@@ -200,7 +200,7 @@ class CompactedLogTest {
         } else if (dice < 22) {
             truncate();
         } else if (dice < 23) {
-            committedCut = true;
+            truncatesCommitted = true;
             log.truncateFullyAndStartAt(random.nextLong(log.logEnd() + 20));
             model.forgetFrom(0);
             changed();
@@ -246,7 +246,7 @@ class CompactedLogTest {
         directory = open();
         openLog();
         assertThat(log.corruption()).isNull();
-        assertThat(committedCut || log.logEnd() >= promised).isTrue();
+        assertThat(truncatesCommitted || log.logEnd() >= promised).isTrue();
         changed();
         model.found(log);
         check();
@@ -265,7 +265,7 @@ class CompactedLogTest {
     private void beginSync() {
         if (syncing == null) {
             syncing = log.beginSync();
-            directory.flusher().submit(syncing, ticket -> {});
+            directory.flusher().submit(syncing, task -> {});
         }
     }
 
@@ -283,7 +283,7 @@ class CompactedLogTest {
     private void truncate() {
         long committed = Math.max(log.logStart(), Math.min(log.highWatermark(), log.logEnd()));
         long target = between(random.nextInt(5) == 0 ? log.logStart() : committed, log.logEnd());
-        committedCut = target < log.highWatermark();
+        truncatesCommitted = target < log.highWatermark();
         log.truncateTo(target);
         changed();
     }
@@ -291,7 +291,7 @@ class CompactedLogTest {
     /** Deletes the log and creates a new one. */
     private void replace() {
         completeSync();
-        committedCut = true;
+        truncatesCommitted = true;
         directory.delete(List.of(ID));
         directory.create(Map.of(ID, "orders"));
         openLog();
@@ -301,9 +301,9 @@ class CompactedLogTest {
 
     private void changed() {
         model.forgetFrom(log.logEnd());
-        if (committedCut) {
-            committedCut = false;
-            model.believe(log);
+        if (truncatesCommitted) {
+            truncatesCommitted = false;
+            model.adopt(log);
         }
     }
 }

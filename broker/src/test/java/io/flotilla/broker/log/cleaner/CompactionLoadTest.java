@@ -170,9 +170,9 @@ class CompactionLoadTest {
     }
 
     private void sync() {
-        var ticket = log.beginSync();
-        ticket.run();
-        log.completeSync(ticket);
+        var task = log.beginSync();
+        task.run();
+        log.completeSync(task);
         log.updateHighWatermark(log.durableEnd());
     }
 

@@ -107,9 +107,9 @@ class ConcurrentCleaningTest {
     }
 
     private void commit() {
-        var ticket = log.beginSync();
-        ticket.run();
-        log.completeSync(ticket);
+        var task = log.beginSync();
+        task.run();
+        log.completeSync(task);
         log.updateHighWatermark(log.durableEnd());
     }
 
@@ -191,9 +191,9 @@ class ConcurrentCleaningTest {
         assertThat(compaction.claim()).as("the result is not installed yet").isFalse();
 
         var segments = new ArrayList<>(log.view().segmentsBelow(Long.MAX_VALUE));
-        segments.add(LogSegment.planned(disk, compaction.home().folder(), log.logEnd(), 4096));
+        segments.add(LogSegment.planned(disk, compaction.storage().folder(), log.logEnd(), 4096));
         boolean[] begins = {true};
-        compaction.install(new LogSegments(compaction.home(), segments), () -> begins[0] = compaction.claim());
+        compaction.install(new LogSegments(compaction.storage(), segments), () -> begins[0] = compaction.claim());
 
         assertThat(begins[0]).isFalse();
         assertThat(compaction.claim()).isTrue();

@@ -103,7 +103,7 @@ final class ModelledCompactedLog {
      * Adopts the log's content after a truncation of committed records: earlier records of their keys may have been
      * compacted away.
      */
-    void believe(PartitionLog log) {
+    void adopt(PartitionLog log) {
         var offsets = new TreeSet<Long>();
         var bases = new TreeSet<Long>();
         for (var bytes : LogOnDisk.content(log.view(), log.logStart(), 700)) {
@@ -125,7 +125,7 @@ final class ModelledCompactedLog {
     void found(PartitionLog log) {
         forgetFrom(log.logEnd());
         if (log.logStart() < unsureBelow) {
-            believe(log);
+            adopt(log);
         }
     }
 

@@ -30,7 +30,7 @@ public final class ModelledCompactedReplica implements LogModel {
     private long committed;
 
     /** The truncation removes committed records, so earlier records of their keys may already be compacted away. */
-    private boolean cutsCommitted;
+    private boolean truncatesCommitted;
 
     public ModelledCompactedReplica(PartitionId id, String policy, ProducerLimits limits) {
         this.id = id;
@@ -72,7 +72,7 @@ public final class ModelledCompactedReplica implements LogModel {
 
     @Override
     public void truncateTo(long offset) {
-        cutsCommitted = offset < committed;
+        truncatesCommitted = offset < committed;
         written = 0;
         assertThat(log.truncateTo(offset)).isLessThanOrEqualTo(offset);
         changed();
@@ -80,7 +80,7 @@ public final class ModelledCompactedReplica implements LogModel {
 
     @Override
     public void restartAt(long offset) {
-        cutsCommitted = true;
+        truncatesCommitted = true;
         written = 0;
         log.truncateFullyAndStartAt(offset);
         content.forgetFrom(0);
@@ -91,14 +91,14 @@ public final class ModelledCompactedReplica implements LogModel {
         written = log.logEnd();
         committed = Math.min(committed, log.logEnd());
         content.forgetFrom(log.logEnd());
-        if (cutsCommitted) {
-            cutsCommitted = false;
-            content.believe(log);
+        if (truncatesCommitted) {
+            truncatesCommitted = false;
+            content.adopt(log);
         }
     }
 
     @Override
-    public void giveUpSome(long nowMs, Random random) {
+    public void advanceLogStart(long nowMs, Random random) {
         long wanted = log.retentionStartOffset(log.highWatermark(), nowMs);
         if (!settings.compaction().policy().orElseThrow().deletes()) {
             assertThat(wanted).isEqualTo(log.logStart());
@@ -108,7 +108,7 @@ public final class ModelledCompactedReplica implements LogModel {
     }
 
     @Override
-    public void noted(long offset) {
+    public void onStartCheckpointed(long offset) {
         content.forgetBelow(offset);
     }
 
@@ -126,7 +126,7 @@ public final class ModelledCompactedReplica implements LogModel {
 
     @Override
     public void beginDeletion() {
-        cutsCommitted = true;
+        truncatesCommitted = true;
         written = 0;
     }
 
@@ -134,7 +134,7 @@ public final class ModelledCompactedReplica implements LogModel {
     public void deleted() {
         content.forgetFrom(0);
         content.forgetBelow(Long.MAX_VALUE);
-        cutsCommitted = false;
+        truncatesCommitted = false;
         log = null;
     }
 
@@ -146,7 +146,7 @@ public final class ModelledCompactedReplica implements LogModel {
 
     @Override
     public void checkAfterRestart(boolean everything, long nowMs) {
-        if (!cutsCommitted) {
+        if (!truncatesCommitted) {
             assertThat(log.logEnd()).isGreaterThanOrEqualTo(everything ? Math.max(written, promised) : promised);
         }
         assertThat(log.durableEnd()).isEqualTo(log.logEnd());

@@ -78,26 +78,26 @@ class DirectorySpaceTest {
                 return super.freeBytes();
             }
         };
-        var asked = new DirectorySpace(broken, MIN);
+        var tracker = new DirectorySpace(broken, MIN);
         disk.limitFreeBytes(0);
-        asked.refresh();
+        tracker.refresh();
         broken.silent = true;
         disk.limitFreeBytes(Long.MAX_VALUE);
-        asked.refresh();
-        assertThat(asked.acceptsLeaderAppends()).isFalse();
+        tracker.refresh();
+        assertThat(tracker.acceptsLeaderAppends()).isFalse();
         broken.silent = false;
-        asked.refresh();
-        assertThat(asked.acceptsLeaderAppends()).isTrue();
+        tracker.refresh();
+        assertThat(tracker.acceptsLeaderAppends()).isTrue();
     }
 
     @Test
     void minimumOfZeroDisablesTheCheck() {
-        var careless = new DirectorySpace(disk, 0);
+        var unlimited = new DirectorySpace(disk, 0);
         disk.limitFreeBytes(0);
-        careless.refresh();
-        careless.onAppended(1);
-        assertThat(careless.acceptsLeaderAppends()).isTrue();
-        assertThat(careless.acceptsFollowerAppends()).isTrue();
+        unlimited.refresh();
+        unlimited.onAppended(1);
+        assertThat(unlimited.acceptsLeaderAppends()).isTrue();
+        assertThat(unlimited.acceptsFollowerAppends()).isTrue();
     }
 
     @Test

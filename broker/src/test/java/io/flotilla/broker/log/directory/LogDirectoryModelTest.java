@@ -240,7 +240,7 @@ class LogDirectoryModelTest {
         } else if (dice < 65) {
             flush();
         } else if (dice < 76) {
-            hear();
+            completeFlush();
         } else if (dice < 78) {
             epoch++;
         } else if (dice < 82) {
@@ -248,10 +248,10 @@ class LogDirectoryModelTest {
         } else if (dice < 83) {
             model.restartAt(log.logEnd() + random.nextInt(3));
         } else if (dice < 85) {
-            model.giveUpSome(nowMs, random);
+            model.advanceLogStart(nowMs, random);
         } else if (dice < CLEANS_FROM) {
             log.pendingDeletion().markDeleted(0);
-            model.noted(log.pendingDeletion().checkpointedStart());
+            model.onStartCheckpointed(log.pendingDeletion().checkpointedStart());
         } else if (dice < CLEANS_BELOW) {
             clean();
         } else if (dice < 95) {
@@ -291,14 +291,14 @@ class LogDirectoryModelTest {
         }
     }
 
-    private void hear() {
-        var ticket = done.poll();
-        if (ticket != null) {
-            assertThat(ticket.failure()).isNull();
-            ticket.log().completeSync(ticket);
-            int which = logs.indexOf(ticket.log());
+    private void completeFlush() {
+        var task = done.poll();
+        if (task != null) {
+            assertThat(task.failure()).isNull();
+            task.log().completeSync(task);
+            int which = logs.indexOf(task.log());
             if (which >= 0) {
-                models.get(which).promise(ticket.log().durableEnd());
+                models.get(which).promise(task.log().durableEnd());
             }
         }
     }
@@ -318,7 +318,7 @@ class LogDirectoryModelTest {
             flush();
         }
         while (!done.isEmpty()) {
-            hear();
+            completeFlush();
         }
     }
 

@@ -75,8 +75,8 @@ class LogMoveModelTest {
 
     private int finished;
     private int crashesInFinish;
-    private int movesTakenUp;
-    private int takenBack;
+    private int movesResumed;
+    private int rolledBack;
 
     static LongStream seeds() {
         return Seeds.first(8);
@@ -110,8 +110,8 @@ class LogMoveModelTest {
         }
         assertThat(finished).isGreaterThan(OPERATIONS / 100);
         assertThat(crashesInFinish).isGreaterThan(OPERATIONS / 500);
-        assertThat(movesTakenUp).isGreaterThan(OPERATIONS / 500);
-        assertThat(takenBack).isGreaterThan(OPERATIONS / 1_000);
+        assertThat(movesResumed).isGreaterThan(OPERATIONS / 500);
+        assertThat(rolledBack).isGreaterThan(OPERATIONS / 1_000);
     }
 
     private void open() {
@@ -189,7 +189,7 @@ class LogMoveModelTest {
         epoch++;
         if (!again.isEmpty() && random.nextBoolean()) {
             move = LogMove.begin(holder(), again.get(ID), LOG, model.settings());
-            movesTakenUp++;
+            movesResumed++;
         }
     }
 
@@ -206,7 +206,7 @@ class LogMoveModelTest {
         } else if (dice < 54) {
             flush();
         } else if (dice < 62) {
-            hear();
+            completeFlush();
         } else if (dice < 64) {
             epoch++;
         } else if (dice < 67) {
@@ -216,10 +216,10 @@ class LogMoveModelTest {
             model.restartAt(log.logEnd() + random.nextInt(3));
             epoch++;
         } else if (dice < 70) {
-            model.giveUpSome(nowMs, random);
+            model.advanceLogStart(nowMs, random);
         } else if (dice < 72) {
             log.pendingDeletion().markDeleted(0);
-            model.noted(log.pendingDeletion().checkpointedStart());
+            model.onStartCheckpointed(log.pendingDeletion().checkpointedStart());
         } else if (dice < 74) {
             directories.get(random.nextInt(2)).checkpoint();
         } else if (dice < 75) {
@@ -247,7 +247,7 @@ class LogMoveModelTest {
             if (finishes(under)) {
                 log = under.copy();
                 model.opened(log);
-                model.noted(log.pendingDeletion().checkpointedStart());
+                model.onStartCheckpointed(log.pendingDeletion().checkpointedStart());
                 model.promise(log.durableEnd());
                 assertThat(log.durableEnd()).isEqualTo(log.logEnd());
                 holder();
@@ -273,7 +273,7 @@ class LogMoveModelTest {
             assertThat(fills && e.isFull()).isTrue();
             assertThat(under.isDone()).isFalse();
             assertThat(holder()).isSameAs(under.from());
-            takenBack++;
+            rolledBack++;
             return false;
         } finally {
             disk.limitFreeBytes(Long.MAX_VALUE);
@@ -294,11 +294,11 @@ class LogMoveModelTest {
         }
     }
 
-    private void hear() {
-        var ticket = done.poll();
-        if (ticket != null) {
-            assertThat(ticket.failure()).isNull();
-            ticket.log().completeSync(ticket);
+    private void completeFlush() {
+        var task = done.poll();
+        if (task != null) {
+            assertThat(task.failure()).isNull();
+            task.log().completeSync(task);
             model.promise(log.durableEnd());
         }
     }
@@ -308,7 +308,7 @@ class LogMoveModelTest {
             flush();
         }
         while (!done.isEmpty()) {
-            hear();
+            completeFlush();
         }
     }
 

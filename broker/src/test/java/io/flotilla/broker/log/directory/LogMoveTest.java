@@ -189,8 +189,8 @@ class LogMoveTest {
         var move = begin();
         for (var busy : List.of(first, second)) {
             var decided = new AtomicBoolean();
-            var rest = PausedLog.of(log);
-            var mover = new Thread(() -> move.finish(rest, LogMove.PAUSED_BYTES_MAX, 0, () -> {
+            var paused = PausedLog.of(log);
+            var mover = new Thread(() -> move.finish(paused, LogMove.PAUSED_BYTES_MAX, 0, () -> {
                 decided.set(true);
                 return false;
             }));

@@ -50,7 +50,7 @@ class RecoveryPointJournalTest {
         return directory.openLog(PARTITION);
     }
 
-    private void startAnew() {
+    private void reset() {
         failures.clear();
         disk = new SimulatedDisk("/data");
         directory = open();
@@ -71,7 +71,7 @@ class RecoveryPointJournalTest {
         }
     }
 
-    private void hear() {
+    private void completeFlush() {
         while (!done.isEmpty()) {
             log.completeSync(done.poll());
         }
@@ -79,7 +79,7 @@ class RecoveryPointJournalTest {
 
     private void flush() {
         run();
-        hear();
+        completeFlush();
     }
 
     private void appendSynced() {
@@ -94,7 +94,7 @@ class RecoveryPointJournalTest {
     }
 
     /** Inverts a bit of the second batch, as stored. */
-    private void spoilTheSecond() {
+    private void corruptSecondBatch() {
         disk.flipBit(segment(), Batches.at(1).remaining() + 40, 0);
     }
 
@@ -106,7 +106,7 @@ class RecoveryPointJournalTest {
     void flippedBitInFsyncedDataIsCorruptionNotATornTail() {
         int bytes = Batches.at(1).remaining();
         for (int bit = 0; bit < bytes * 8; bit++) {
-            startAnew();
+            reset();
             appendSynced();
             appendSynced();
             disk.crash(new Random(bit));
@@ -123,7 +123,7 @@ class RecoveryPointJournalTest {
         appendSynced();
         append();
         disk.kill();
-        spoilTheSecond();
+        corruptSecondBatch();
         restart();
         assertThat(log.corruption()).isNull();
         assertThat(log.logEnd()).isEqualTo(1);
@@ -160,7 +160,7 @@ class RecoveryPointJournalTest {
         flush();
         append();
         disk.kill();
-        spoilTheSecond();
+        corruptSecondBatch();
         restart();
         assertThat(log.corruption()).isNull();
         assertThat(log.logEnd()).isEqualTo(1);
@@ -174,10 +174,10 @@ class RecoveryPointJournalTest {
         append();
         run();
         log.truncateTo(2);
-        hear();
+        completeFlush();
         assertThat(log.durableEnd()).isEqualTo(2);
         disk.crash(new Random(4));
-        spoilTheSecond();
+        corruptSecondBatch();
         restart();
         assertThat(log.corruption()).isNotNull();
     }
@@ -200,7 +200,7 @@ class RecoveryPointJournalTest {
     @Test
     void flippedBitInTheJournalNeverMarksAnIntactLogCorrupt() {
         for (int bit = 0; bit < 3 * 40 * 8; bit++) {
-            startAnew();
+            reset();
             appendSynced();
             appendSynced();
             appendSynced();
@@ -218,7 +218,7 @@ class RecoveryPointJournalTest {
         appendSynced();
         disk.kill();
         disk.flipBit(RecoveryPointJournal.FILE, 5, 0);
-        spoilTheSecond();
+        corruptSecondBatch();
         restart();
         assertThat(log.corruption()).isNotNull();
     }
@@ -259,7 +259,7 @@ class RecoveryPointJournalTest {
         flush();
         assertThat(log.durableEnd()).isEqualTo(2);
         disk.crash(new Random(3));
-        spoilTheSecond();
+        corruptSecondBatch();
         restart();
         assertThat(log.corruption()).isNotNull();
     }
@@ -293,7 +293,7 @@ class RecoveryPointJournalTest {
         flush();
         assertThat(log.durableEnd()).isEqualTo(2);
         disk.crash(new Random(3));
-        spoilTheSecond();
+        corruptSecondBatch();
         restart();
         assertThat(log.corruption()).isNotNull();
         assertThat(failures).isEmpty();
@@ -308,9 +308,9 @@ class RecoveryPointJournalTest {
         disk.limitFreeBytes(10);
         assertThatThrownBy(directory::checkpoint).isInstanceOf(DiskException.class);
         disk.limitFreeBytes(1 << 20);
-        hear();
+        completeFlush();
         disk.crash(new Random(5));
-        spoilTheSecond();
+        corruptSecondBatch();
         restart();
         assertThat(log.corruption()).isNotNull();
     }
@@ -318,7 +318,7 @@ class RecoveryPointJournalTest {
     @Test
     void fsyncedRecordsSurviveEveryCrashAndTheirCorruptionIsDetected() {
         for (int seed = 0; seed < 400; seed++) {
-            startAnew();
+            reset();
             var random = new Random(seed);
             for (int step = 0; step < 40; step++) {
                 step(random);
@@ -339,16 +339,16 @@ class RecoveryPointJournalTest {
     }
 
     /** Appends, after making the disk nearly full one time in four. */
-    private void appendWithLuck(Random random) {
+    private void appendOnRandomSpace(Random random) {
         disk.limitFreeBytes(random.nextInt(4) == 0 ? random.nextInt(400) : 1 << 20);
         ifSpace(this::append);
     }
 
-    private void checkpointWithLuck() {
+    private void tryCheckpoint() {
         ifSpace(directory::checkpoint);
     }
 
-    private void cutWithLuck(long offset) {
+    private void tryTruncate(long offset) {
         ifSpace(() -> log.truncateTo(offset));
     }
 
@@ -363,16 +363,16 @@ class RecoveryPointJournalTest {
     /** One random step of the loop or the flusher, a checkpoint or a crash. All records fit in one segment. */
     private void step(Random random) {
         switch (random.nextInt(10)) {
-            case 0, 1 -> appendWithLuck(random);
+            case 0, 1 -> appendOnRandomSpace(random);
             case 2 -> {
                 if (log.needsSync()) {
                     submit();
                 }
             }
             case 3, 8 -> run();
-            case 4, 9 -> hear();
-            case 5 -> cutWithLuck(Math.max(0, log.logEnd() - random.nextInt(3)));
-            case 6 -> checkpointWithLuck();
+            case 4, 9 -> completeFlush();
+            case 5 -> tryTruncate(Math.max(0, log.logEnd() - random.nextInt(3)));
+            case 6 -> tryCheckpoint();
             default -> {
                 if (random.nextInt(6) == 0) {
                     disk.crash(random);

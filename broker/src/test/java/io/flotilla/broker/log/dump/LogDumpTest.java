@@ -140,8 +140,8 @@ class LogDumpTest {
         assertThat(show(LogCatalogue.FILE, false)).isNull();
         assertThat(field("log", "status")).containsExactly("PRESENT");
         log.appendAsLeader(Batches.at(1), 6, 5000);
-        var ticket = log.beginSync();
-        directory.flusher().submit(ticket, done -> log.completeSync(done));
+        var task = log.beginSync();
+        directory.flusher().submit(task, done -> log.completeSync(done));
         assertThat(show(RecoveryPointJournal.FILE, false)).isNull();
         assertThat(field("synced", "end")).containsExactly(121L);
     }

@@ -127,24 +127,24 @@ class LogScrubberTest {
     @Test
     void scrubKeepsToItsRateAndRestartsAfterTheInterval() {
         long bytes = log(FIRST).view().sizeBytes();
-        var pace = new ScrubScheduler(scrub, new ScrubScheduler.Settings(1_000, 10 * SECOND), 0);
-        pace.tick(9 * SECOND, 0);
+        var scheduler = new ScrubScheduler(scrub, new ScrubScheduler.Settings(1_000, 10 * SECOND), 0);
+        scheduler.tick(9 * SECOND, 0);
         assertThat(scrub.isDone()).as("before the first").isTrue();
-        pace.tick(10 * SECOND, 0);
-        pace.tick(12 * SECOND, 0);
+        scheduler.tick(10 * SECOND, 0);
+        scheduler.tick(12 * SECOND, 0);
         assertThat(scrub.pass().bytes()).as("in a burst of one second at most").isBetween(600L, 1_400L);
         long atNanos = 12 * SECOND;
         while (!scrub.isDone()) {
             atNanos += SECOND / 5;
-            pace.tick(atNanos, 0);
+            scheduler.tick(atNanos, 0);
         }
         assertThat(scrub.pass()).isEqualTo(new ScrubReport.Pass(1, bytes, 0, 0, 0));
         assertThat((double) (atNanos - 10 * SECOND)).isGreaterThan((bytes - 1_500) / 1_000.0 * SECOND);
 
-        pace.tick(atNanos + 9 * SECOND, 0);
+        scheduler.tick(atNanos + 9 * SECOND, 0);
         assertThat(scrub.isDone()).as("in the pause").isTrue();
-        pace.tick(atNanos + 10 * SECOND, 0);
-        pace.tick(atNanos + 11 * SECOND, 0);
+        scheduler.tick(atNanos + 10 * SECOND, 0);
+        scheduler.tick(atNanos + 11 * SECOND, 0);
         assertThat(scrub.isDone()).isFalse();
     }
 

@@ -36,14 +36,14 @@ class ScrubComparisonTest {
             new DirectorySettings("cluster", 3, new DirectoryId(new UUID(7, 7)), LogOnDisk.SMALL),
             Runnable::run,
             failure -> {});
-    private final List<String> asked = new ArrayList<>();
-    private final List<CompletableFuture<Comparison>> answers = new ArrayList<>();
+    private final List<String> requests = new ArrayList<>();
+    private final List<CompletableFuture<Comparison>> results = new ArrayList<>();
     private final LogScrubber scrub = new LogScrubber(directory, (partition, start, end) -> {
-        asked.add(partition.partition() + " from " + start + " to " + end);
-        answers.add(new CompletableFuture<>());
-        return answers.get(answers.size() - 1);
+        requests.add(partition.partition() + " from " + start + " to " + end);
+        results.add(new CompletableFuture<>());
+        return results.get(results.size() - 1);
     });
-    private final ScrubScheduler pace = new ScrubScheduler(scrub, new ScrubScheduler.Settings(1 << 20, 10 * SECOND), 0);
+    private final ScrubScheduler scheduler = new ScrubScheduler(scrub, new ScrubScheduler.Settings(1 << 20, 10 * SECOND), 0);
 
     private long log(PartitionId partition, int batches, int bytes) {
         directory.create(Map.of(partition, "orders"));
@@ -55,8 +55,8 @@ class ScrubComparisonTest {
         return log.view().sizeBytes();
     }
 
-    private void answered(Outcome outcome, long bytesRead) {
-        answers.get(answers.size() - 1).complete(new Comparison(outcome, bytesRead));
+    private void complete(Outcome outcome, long bytesRead) {
+        results.get(results.size() - 1).complete(new Comparison(outcome, bytesRead));
     }
 
     @Test
@@ -64,18 +64,18 @@ class ScrubComparisonTest {
         long bytes = log(FIRST, BATCHES, 300) + log(SECOND_LOG, BATCHES, 300);
         directory.create(Map.of(new PartitionId(FIRST.topic(), 2), "orders"));
         directory.openLog(new PartitionId(FIRST.topic(), 2)); // empty, so it is not compared
-        pace.tick(10 * SECOND, NOW_MS);
-        pace.tick(11 * SECOND, NOW_MS);
-        pace.tick(12 * SECOND, NOW_MS);
-        assertThat(asked).containsExactly("0 from 0 to " + BATCHES);
+        scheduler.tick(10 * SECOND, NOW_MS);
+        scheduler.tick(11 * SECOND, NOW_MS);
+        scheduler.tick(12 * SECOND, NOW_MS);
+        assertThat(requests).containsExactly("0 from 0 to " + BATCHES);
         assertThat(directory.health().scrub().isReading()).isTrue();
         assertThat(directory.health().scrub().lastEndMs()).isZero();
 
-        answered(Outcome.ALIKE, 3 * bytes / 2);
-        pace.tick(13 * SECOND, NOW_MS);
-        assertThat(asked).hasSize(2).last().isEqualTo("1 from 0 to " + BATCHES);
-        answered(Outcome.NOT_COMPARED, 0);
-        pace.tick(14 * SECOND, NOW_MS + 1);
+        complete(Outcome.ALIKE, 3 * bytes / 2);
+        scheduler.tick(13 * SECOND, NOW_MS);
+        assertThat(requests).hasSize(2).last().isEqualTo("1 from 0 to " + BATCHES);
+        complete(Outcome.NOT_COMPARED, 0);
+        scheduler.tick(14 * SECOND, NOW_MS + 1);
 
         assertThat(scrub.isDone()).isTrue();
         var report = directory.health().scrub();
@@ -89,24 +89,24 @@ class ScrubComparisonTest {
     void aLargeLogIsComparedInPiecesUntilOneDiffers() {
         int batches = 100;
         log(FIRST, batches, 100_000);
-        pace.tick(10 * SECOND, NOW_MS);
+        scheduler.tick(10 * SECOND, NOW_MS);
         long atNanos = 10 * SECOND;
         while (!scrub.isDone()) {
             atNanos += SECOND;
-            pace.tick(atNanos, NOW_MS);
+            scheduler.tick(atNanos, NOW_MS);
             if (scrub.isWaiting()) {
-                answered(asked.size() == 2 ? Outcome.DIFFERENT : Outcome.ALIKE, 0);
+                complete(requests.size() == 2 ? Outcome.DIFFERENT : Outcome.ALIKE, 0);
             }
         }
-        assertThat(asked).hasSize(2);
-        String end = asked.get(0).substring("0 from 0 to ".length());
+        assertThat(requests).hasSize(2);
+        String end = requests.get(0).substring("0 from 0 to ".length());
         assertThat(Integer.parseInt(end)).isBetween(40, 45);
-        assertThat(asked.get(1)).startsWith("0 from " + end + " to ");
+        assertThat(requests.get(1)).startsWith("0 from " + end + " to ");
         assertThat(scrub.pass().different()).isOne();
         assertThat(scrub.pass().bytes()).isGreaterThan(100_000L * batches);
 
-        pace.tick(atNanos + 10 * SECOND, NOW_MS);
-        pace.tick(atNanos + 20 * SECOND, NOW_MS);
+        scheduler.tick(atNanos + 10 * SECOND, NOW_MS);
+        scheduler.tick(atNanos + 20 * SECOND, NOW_MS);
         assertThat(directory.health().scrub().total().different())
                 .as("totals span passes")
                 .isOne();
@@ -116,23 +116,23 @@ class ScrubComparisonTest {
     void bytesReadByOtherReplicasCountTowardsTheRate() {
         log(FIRST, BATCHES, 300);
         log(SECOND_LOG, BATCHES, 300);
-        pace.tick(10 * SECOND, NOW_MS);
-        pace.tick(11 * SECOND, NOW_MS);
-        answered(Outcome.ALIKE, 5 << 20);
-        pace.tick(12 * SECOND, NOW_MS);
-        pace.tick(15 * SECOND, NOW_MS);
-        assertThat(asked).hasSize(1);
-        pace.tick(18 * SECOND, NOW_MS);
-        assertThat(asked).hasSize(2);
+        scheduler.tick(10 * SECOND, NOW_MS);
+        scheduler.tick(11 * SECOND, NOW_MS);
+        complete(Outcome.ALIKE, 5 << 20);
+        scheduler.tick(12 * SECOND, NOW_MS);
+        scheduler.tick(15 * SECOND, NOW_MS);
+        assertThat(requests).hasSize(1);
+        scheduler.tick(18 * SECOND, NOW_MS);
+        assertThat(requests).hasSize(2);
     }
 
     @Test
     void corruptLogIsNotCompared() {
         log(FIRST, BATCHES, 300);
         disk.flipBit(LogFolder.name(FIRST, "orders") + "/" + LogFileNames.name(0, LogFileNames.SEGMENT), 100, 1);
-        pace.tick(10 * SECOND, NOW_MS);
-        pace.tick(11 * SECOND, NOW_MS);
-        assertThat(asked).isEmpty();
+        scheduler.tick(10 * SECOND, NOW_MS);
+        scheduler.tick(11 * SECOND, NOW_MS);
+        assertThat(requests).isEmpty();
         assertThat(directory.health().scrub().last().damaged()).isOne();
     }
 }

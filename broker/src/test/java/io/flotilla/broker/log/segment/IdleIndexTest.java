@@ -75,12 +75,12 @@ class IdleIndexTest {
     void unreadableIndexFileIsRebuiltAndNotReadAgain() {
         world.sync();
         world.log.close();
-        int[] asked = {0};
+        int[] opens = {0};
         world.open(new ForwardingDisk(world.disk) {
             @Override
             public DiskFile open(String path) {
                 if (path.endsWith(LogFileNames.INDEX)) {
-                    asked[0]++;
+                    opens[0]++;
                     throw new DiskException(DiskException.Kind.IO, "a bad sector in " + path);
                 }
                 return super.open(path);
@@ -89,12 +89,12 @@ class IdleIndexTest {
         pass(); // drops the indexes that recovery built
         pass();
         assertThat(world.content()).isEqualTo(content);
-        int before = asked[0];
+        int before = opens[0];
         assertThat(before).isPositive();
         pass();
         pass();
         assertThat(world.content()).isEqualTo(content);
-        assertThat(asked[0]).isEqualTo(before);
+        assertThat(opens[0]).isEqualTo(before);
         assertThat(world.failures).isEmpty();
     }
 

@@ -167,11 +167,11 @@ public class AdminServiceTest {
     void createTopicsIsForwardedWithTheCallersIdentity() throws Exception {
         script.revision = 3;
         stage.show(threeBrokers());
-        ListenableFuture<CreateTopicsResponse> answer = admin.createTopics(ORDERS);
+        ListenableFuture<CreateTopicsResponse> future = admin.createTopics(ORDERS);
         loop.run();
 
-        assertThat(answer.get().getRevision()).isEqualTo(3);
-        assertThat(answer.get().getResults(0).getName()).isEqualTo("orders");
+        assertThat(future.get().getRevision()).isEqualTo(3);
+        assertThat(future.get().getResults(0).getName()).isEqualTo("orders");
         assertThat(script.creations).singleElement().satisfies(request -> {
             assertThat(request.getContext().getPrincipal()).isEqualTo("anonymous");
             assertThat(request.getContext().getListener()).isEqualTo("CLIENT");
@@ -183,14 +183,14 @@ public class AdminServiceTest {
     void createTopicsRespondsOnceThisBrokerHasAppliedIt() throws Exception {
         stage.show(threeBrokers());
         script.revision = 4;
-        ListenableFuture<CreateTopicsResponse> answer = admin.createTopics(ORDERS);
+        ListenableFuture<CreateTopicsResponse> future = admin.createTopics(ORDERS);
         loop.pass(1_000);
         assertThat(script.creations).hasSize(1);
-        assertThat(answer.isDone()).isFalse();
+        assertThat(future.isDone()).isFalse();
 
         stage.show(change(threeBrokers(), orders(led(1, 4, 9))));
 
-        assertThat(answer.get().getRevision()).isEqualTo(4);
+        assertThat(future.get().getRevision()).isEqualTo(4);
     }
 
     @Test
@@ -198,60 +198,60 @@ public class AdminServiceTest {
         MetadataImage created = change(threeBrokers(), orders(led(1, 4, 9))).after();
         stage.show(created);
         script.revision = 5;
-        ListenableFuture<DeleteTopicsResponse> answer = admin.deleteTopics(DeleteTopicsRequest.newBuilder()
+        ListenableFuture<DeleteTopicsResponse> future = admin.deleteTopics(DeleteTopicsRequest.newBuilder()
                 .addTopics(TopicToDelete.newBuilder().setName("orders"))
                 .build());
         loop.pass(1_000);
-        assertThat(answer.isDone()).isFalse();
+        assertThat(future.isDone()).isFalse();
 
         stage.show(change(created, new TopicRemoved(Cluster.ORDERS)));
 
-        assertThat(answer.get().getRevision()).isEqualTo(5);
+        assertThat(future.get().getRevision()).isEqualTo(5);
     }
 
     @Test
     void createTopicsRespondsAfterTwoSecondsIfTheMetadataLags() throws Exception {
         stage.show(threeBrokers());
         script.revision = 4;
-        ListenableFuture<CreateTopicsResponse> answer =
+        ListenableFuture<CreateTopicsResponse> future =
                 admin.withDeadlineAfter(60, TimeUnit.SECONDS).createTopics(ORDERS);
         loop.pass(1_900);
-        assertThat(answer.isDone()).isFalse();
+        assertThat(future.isDone()).isFalse();
 
         loop.pass(200);
 
-        assertThat(answer.get(10, TimeUnit.SECONDS).getRevision()).isEqualTo(4);
+        assertThat(future.get(10, TimeUnit.SECONDS).getRevision()).isEqualTo(4);
     }
 
     @Test
     void deleteTopicsRespondsAfterTwoSecondsIfTheMetadataLags() throws Exception {
         stage.show(threeBrokers());
         script.revision = 4;
-        ListenableFuture<DeleteTopicsResponse> answer = admin.deleteTopics(DeleteTopicsRequest.newBuilder()
+        ListenableFuture<DeleteTopicsResponse> future = admin.deleteTopics(DeleteTopicsRequest.newBuilder()
                 .addTopics(TopicToDelete.newBuilder().setName("orders"))
                 .build());
 
         loop.pass(2_100);
 
-        assertThat(answer.get(10, TimeUnit.SECONDS).getRevision()).isEqualTo(4);
+        assertThat(future.get(10, TimeUnit.SECONDS).getRevision()).isEqualTo(4);
     }
 
     @Test
     void createTopicsRespondsBeforeTheCallersDeadline() throws Exception {
         stage.show(threeBrokers());
         script.revision = 4;
-        ListenableFuture<CreateTopicsResponse> answer =
+        ListenableFuture<CreateTopicsResponse> future =
                 admin.withDeadlineAfter(1, TimeUnit.SECONDS).createTopics(ORDERS);
 
         loop.pass(950);
 
-        assertThat(answer.get(10, TimeUnit.SECONDS).getRevision()).isEqualTo(4);
+        assertThat(future.get(10, TimeUnit.SECONDS).getRevision()).isEqualTo(4);
     }
 
     @Test
     void aTopicIsCreatedAcrossAControllerChangeWithOneRequestId() throws Exception {
         script.silent = true;
-        ListenableFuture<CreateTopicsResponse> answer = admin.createTopics(ORDERS);
+        ListenableFuture<CreateTopicsResponse> future = admin.createTopics(ORDERS);
         loop.run();
         assertThat(script.creations).hasSize(1);
 
@@ -260,7 +260,7 @@ public class AdminServiceTest {
         quorum.kill(1);
         loop.pass(200);
 
-        assertThat(answer.get().getResultsCount()).isEqualTo(1);
+        assertThat(future.get().getResultsCount()).isEqualTo(1);
         assertThat(script.creations).hasSize(2);
         assertThat(script.creations.get(0).getRequest())
                 .isEqualTo(script.creations.get(1).getRequest());
@@ -281,12 +281,12 @@ public class AdminServiceTest {
     void timeoutIsNotAppliedIfEveryAttemptWasRejected() {
         quorum.withoutHints();
         quorum.activate(0);
-        ListenableFuture<CreateTopicsResponse> answer =
+        ListenableFuture<CreateTopicsResponse> future =
                 admin.withDeadlineAfter(60, TimeUnit.SECONDS).createTopics(ORDERS);
 
         loop.pass(61_000);
 
-        FlotillaError error = failure(answer);
+        FlotillaError error = failure(future);
         assertThat(error.code()).isEqualTo(ErrorCode.REQUEST_TIMED_OUT);
         assertThat(error.outcome()).isEqualTo(Outcome.NOT_APPLIED);
         assertThat(script.creations).isEmpty();
@@ -295,7 +295,7 @@ public class AdminServiceTest {
     @Test
     void whenAnAttemptMayHaveBeenAppliedTheOutcomeIsUnknown() {
         script.silent = true;
-        ListenableFuture<CreateTopicsResponse> answer =
+        ListenableFuture<CreateTopicsResponse> future =
                 admin.withDeadlineAfter(60, TimeUnit.SECONDS).createTopics(ORDERS);
         loop.run();
         quorum.activate(0);
@@ -303,29 +303,29 @@ public class AdminServiceTest {
 
         loop.pass(61_000);
 
-        assertThat(failure(answer).code()).isEqualTo(ErrorCode.REQUEST_TIMED_OUT);
-        assertThat(failure(answer).outcome()).isEqualTo(Outcome.UNKNOWN);
+        assertThat(failure(future).code()).isEqualTo(ErrorCode.REQUEST_TIMED_OUT);
+        assertThat(failure(future).outcome()).isEqualTo(Outcome.UNKNOWN);
     }
 
     @Test
     void controllersErrorIsReturnedUnchanged() {
         script.refusal = FlotillaError.notApplied(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "not you");
 
-        ListenableFuture<CreateTopicsResponse> answer = admin.createTopics(ORDERS);
+        ListenableFuture<CreateTopicsResponse> future = admin.createTopics(ORDERS);
         loop.pass(1_000);
 
-        assertThat(failure(answer)).isEqualTo(script.refusal);
+        assertThat(failure(future)).isEqualTo(script.refusal);
         assertThat(script.creations).hasSize(1);
     }
 
     @Test
     void deleteTopicsIsForwardedWithARequestId() throws Exception {
-        ListenableFuture<DeleteTopicsResponse> answer = admin.deleteTopics(DeleteTopicsRequest.newBuilder()
+        ListenableFuture<DeleteTopicsResponse> future = admin.deleteTopics(DeleteTopicsRequest.newBuilder()
                 .addTopics(TopicToDelete.newBuilder().setName("orders"))
                 .build());
         loop.run();
 
-        assertThat(answer.get().getResults(0).getName()).isEqualTo("orders");
+        assertThat(future.get().getResults(0).getName()).isEqualTo("orders");
         assertThat(script.deletions.get(0).getRequest().getRequestId().size()).isEqualTo(16);
     }
 
@@ -334,14 +334,14 @@ public class AdminServiceTest {
         stage.show(threeBrokers());
         script.revision = 4;
 
-        ListenableFuture<ElectLeadersResponse> answer = admin.electLeaders(ElectLeadersRequest.newBuilder()
+        ListenableFuture<ElectLeadersResponse> future = admin.electLeaders(ElectLeadersRequest.newBuilder()
                 .setType(ElectionType.ELECTION_TYPE_PREFERRED)
                 .build());
         loop.pass(1_000);
-        assertThat(answer.isDone()).isFalse();
+        assertThat(future.isDone()).isFalse();
         stage.show(change(threeBrokers(), orders(led(1, 4, 9))));
 
-        assertThat(answer.get().getRevision()).isEqualTo(4);
+        assertThat(future.get().getRevision()).isEqualTo(4);
         assertThat(script.operations).singleElement().satisfies(request -> {
             assertThat(request.getContext().getListener()).isEqualTo("CLIENT");
             assertThat(request.getOperation().getRequestId().size()).isEqualTo(16);
@@ -352,7 +352,7 @@ public class AdminServiceTest {
 
     @Test
     void topicWithConflictingCompactionLagsIsRejectedLocally() {
-        ListenableFuture<CreateTopicsResponse> answer = admin.createTopics(CreateTopicsRequest.newBuilder()
+        ListenableFuture<CreateTopicsResponse> future = admin.createTopics(CreateTopicsRequest.newBuilder()
                 .addTopics(NewTopic.newBuilder().setName("orders"))
                 .addTopics(NewTopic.newBuilder()
                         .setName("profiles")
@@ -361,7 +361,7 @@ public class AdminServiceTest {
                 .build());
         loop.run();
 
-        assertContradiction(answer);
+        assertContradiction(future);
         assertThat(script.creations).isEmpty();
     }
 
@@ -438,8 +438,8 @@ public class AdminServiceTest {
         return ConfigChange.newBuilder().setKey(key);
     }
 
-    private static void assertContradiction(ListenableFuture<?> answer) {
-        FlotillaError error = failure(answer);
+    private static void assertContradiction(ListenableFuture<?> future) {
+        FlotillaError error = failure(future);
         assertThat(error.code()).isEqualTo(ErrorCode.INVALID_CONFIG);
         assertThat(error.outcome()).isEqualTo(Outcome.NOT_APPLIED);
         assertThat(error.message())
@@ -465,25 +465,25 @@ public class AdminServiceTest {
         }
         ListenableFuture<DescribeConfigsResponse> requested = admin.describeConfigs(request.build());
         loop.run();
-        DescribeConfigsResponse answer = requested.get();
+        DescribeConfigsResponse future = requested.get();
 
-        assertThat(source(answer, 0, "max.message.bytes")).isEqualTo(ConfigSource.CONFIG_SOURCE_DYNAMIC_TOPIC);
-        assertThat(source(answer, 0, "min.insync.replicas")).isEqualTo(ConfigSource.CONFIG_SOURCE_DEFAULT);
-        assertThat(source(answer, 0, "retention.ms")).isEqualTo(ConfigSource.CONFIG_SOURCE_STATIC_BROKER);
-        assertThat(source(answer, 0, "retention.bytes")).isEqualTo(ConfigSource.CONFIG_SOURCE_DEFAULT);
-        assertThat(source(answer, 1, "node.id")).isEqualTo(ConfigSource.CONFIG_SOURCE_STATIC_BROKER);
-        assertThat(source(answer, 1, "num.partitions")).isEqualTo(ConfigSource.CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER);
-        assertThat(source(answer, 1, "cordoned.log.dirs")).isEqualTo(ConfigSource.CONFIG_SOURCE_DYNAMIC_BROKER);
-        assertThat(answer.getResults(2).getError().getMessage()).contains("broker 1", "client2:9092");
-        assertThat(answer.getResults(3).getError().getReason()).isEqualTo("BROKER_ID_NOT_REGISTERED");
+        assertThat(source(future, 0, "max.message.bytes")).isEqualTo(ConfigSource.CONFIG_SOURCE_DYNAMIC_TOPIC);
+        assertThat(source(future, 0, "min.insync.replicas")).isEqualTo(ConfigSource.CONFIG_SOURCE_DEFAULT);
+        assertThat(source(future, 0, "retention.ms")).isEqualTo(ConfigSource.CONFIG_SOURCE_STATIC_BROKER);
+        assertThat(source(future, 0, "retention.bytes")).isEqualTo(ConfigSource.CONFIG_SOURCE_DEFAULT);
+        assertThat(source(future, 1, "node.id")).isEqualTo(ConfigSource.CONFIG_SOURCE_STATIC_BROKER);
+        assertThat(source(future, 1, "num.partitions")).isEqualTo(ConfigSource.CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER);
+        assertThat(source(future, 1, "cordoned.log.dirs")).isEqualTo(ConfigSource.CONFIG_SOURCE_DYNAMIC_BROKER);
+        assertThat(future.getResults(2).getError().getMessage()).contains("broker 1", "client2:9092");
+        assertThat(future.getResults(3).getError().getReason()).isEqualTo("BROKER_ID_NOT_REGISTERED");
     }
 
     private static ConfigResource.Builder resource(ConfigResourceType type, String name) {
         return ConfigResource.newBuilder().setType(type).setName(name);
     }
 
-    private static ConfigSource source(DescribeConfigsResponse answer, int result, String key) {
-        return answer.getResults(result).getEntriesList().stream()
+    private static ConfigSource source(DescribeConfigsResponse future, int result, String key) {
+        return future.getResults(result).getEntriesList().stream()
                 .filter(entry -> entry.getKey().equals(key))
                 .findFirst()
                 .orElseThrow()
@@ -504,20 +504,20 @@ public class AdminServiceTest {
                 new PartitionPlan(List.of(1, 3), List.of(3), -1));
         stage.show(change(threeBrokers(), orders(still, moving)).after());
 
-        ListenableFuture<ListPartitionReassignmentsResponse> answer =
+        ListenableFuture<ListPartitionReassignmentsResponse> future =
                 admin.listPartitionReassignments(ListPartitionReassignmentsRequest.getDefaultInstance());
         loop.run();
 
-        assertThat(answer.get().getReassignmentsList()).singleElement().satisfies(move -> {
+        assertThat(future.get().getReassignmentsList()).singleElement().satisfies(move -> {
             assertThat(move.getPartition()).isEqualTo(1);
             assertThat(move.getAddingList()).containsExactly(3);
             assertThat(move.getRemovingList()).containsExactly(2);
         });
     }
 
-    public static FlotillaError failure(ListenableFuture<?> answer) {
+    public static FlotillaError failure(ListenableFuture<?> future) {
         try {
-            throw new AssertionError("no failure but " + answer.get(10, TimeUnit.SECONDS));
+            throw new AssertionError("no failure but " + future.get(10, TimeUnit.SECONDS));
         } catch (ExecutionException e) {
             return StatusErrors.ofFailure(e.getCause());
         } catch (InterruptedException | TimeoutException e) {

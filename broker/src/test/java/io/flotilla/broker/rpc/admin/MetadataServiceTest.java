@@ -139,48 +139,48 @@ class MetadataServiceTest {
     void malformedTopicIdIsRejected() {
         stage.show(threeBrokers());
 
-        ListenableFuture<?> answer = metadata.describe(MetadataServiceDescribeRequest.newBuilder()
+        ListenableFuture<?> future = metadata.describe(MetadataServiceDescribeRequest.newBuilder()
                 .addTopics(TopicRef.newBuilder().setId(ByteString.copyFromUtf8("short")))
                 .build());
 
-        assertThat(failure(answer).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(failure(future).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
     }
 
     @Test
     void describeWaitsForMinRevision() throws Exception {
         stage.show(threeBrokers());
-        ListenableFuture<MetadataServiceDescribeResponse> answer = metadata.describe(
+        ListenableFuture<MetadataServiceDescribeResponse> future = metadata.describe(
                 MetadataServiceDescribeRequest.newBuilder().setMinRevision(4).build());
         loop.run();
-        assertThat(answer.isDone()).isFalse();
+        assertThat(future.isDone()).isFalse();
 
         stage.show(change(threeBrokers(), orders(led(1, 4, 9))));
 
-        assertThat(answer.get().getTopicsCount()).isEqualTo(1);
+        assertThat(future.get().getTopicsCount()).isEqualTo(1);
     }
 
     @Test
     void waitForMinRevisionTimesOutAndNamesBothRevisions() {
         stage.show(threeBrokers());
-        ListenableFuture<MetadataServiceDescribeResponse> answer = metadata.withDeadlineAfter(60, TimeUnit.SECONDS)
+        ListenableFuture<MetadataServiceDescribeResponse> future = metadata.withDeadlineAfter(60, TimeUnit.SECONDS)
                 .describe(MetadataServiceDescribeRequest.newBuilder()
                         .setMinRevision(400)
                         .build());
 
         loop.pass(60_000);
 
-        assertThat(failure(answer).code()).isEqualTo(ErrorCode.REQUEST_TIMED_OUT);
-        assertThat(failure(answer).outcome()).isEqualTo(Outcome.NOT_APPLIED);
-        assertThat(failure(answer).message()).contains("revision 3 and has not yet reached 400");
+        assertThat(failure(future).code()).isEqualTo(ErrorCode.REQUEST_TIMED_OUT);
+        assertThat(failure(future).outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(failure(future).message()).contains("revision 3 and has not yet reached 400");
     }
 
     @Test
     void theQuorumIsDescribedByTheActiveController() throws Exception {
-        ListenableFuture<DescribeQuorumResponse> answer =
+        ListenableFuture<DescribeQuorumResponse> future =
                 metadata.describeQuorum(DescribeQuorumRequest.getDefaultInstance());
         loop.run();
 
-        assertThat(answer.get().getLeaderEpoch()).isEqualTo(7);
+        assertThat(future.get().getLeaderEpoch()).isEqualTo(7);
     }
 
     @Test

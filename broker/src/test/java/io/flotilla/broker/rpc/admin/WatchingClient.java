@@ -13,7 +13,7 @@ import java.util.List;
 
 /** A client that watches the metadata, on the test's own thread. */
 final class WatchingClient implements ClientResponseObserver<WatchRequest, WatchResponse> {
-    private static final int AT_EASE = Integer.MAX_VALUE / 2;
+    private static final int UNLIMITED = Integer.MAX_VALUE / 2;
 
     private final Deque<WatchResponse> messages = new ArrayDeque<>();
     private ClientCallStreamObserver<WatchRequest> call;
@@ -82,7 +82,7 @@ final class WatchingClient implements ClientResponseObserver<WatchRequest, Watch
 
     void readOn(SimulatedLoop loop) {
         reading = true;
-        call.request(AT_EASE);
+        call.request(UNLIMITED);
         loop.run();
     }
 

@@ -61,7 +61,7 @@ class HostileInputTest {
 
     @Test
     void malformedMessageClosesOnlyItsOwnStream() {
-        StubStream<byte[], ProduceResponse> sound = rawProduce();
+        StubStream<byte[], ProduceResponse> valid = rawProduce();
         for (String hostile : List.of("0affffffff07", "0a05", "0c", "00", "07", "0affffffffffffffffff01")) {
             StubStream<byte[], ProduceResponse> stream = rawProduce();
             stream.send(HexFormat.of().parseHex(hostile));
@@ -71,8 +71,8 @@ class HostileInputTest {
             assertThat(error.code()).as(hostile).isEqualTo(ErrorCode.INVALID_REQUEST);
             assertThat(error.message()).contains("malformed ProduceRequest");
         }
-        sound.send(request().toByteArray());
-        assertThat(sound.next().getBaseOffset()).isZero();
+        valid.send(request().toByteArray());
+        assertThat(valid.next().getBaseOffset()).isZero();
     }
 
     @Test
@@ -120,12 +120,12 @@ class HostileInputTest {
     void messagesAboveTheLimitHarmNoOtherClient() throws Exception {
         ManagedChannel other = BrokerNode.channel(cluster.node(1).endpoint());
         try {
-            StubStream<byte[], ProduceResponse> sound = rawProduce(other);
+            StubStream<byte[], ProduceResponse> valid = rawProduce(other);
             StubStream<byte[], ProduceResponse> stream = rawProduce();
             stream.send(new byte[ListenerOptions.MESSAGE_BYTES_MAX + 1]);
             assertThat(stream.end().isOk()).isFalse();
-            sound.send(request().toByteArray());
-            assertThat(sound.next().getBaseOffset()).isZero();
+            valid.send(request().toByteArray());
+            assertThat(valid.next().getBaseOffset()).isZero();
         } finally {
             other.shutdownNow();
         }
@@ -138,18 +138,18 @@ class HostileInputTest {
                 .setTopic(TopicRef.newBuilder().setName(TwoBrokers.TOPIC))
                 .setMaxWaitMs(300_000)
                 .build();
-        StubStream<FetchRequest, FetchResponse> patient = StubStream.open(stub::fetch);
+        StubStream<FetchRequest, FetchResponse> longPolls = StubStream.open(stub::fetch);
         for (int i = 0; i < BrokerNode.PENDING_FETCHES_MAX; i++) {
-            patient.send(poll);
+            longPolls.send(poll);
         }
         StubStream<FetchRequest, FetchResponse> other = StubStream.open(stub::fetch);
         FetchRequest brief = poll.toBuilder().setMaxWaitMs(60).build();
         Await.until("the pending fetch limit is reached", () -> {
-            patient.send(poll); // refills a slot that a brief fetch may have taken
+            longPolls.send(poll); // refills a slot that a brief fetch may have taken
             other.send(brief);
             return other.next().getError().getReason().equals("OVERLOADED");
         });
-        patient.cancel();
+        longPolls.cancel();
         Await.until("fetches are accepted again", () -> {
             other.send(brief);
             return !other.next().hasError();

@@ -117,11 +117,11 @@ class ProduceAndFetchTest {
         for (int i = 0; i < 200; i++) {
             fetch.send(fetchFrom(0).setCorrelationId(i).build());
         }
-        List<Long> answered = new ArrayList<>();
+        List<Long> correlationIds = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
-            answered.add(fetch.next().getCorrelationId());
+            correlationIds.add(fetch.next().getCorrelationId());
         }
-        assertThat(answered).doesNotHaveDuplicates().hasSize(200);
+        assertThat(correlationIds).doesNotHaveDuplicates().hasSize(200);
     }
 
     @Test
@@ -147,27 +147,27 @@ class ProduceAndFetchTest {
 
     @Test
     void invalidRequestsAreRejectedAndLeaveTheLogUnchanged() {
-        RecordBatch sound = StubBatches.complete("x");
-        assertThat(refusal(request(1, sound.toBuilder().setCrc(1).build()))).isEqualTo("CORRUPT_MESSAGE");
+        RecordBatch valid = StubBatches.complete("x");
+        assertThat(refusal(request(1, valid.toBuilder().setCrc(1).build()))).isEqualTo("CORRUPT_MESSAGE");
         assertThat(refusal(request(1))).isEqualTo("INVALID_RECORD");
-        assertThat(refusal(request(1, sound.toBuilder().clearPayload().build())))
+        assertThat(refusal(request(1, valid.toBuilder().clearPayload().build())))
                 .isEqualTo("CORRUPT_MESSAGE");
         assertThat(refusal(request(
-                        1, sound.toBuilder().setRecordCount(0).clearCrc().build())))
+                        1, valid.toBuilder().setRecordCount(0).clearCrc().build())))
                 .isEqualTo("INVALID_RECORD");
         assertThat(refusal(request(1, StubBatches.of("y".repeat(BrokerNode.MESSAGE_BYTES_MAX)))))
                 .isEqualTo("MESSAGE_TOO_LARGE");
-        assertThat(refusal(request(1, sound).toBuilder().setTimeoutMs(-1).build()))
+        assertThat(refusal(request(1, valid).toBuilder().setTimeoutMs(-1).build()))
                 .isEqualTo("INVALID_REQUEST");
-        assertThat(refusal(request(1, sound).toBuilder().setTimeoutMs(900_001).build()))
+        assertThat(refusal(request(1, valid).toBuilder().setTimeoutMs(900_001).build()))
                 .isEqualTo("INVALID_REQUEST");
-        assertThat(refusal(request(1, sound).toBuilder().setAcksValue(7).build()))
+        assertThat(refusal(request(1, valid).toBuilder().setAcksValue(7).build()))
                 .isEqualTo("INVALID_REQUIRED_ACKS");
-        assertThat(refusal(request(1, sound).toBuilder().setLeaderEpoch(4).build()))
+        assertThat(refusal(request(1, valid).toBuilder().setLeaderEpoch(4).build()))
                 .isEqualTo("FENCED_LEADER_EPOCH");
-        assertThat(refusal(request(1, sound).toBuilder().setLeaderEpoch(6).build()))
+        assertThat(refusal(request(1, valid).toBuilder().setLeaderEpoch(6).build()))
                 .isEqualTo("UNKNOWN_LEADER_EPOCH");
-        produce.send(request(2, sound));
+        produce.send(request(2, valid));
         assertThat(produce.next().getBaseOffset()).isZero();
     }
 
@@ -229,12 +229,12 @@ class ProduceAndFetchTest {
     void queuedRequestsAreNotAppendedAfterTheCallsDeadline() throws Exception {
         CountDownLatch free = new CountDownLatch(1);
         cluster.node(1).loop.execute(() -> awaitUninterruptibly(free));
-        StubStream<ProduceRequest, ProduceResponse> hasty =
+        StubStream<ProduceRequest, ProduceResponse> expiring =
                 StubStream.open(LogServiceGrpc.newStub(channel).withDeadlineAfter(200, TimeUnit.MILLISECONDS)::produce);
         for (int i = 0; i < 10; i++) {
-            hasty.send(request(i, StubBatches.of("too late")));
+            expiring.send(request(i, StubBatches.of("too late")));
         }
-        assertThat(hasty.end().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+        assertThat(expiring.end().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
         produce.send(request(1, StubBatches.of("in time"))); // behind all of them in the loop's queue
         long endedNanos = System.nanoTime();
         Await.until("the broker's deadline passes", () -> System.nanoTime() - endedNanos > 200_000_000L);

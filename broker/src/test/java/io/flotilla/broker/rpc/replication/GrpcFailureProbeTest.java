@@ -40,7 +40,7 @@ class GrpcFailureProbeTest {
 
     private final SimulatedLoop loop = new SimulatedLoop();
     private final List<ManagedChannel> opened = new CopyOnWriteArrayList<>();
-    private final AtomicInteger proofs = new AtomicInteger();
+    private final AtomicInteger confirmations = new AtomicInteger();
     private MetadataImage image = MetadataImage.EMPTY;
 
     @Test
@@ -48,15 +48,15 @@ class GrpcFailureProbeTest {
         suspectAt(closedPort());
         probe(EPOCH, PATIENT_MS);
         probesEnd(1);
-        assertThat(proofs).hasValue(0);
+        assertThat(confirmations).hasValue(0);
         loop.pass(50);
         probesEnd(2);
-        assertThat(proofs).hasValue(1);
+        assertThat(confirmations).hasValue(1);
     }
 
     @Test
     void responsesFromTheSameIncarnationAreInconclusive() throws IOException {
-        Server server = answering(Cluster.run(EPOCH));
+        Server server = serverOf(Cluster.run(EPOCH));
         suspectAt(server.getPort());
         probe(EPOCH, PATIENT_MS);
         for (int probes = 1; probes <= PROBES_MAX; probes++) {
@@ -64,13 +64,13 @@ class GrpcFailureProbeTest {
             loop.pass(250);
         }
         assertThat(opened).hasSize(PROBES_MAX);
-        assertThat(proofs).hasValue(0);
+        assertThat(confirmations).hasValue(0);
         server.shutdownNow();
     }
 
     @Test
     void processThatExitsDuringTheProbesIsConfirmedDead() throws IOException {
-        Server server = answering(Cluster.run(EPOCH));
+        Server server = serverOf(Cluster.run(EPOCH));
         suspectAt(server.getPort());
         probe(EPOCH, PATIENT_MS);
         probesEnd(1);
@@ -80,18 +80,18 @@ class GrpcFailureProbeTest {
         probesEnd(2);
         loop.pass(50);
         probesEnd(3);
-        assertThat(proofs).hasValue(1);
+        assertThat(confirmations).hasValue(1);
     }
 
     @Test
     void responsesFromAnotherIncarnationConfirmTheFailure() throws IOException {
-        Server server = answering(Cluster.run(EPOCH + 1));
+        Server server = serverOf(Cluster.run(EPOCH + 1));
         suspectAt(server.getPort());
         probe(EPOCH, PATIENT_MS);
         probesEnd(1);
         loop.pass(50);
         probesEnd(2);
-        assertThat(proofs).hasValue(1);
+        assertThat(confirmations).hasValue(1);
         server.shutdownNow();
     }
 
@@ -103,7 +103,7 @@ class GrpcFailureProbeTest {
             probesEnd(1);
             loop.pass(250);
             probesEnd(2);
-            assertThat(proofs).hasValue(0);
+            assertThat(confirmations).hasValue(0);
         }
     }
 
@@ -116,7 +116,7 @@ class GrpcFailureProbeTest {
 
     private void probe(long epoch, long timeoutMs) {
         new GrpcFailureProbe(this::channel, () -> image, loop, timeoutMs)
-                .probe(SUSPECT, epoch, proofs::incrementAndGet);
+                .probe(SUSPECT, epoch, confirmations::incrementAndGet);
     }
 
     /** Each probe shuts down its channel when it completes. */
@@ -149,7 +149,7 @@ class GrpcFailureProbeTest {
                         false)));
     }
 
-    private static Server answering(IncarnationId run) throws IOException {
+    private static Server serverOf(IncarnationId run) throws IOException {
         return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .addService(new ProbeServiceGrpc.ProbeServiceImplBase() {
                     @Override

@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Test;
 class ReplicaMessagesTest {
     private static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(1, 2)), 3);
 
-    private static ReplicaRequest question(ReplicaRequestType wish) {
-        return new ReplicaRequest(4, 5, 6, 7, wish);
+    private static ReplicaRequest requestOf(ReplicaRequestType type) {
+        return new ReplicaRequest(4, 5, 6, 7, type);
     }
 
     @Test
     void everyRequestTypeSurvivesARoundTrip() {
-        for (ReplicaRequestType wish : List.of(
+        for (ReplicaRequestType type : List.of(
                 new ReplicaRequestType.Fetch(9, 8, 7, 6, 5),
                 new ReplicaRequestType.Fetch(9, 8, 7, 6, 5, 4),
                 new ReplicaRequestType.EpochEndOf(3),
@@ -29,16 +29,16 @@ class ReplicaMessagesTest {
                 new ReplicaRequestType.CorruptionReport(0, 12),
                 new ReplicaRequestType.CorruptionReport(11, 0),
                 new ReplicaRequestType.Stop())) {
-            ReplicaPosition sent = ReplicaMessages.position(PARTITION, question(wish));
+            ReplicaPosition sent = ReplicaMessages.position(PARTITION, requestOf(type));
             assertThat(ReplicaMessages.partition(sent)).isEqualTo(PARTITION);
-            assertThat(ReplicaMessages.request(sent)).isEqualTo(question(wish));
+            assertThat(ReplicaMessages.request(sent)).isEqualTo(requestOf(type));
         }
     }
 
     @Test
     void olderLeaderReadsACorruptionReportAsAnOffsetReport() {
         ReplicaPosition sent =
-                ReplicaMessages.position(PARTITION, question(new ReplicaRequestType.CorruptionReport(11, 12)));
+                ReplicaMessages.position(PARTITION, requestOf(new ReplicaRequestType.CorruptionReport(11, 12)));
         assertThat(sent.getWishCase()).isEqualTo(ReplicaPosition.WishCase.REPORT);
         assertThat(sent.getReport().getReportedOffset()).isEqualTo(12);
     }

@@ -151,7 +151,7 @@ class ReplicationTest {
     @Test
     void onlyTheRegisteredIncarnationMayOpenAStream() throws Exception {
         start(Durability.SYNCED);
-        OpenReplicaStream sound = OpenReplicaStream.newBuilder()
+        OpenReplicaStream valid = OpenReplicaStream.newBuilder()
                 .setClusterId("c1")
                 .setFollowerId(2)
                 .setFollowerEpoch(cluster.node(2).epoch)
@@ -160,22 +160,22 @@ class ReplicationTest {
                 .setLeaderBrokerEpoch(cluster.node(1).epoch)
                 .setCreditBytes(1 << 20)
                 .build();
-        assertThat(refusal(sound.toBuilder().setClusterId("c2").build()))
+        assertThat(refusal(valid.toBuilder().setClusterId("c2").build()))
                 .contains("cluster id 'c2' does not match this broker's 'c1'");
-        assertThat(refusal(sound.toBuilder().setLeaderBrokerEpoch(1).build())).contains("this broker's epoch is");
-        assertThat(refusal(sound.toBuilder().setFollowerEpoch(2).build()))
+        assertThat(refusal(valid.toBuilder().setLeaderBrokerEpoch(1).build())).contains("this broker's epoch is");
+        assertThat(refusal(valid.toBuilder().setFollowerEpoch(2).build()))
                 .contains("broker 2 is registered with epoch");
-        assertThat(refusal(sound.toBuilder()
+        assertThat(refusal(valid.toBuilder()
                         .setFollowerIncarnation(ByteString.EMPTY)
                         .build()))
                 .contains("broker 2 is registered with epoch");
-        assertThat(refusal(sound.toBuilder().setFollowerId(9).build())).contains("broker 9 is not registered");
-        assertThat(refusal(sound.toBuilder().setCreditBytes(0).build())).contains("credit_bytes is 0");
+        assertThat(refusal(valid.toBuilder().setFollowerId(9).build())).contains("broker 9 is not registered");
+        assertThat(refusal(valid.toBuilder().setCreditBytes(0).build())).contains("credit_bytes is 0");
         StubStream<FetchReplicaRequest, FetchReplicaResponse> unopened = replicaStream();
         unopened.send(FetchReplicaRequest.getDefaultInstance());
         assertThat(unopened.end().getDescription()).contains("must open it");
         StubStream<FetchReplicaRequest, FetchReplicaResponse> opened = replicaStream();
-        opened.send(FetchReplicaRequest.newBuilder().setOpen(sound).build());
+        opened.send(FetchReplicaRequest.newBuilder().setOpen(valid).build());
         assertThat(opened.next().getHeartbeat()).isTrue();
     }
 

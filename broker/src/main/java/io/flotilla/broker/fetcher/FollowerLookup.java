@@ -6,6 +6,6 @@ import java.util.Optional;
 
 /** Looks up the replicas on this broker. Thread-safe. */
 @FunctionalInterface
-public interface FollowerPorts {
+public interface FollowerLookup {
     Optional<FollowerPartition> find(PartitionId partition);
 }

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** A fluent fixture for the leader on broker 1. Like a broker, it ticks and calls decide() after each event. */
-final class LeaderStory implements LastContactTimes {
+final class LeaderFixture implements LastContactTimes {
     static final long MS = 1_000_000L;
     static final long LAG_MS_MAX = 3_000;
     static final int LEADER = 1;
@@ -22,7 +22,7 @@ final class LeaderStory implements LastContactTimes {
     private long controllerHeardAtNanos = nowNanos;
     private CommittedPartition committed;
 
-    LeaderStory(CommittedPartition committed, LeaderStart start) {
+    LeaderFixture(CommittedPartition committed, LeaderStart start) {
         this.committed = committed;
         this.state = new LeaderState(start, committed, IsrSettings.defaults(), nowNanos);
     }
@@ -36,13 +36,13 @@ final class LeaderStory implements LastContactTimes {
     }
 
     /** Three replicas, min ISR 2, an empty log. */
-    static LeaderStory leaderWith(List<Integer> isr) {
+    static LeaderFixture leaderWith(List<Integer> isr) {
         return leaderWith(isr, 2, 0);
     }
 
     /** Three replicas, and a log that holds the offsets below logEnd, none of them known to be committed. */
-    static LeaderStory leaderWith(List<Integer> isr, int minIsr, long logEnd) {
-        return new LeaderStory(
+    static LeaderFixture leaderWith(List<Integer> isr, int minIsr, long logEnd) {
+        return new LeaderFixture(
                 new CommittedPartition(EPOCH, 0, replicas(), isr, minIsr),
                 new LeaderStart(LEADER, BROKER_EPOCH, logEnd, logEnd, 0));
     }
@@ -59,64 +59,64 @@ final class LeaderStory implements LastContactTimes {
         return new ReplicaReport(brokerId, BROKER_EPOCH + brokerId, 40 + brokerId, 1, offset, 0);
     }
 
-    LeaderStory appendedUpTo(long logEnd) {
+    LeaderFixture appendedUpTo(long logEnd) {
         return appendedUnsyncedUpTo(logEnd).syncedUpTo(logEnd);
     }
 
-    LeaderStory appendedUnsyncedUpTo(long logEnd) {
+    LeaderFixture appendedUnsyncedUpTo(long logEnd) {
         state.onAppended(logEnd, nowNanos);
         return decide();
     }
 
-    LeaderStory syncedUpTo(long offset) {
+    LeaderFixture syncedUpTo(long offset) {
         state.onOwnReported(offset, nowNanos);
         return decide();
     }
 
-    LeaderStory fetchedBy(int brokerId, long offset) {
+    LeaderFixture fetchedBy(int brokerId, long offset) {
         return fetched(report(brokerId, offset));
     }
 
-    LeaderStory fetched(ReplicaReport report) {
+    LeaderFixture fetched(ReplicaReport report) {
         state.onFetch(report, nowNanos);
         return decide();
     }
 
-    LeaderStory sawRound(int brokerId, long offset, long round) {
+    LeaderFixture sawRound(int brokerId, long offset, long round) {
         return fetched(new ReplicaReport(brokerId, BROKER_EPOCH + brokerId, 40 + brokerId, 1, offset, round));
     }
 
-    LeaderStory lost(int brokerId) {
+    LeaderFixture lost(int brokerId) {
         state.onReplicaLost(brokerId, BROKER_EPOCH + brokerId);
         return decide();
     }
 
-    LeaderStory ineligible(int brokerId) {
+    LeaderFixture ineligible(int brokerId) {
         ineligible.add(brokerId);
         return this;
     }
 
-    LeaderStory eligible(int brokerId) {
+    LeaderFixture eligible(int brokerId) {
         ineligible.remove(brokerId);
         return this;
     }
 
-    LeaderStory drains() {
+    LeaderFixture drains() {
         state.drain(nowNanos);
         return decide();
     }
 
-    LeaderStory drainsAsPlanned() {
+    LeaderFixture drainsAsPlanned() {
         state.drainAsPlanned(nowNanos);
         return decide();
     }
 
-    long asksEnd() {
+    long queryEndOffset() {
         return state.startReadRound(nowNanos);
     }
 
     /** Time passes in steps of the loop's tick. */
-    LeaderStory after(long ms) {
+    LeaderFixture after(long ms) {
         for (long left = ms; left > 0; left -= 250) {
             nowNanos += Math.min(left, 250) * MS;
             state.onContacts(nowNanos, this);
@@ -125,27 +125,27 @@ final class LeaderStory implements LastContactTimes {
         return this;
     }
 
-    LeaderStory controllerHeard() {
+    LeaderFixture controllerHeard() {
         controllerHeardAtNanos = nowNanos;
         return this;
     }
 
     /** The last proposal is committed and this broker has applied it. */
-    LeaderStory controllerAgrees() {
+    LeaderFixture controllerAgrees() {
         state.onOutcome(lastProposal(), ProposalOutcome.ACCEPTED, nowNanos);
         return metadataShows(lastProposal().brokerIds());
     }
 
-    LeaderStory outcome(ProposalOutcome outcome) {
+    LeaderFixture outcome(ProposalOutcome outcome) {
         state.onOutcome(lastProposal(), outcome, nowNanos);
         return decide();
     }
 
-    LeaderStory metadataShows(List<Integer> isr) {
+    LeaderFixture metadataShows(List<Integer> isr) {
         return metadataShows(committed.replicas(), isr, committed.minIsr());
     }
 
-    LeaderStory metadataShows(List<ReplicaView> replicas, List<Integer> isr, int minIsr) {
+    LeaderFixture metadataShows(List<ReplicaView> replicas, List<Integer> isr, int minIsr) {
         committed = new CommittedPartition(EPOCH, committed.partitionEpoch() + 1, replicas, isr, minIsr);
         state.onMetadata(committed, nowNanos);
         return decide();
@@ -188,7 +188,7 @@ final class LeaderStory implements LastContactTimes {
         return sent.isEmpty() ? Optional.empty() : Optional.of(sent.get(sent.size() - 1));
     }
 
-    private LeaderStory decide() {
+    private LeaderFixture decide() {
         state.decide(nowNanos, (brokerId, epoch) -> !ineligible.contains(brokerId))
                 .ifPresent(sent::add);
         return this;
