@@ -95,7 +95,8 @@ public final class FollowerThrottle implements ReplicaRequestSender {
                 fetch(leaderId, partition, request, fetch);
             } else {
                 if (request.type() instanceof ReplicaRequestType.Stop) {
-                    delayed.computeIfPresent(partition, (id, throttled) -> throttled.leaderId() == leaderId ? null : throttled);
+                    delayed.computeIfPresent(
+                            partition, (id, throttled) -> throttled.leaderId() == leaderId ? null : throttled);
                     cancelReservation(partition);
                     committed.remove(partition);
                 }
@@ -224,8 +225,9 @@ public final class FollowerThrottle implements ReplicaRequestSender {
     private long refillQuota() {
         long rate = rate();
         long nowNanos = clock.nanos();
-        debtBytes =
-                rate == Long.MAX_VALUE ? 0 : Math.max(0, debtBytes - (nowNanos - refilledAtNanos) * (rate / SECOND_NANOS));
+        debtBytes = rate == Long.MAX_VALUE
+                ? 0
+                : Math.max(0, debtBytes - (nowNanos - refilledAtNanos) * (rate / SECOND_NANOS));
         refilledAtNanos = nowNanos;
         return rate;
     }

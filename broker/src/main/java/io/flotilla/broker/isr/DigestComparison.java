@@ -27,8 +27,9 @@ public record DigestComparison(List<Integer> mismatched, boolean hasMajority) {
      */
     public static DigestComparison of(int replicas, SortedMap<Integer, String> copies) {
         Map<String, List<Integer>> brokersByDigest = new TreeMap<>();
-        copies.forEach((broker, copy) ->
-                brokersByDigest.computeIfAbsent(copy, bytes -> new ArrayList<>()).add(broker));
+        copies.forEach((broker, copy) -> brokersByDigest
+                .computeIfAbsent(copy, bytes -> new ArrayList<>())
+                .add(broker));
         List<Integer> majority = brokersByDigest.values().stream()
                 .filter(brokers -> brokers.size() > replicas / 2)
                 .findFirst()

@@ -151,7 +151,10 @@ public final class Flusher {
             if (!e.isFull()) {
                 health.fail(e);
             }
-            waiters.stream().map(PendingFlush::flushTask).filter(FlushTask::isDone).forEach(flushTask -> flushTask.fail(e));
+            waiters.stream()
+                    .map(PendingFlush::flushTask)
+                    .filter(FlushTask::isDone)
+                    .forEach(flushTask -> flushTask.fail(e));
         }
     }
 

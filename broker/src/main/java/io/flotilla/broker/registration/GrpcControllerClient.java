@@ -168,22 +168,23 @@ public final class GrpcControllerClient implements ControllerClient {
     public HeartbeatStream openHeartbeats(HeartbeatSink sink) {
         Endpoint node = active.endpoint();
         ManagedChannel channel = channels.to(node);
-        GrpcHeartbeatStream stream = new GrpcHeartbeatStream(node, brokerId, sink, new GrpcHeartbeatStream.FailureHandler() {
-            @Override
-            public FlotillaError onFailure(Throwable failure) {
-                return failed(node, channel, failure);
-            }
+        GrpcHeartbeatStream stream =
+                new GrpcHeartbeatStream(node, brokerId, sink, new GrpcHeartbeatStream.FailureHandler() {
+                    @Override
+                    public FlotillaError onFailure(Throwable failure) {
+                        return failed(node, channel, failure);
+                    }
 
-            @Override
-            public void onRejection(FlotillaError error) {
-                updateActiveController(node, error);
-            }
+                    @Override
+                    public void onRejection(FlotillaError error) {
+                        updateActiveController(node, error);
+                    }
 
-            @Override
-            public void onTimeout() {
-                active.isNotAt(node);
-            }
-        });
+                    @Override
+                    public void onTimeout() {
+                        active.isNotAt(node);
+                    }
+                });
         stream.startOn(ControllerServiceGrpc.newStub(channel));
         return stream;
     }

@@ -117,7 +117,8 @@ public final class ScrubVerifier implements ReplicaComparator {
             return new Comparison(Outcome.ALIKE, bytes);
         }
         DigestReplicaResponse any = read.get(0).digest();
-        handleMismatch(digestComparison, state, new OffsetRange(piece.partition(), any.getStartOffset(), any.getEndOffset()));
+        handleMismatch(
+                digestComparison, state, new OffsetRange(piece.partition(), any.getStartOffset(), any.getEndOffset()));
         return new Comparison(Outcome.DIFFERENT, bytes);
     }
 

@@ -106,9 +106,12 @@ class FollowerStateTest {
                 .isInstanceOf(Discard.class);
         assertThat(follower.onResponse(leaderResponse(EPOCH + 1, 1, 20, 5), this::endOf))
                 .isInstanceOf(Discard.class);
-        assertThat(follower.onResponse(leaderResponse(EPOCH, 0, 20, 5), this::endOf)).isInstanceOf(Discard.class);
-        assertThat(follower.onResponse(leaderResponse(EPOCH, 1, 19, 5), this::endOf)).isInstanceOf(Discard.class);
-        assertThat(follower.onResponse(leaderResponse(EPOCH, 1, 20, 5), this::endOf)).isEqualTo(new Append());
+        assertThat(follower.onResponse(leaderResponse(EPOCH, 0, 20, 5), this::endOf))
+                .isInstanceOf(Discard.class);
+        assertThat(follower.onResponse(leaderResponse(EPOCH, 1, 19, 5), this::endOf))
+                .isInstanceOf(Discard.class);
+        assertThat(follower.onResponse(leaderResponse(EPOCH, 1, 20, 5), this::endOf))
+                .isEqualTo(new Append());
     }
 
     @Test

@@ -386,7 +386,8 @@ class AppendTest {
         }
         var follower = PartitionFixture.synced().follows(2, EPOCH);
         while (follower.log().logEnd() < 100) {
-            var response = leader.fetchedBy(2, follower.log().logEnd(), follower.log().lastEpoch());
+            var response =
+                    leader.fetchedBy(2, follower.log().logEnd(), follower.log().lastEpoch());
             try (var records = response.get().records()) {
                 follower.receives(2, 100, records.copy());
             }

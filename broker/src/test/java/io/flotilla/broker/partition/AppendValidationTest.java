@@ -34,7 +34,8 @@ class AppendValidationTest {
         assertThat(List.of(first, second, third)).allMatch(callback -> callback.timesConsumed() == 0);
 
         run(fixture.validations.remove());
-        assertThat(Stream.of(first, second, third).map(callback -> callback.get().baseOffset()))
+        assertThat(Stream.of(first, second, third)
+                        .map(callback -> callback.get().baseOffset()))
                 .containsExactly(0L, 1L, 2L);
         assertThat(bounds.get()).isEqualTo(new LogBounds(0, 3));
     }

@@ -25,7 +25,8 @@ class FailingLogTest {
         partition.storage.disk().limitFreeBytes(first.remaining() + 10);
         var rejected = partition.produce(Acks.ALL, TestBatches.together(first, TestBatches.of(2)));
         assertThat(rejected.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
-        assertThat(rejected.outcome()).isEqualTo(Outcome.UNKNOWN); // the rollback is not fsynced, so a crash may undo it
+        assertThat(rejected.outcome())
+                .isEqualTo(Outcome.UNKNOWN); // the rollback is not fsynced, so a crash may undo it
         partition.storage.disk().limitFreeBytes(1 << 20);
         assertThat(partition.produce(Acks.ALL, 3).get().baseOffset()).isZero();
     }

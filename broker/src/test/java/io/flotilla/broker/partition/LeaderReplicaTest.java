@@ -376,15 +376,18 @@ class LeaderReplicaTest {
     @Test
     void offsetLookupReturnsTheLeaderEpochOfItsRecord() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
-        assertThat(partition.findOffset(OffsetSpec.EARLIEST).get().run().recordEpoch()).isEqualTo(EPOCH);
+        assertThat(partition.findOffset(OffsetSpec.EARLIEST).get().run().recordEpoch())
+                .isEqualTo(EPOCH);
         partition.produce(Acks.ALL, 1);
         partition.leadsWith(EPOCH + 1, 1, 1, 1).produce(Acks.ALL, 9);
         partition.leadsWith(EPOCH + 2, 2, 1, 1).produce(Acks.ALL, 5);
 
-        assertThat(partition.findOffset(OffsetSpec.EARLIEST).get().run().recordEpoch()).isEqualTo(EPOCH);
+        assertThat(partition.findOffset(OffsetSpec.EARLIEST).get().run().recordEpoch())
+                .isEqualTo(EPOCH);
         assertThat(partition.findOffset(OffsetSpec.MAX_TIMESTAMP).get().run().recordEpoch())
                 .isEqualTo(EPOCH + 1);
-        assertThat(partition.findOffset(OffsetSpec.LATEST).get().run().recordEpoch()).isEqualTo(EPOCH + 2);
+        assertThat(partition.findOffset(OffsetSpec.LATEST).get().run().recordEpoch())
+                .isEqualTo(EPOCH + 2);
     }
 
     @Test
@@ -396,7 +399,9 @@ class LeaderReplicaTest {
                 new OffsetSearchParams(EPOCH, OffsetSpec.TIMESTAMP, 1_003, Long.MAX_VALUE), callback);
         partition.settle();
         assertThat(callback.get().run().offset()).isEqualTo(1);
-        assertThat(partition.findOffset(OffsetSpec.MAX_TIMESTAMP).get().run().offset()).isEqualTo(2);
-        assertThat(partition.findOffset(OffsetSpec.EARLIEST).get().run().offset()).isZero();
+        assertThat(partition.findOffset(OffsetSpec.MAX_TIMESTAMP).get().run().offset())
+                .isEqualTo(2);
+        assertThat(partition.findOffset(OffsetSpec.EARLIEST).get().run().offset())
+                .isZero();
     }
 }

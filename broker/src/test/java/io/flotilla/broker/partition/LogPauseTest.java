@@ -32,7 +32,8 @@ class LogPauseTest {
         var reader = partition.consume(0, 0);
         partition.after(500);
         assertThat(partition.log().logEnd()).isEqualTo(end);
-        assertThat(first.isPending() && second.isPending() && reader.isPending()).isTrue();
+        assertThat(first.isPending() && second.isPending() && reader.isPending())
+                .isTrue();
 
         pause.resume();
         partition.settle();

@@ -83,10 +83,12 @@ class ReadOnlyReplicaTest {
     @Test
     void earliestOffsetIsAvailableButLatestIsNot() {
         var partition = corruptAt(1).follows(NO_LEADER, EPOCH + 1);
-        assertThat(partition.findOffset(OffsetSpec.EARLIEST).get().run().offset()).isZero();
+        assertThat(partition.findOffset(OffsetSpec.EARLIEST).get().run().offset())
+                .isZero();
         assertUnreadable(partition.findOffset(OffsetSpec.LATEST).error());
         assertUnreadable(partition.findOffset(OffsetSpec.MAX_TIMESTAMP).error());
-        assertThat(partition.findOffset(OffsetSpec.TIMESTAMP).get().run().offset()).isZero();
+        assertThat(partition.findOffset(OffsetSpec.TIMESTAMP).get().run().offset())
+                .isZero();
     }
 
     @Test
@@ -132,7 +134,8 @@ class ReadOnlyReplicaTest {
         assertUnreadable(rejected);
         assertThat(rejected.message()).contains("writes are rejected");
         for (int epoch : new int[] {EPOCH, EPOCH + 1}) {
-            var response = partition.handles(2, new ReplicaRequest(epoch, 42, 1, 0, new ReplicaRequestType.EpochEndOf(EPOCH)));
+            var response =
+                    partition.handles(2, new ReplicaRequest(epoch, 42, 1, 0, new ReplicaRequestType.EpochEndOf(EPOCH)));
             assertThat(response.get().header().error()).isNotNull();
         }
         assertThat(partition.deletesBelow(1, 0).code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);

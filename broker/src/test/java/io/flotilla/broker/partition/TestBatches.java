@@ -1,6 +1,5 @@
 package io.flotilla.broker.partition;
 
-import io.flotilla.broker.log.segment.LogView;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;

@@ -30,7 +30,9 @@ class ProducerIdsTest {
         last(controller.blocks).complete(new ProducerIdBlock(7_000, 1_000));
         loop.run();
 
-        assertThat(requests).extracting(CompletableFuture::join).containsExactly(2_000L, 2_001L, 2_002L, 7_000L, 7_001L);
+        assertThat(requests)
+                .extracting(CompletableFuture::join)
+                .containsExactly(2_000L, 2_001L, 2_002L, 7_000L, 7_001L);
     }
 
     @Test

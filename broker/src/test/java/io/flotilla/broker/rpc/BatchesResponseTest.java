@@ -30,7 +30,8 @@ class BatchesResponseTest {
 
     @Test
     void responsesWithoutBatchesAreMergedInOrder() {
-        var waiting = new ArrayDeque<>(List.of(withoutBatches(2), withoutBatches(3), withBatches(4), withoutBatches(5)));
+        var waiting =
+                new ArrayDeque<>(List.of(withoutBatches(2), withoutBatches(3), withBatches(4), withoutBatches(5)));
         assertThat(partitions(withoutBatches(1).coalesce(waiting, MANY, false))).containsExactly(1, 2, 3);
         assertThat(waiting).extracting(BatchesResponseTest::partitions).containsExactly(List.of(4), List.of(5));
     }

@@ -99,17 +99,21 @@ public final class KafkaApis {
                         () -> new GroupOffsetsHandler(context).delete(request, caller));
             case CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, DELETE_RECORDS ->
                 admin(request, new TopicsHandler(context, request, caller)::handle);
-            case DESCRIBE_TOPIC_PARTITIONS -> admin(request, new TopicPartitionsHandler(context, request, caller)::handle);
+            case DESCRIBE_TOPIC_PARTITIONS ->
+                admin(request, new TopicPartitionsHandler(context, request, caller)::handle);
             case DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS, LIST_CONFIG_RESOURCES ->
                 admin(request, new ConfigsHandler(context, request, caller)::handle);
             case ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, LIST_PARTITION_REASSIGNMENTS ->
                 admin(request, new ReplicasHandler(context, request, caller)::handle);
-            case DESCRIBE_LOG_DIRS, ALTER_REPLICA_LOG_DIRS -> admin(request, new LogDirsHandler(context, request, caller)::handle);
+            case DESCRIBE_LOG_DIRS, ALTER_REPLICA_LOG_DIRS ->
+                admin(request, new LogDirsHandler(context, request, caller)::handle);
             case DESCRIBE_QUORUM -> admin(request, () -> new QuorumHandler(context).describe(request, caller));
-            case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS -> admin(request, new AclsHandler(context, request, caller)::handle);
+            case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS ->
+                admin(request, new AclsHandler(context, request, caller)::handle);
             case DESCRIBE_USER_SCRAM_CREDENTIALS, ALTER_USER_SCRAM_CREDENTIALS ->
                 admin(request, new UsersHandler(context, request, caller)::handle);
-            case DESCRIBE_CLIENT_QUOTAS, ALTER_CLIENT_QUOTAS -> admin(request, new QuotasHandler(context, request, caller)::handle);
+            case DESCRIBE_CLIENT_QUOTAS, ALTER_CLIENT_QUOTAS ->
+                admin(request, new QuotasHandler(context, request, caller)::handle);
             case ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT -> disabled(request);
             case DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS -> disabled(request);
             case CREATE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, EXPIRE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN ->

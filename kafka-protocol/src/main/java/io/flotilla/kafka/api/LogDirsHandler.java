@@ -2,7 +2,6 @@ package io.flotilla.kafka.api;
 
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
-import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.proto.v1.AlterReplicaLogDirsRequest;
 import io.flotilla.proto.v1.BrokerLogDirs;
@@ -32,10 +31,10 @@ import org.apache.kafka.common.protocol.Errors;
 record LogDirsHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     CompletionStage<? extends ApiMessage> handle() {
         return switch (request.api()) {
-case DESCRIBE_LOG_DIRS -> describe(request.body(DescribeLogDirsRequestData.class));
-case ALTER_REPLICA_LOG_DIRS -> alter(request.body(AlterReplicaLogDirsRequestData.class));
-default -> throw request.noHandler();
-};
+            case DESCRIBE_LOG_DIRS -> describe(request.body(DescribeLogDirsRequestData.class));
+            case ALTER_REPLICA_LOG_DIRS -> alter(request.body(AlterReplicaLogDirsRequestData.class));
+            default -> throw request.noHandler();
+        };
     }
 
     private CompletionStage<DescribeLogDirsResponseData> describe(DescribeLogDirsRequestData body) {

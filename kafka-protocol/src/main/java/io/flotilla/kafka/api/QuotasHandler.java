@@ -1,7 +1,6 @@
 package io.flotilla.kafka.api;
 
 import io.flotilla.kafka.protocol.KafkaRequest;
-import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.QuotaKey;
@@ -35,10 +34,10 @@ record QuotasHandler(KafkaContext context, KafkaRequest request, CallContext cal
 
     CompletionStage<? extends ApiMessage> handle() {
         return switch (request.api()) {
-case DESCRIBE_CLIENT_QUOTAS -> describe(request.body(DescribeClientQuotasRequestData.class));
-case ALTER_CLIENT_QUOTAS -> alter(request.body(AlterClientQuotasRequestData.class));
-default -> throw request.noHandler();
-};
+            case DESCRIBE_CLIENT_QUOTAS -> describe(request.body(DescribeClientQuotasRequestData.class));
+            case ALTER_CLIENT_QUOTAS -> alter(request.body(AlterClientQuotasRequestData.class));
+            default -> throw request.noHandler();
+        };
     }
 
     private CompletionStage<DescribeClientQuotasResponseData> describe(DescribeClientQuotasRequestData body) {

@@ -2,7 +2,6 @@ package io.flotilla.kafka.api;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.kafka.protocol.KafkaRequest;
-import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
@@ -29,12 +28,12 @@ import org.apache.kafka.common.protocol.Errors;
 /** Describes and alters SCRAM credentials (KIP-554). Each user succeeds or fails independently. */
 record UsersHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     CompletionStage<? extends ApiMessage> handle() {
-        return context.currentImage(caller)
-                .thenCompose(image -> switch (request.api()) {
-case DESCRIBE_USER_SCRAM_CREDENTIALS -> describe(request.body(DescribeUserScramCredentialsRequestData.class));
-case ALTER_USER_SCRAM_CREDENTIALS -> alter(request.body(AlterUserScramCredentialsRequestData.class));
-default -> throw request.noHandler();
-});
+        return context.currentImage(caller).thenCompose(image -> switch (request.api()) {
+            case DESCRIBE_USER_SCRAM_CREDENTIALS ->
+                describe(request.body(DescribeUserScramCredentialsRequestData.class));
+            case ALTER_USER_SCRAM_CREDENTIALS -> alter(request.body(AlterUserScramCredentialsRequestData.class));
+            default -> throw request.noHandler();
+        });
     }
 
     private CompletionStage<ApiMessage> describe(DescribeUserScramCredentialsRequestData body) {

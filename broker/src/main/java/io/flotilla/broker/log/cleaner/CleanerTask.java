@@ -1,10 +1,10 @@
 package io.flotilla.broker.log.cleaner;
 
 import io.flotilla.broker.log.CleanedSegment;
+import io.flotilla.broker.log.CompactionRules;
 import io.flotilla.broker.log.CompactionState;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.ProducerStateLoader;
-import io.flotilla.broker.log.CompactionRules;
 import io.flotilla.broker.log.directory.DirectorySpace;
 import io.flotilla.broker.log.segment.BatchCursor;
 import io.flotilla.broker.log.segment.CorruptLogException;

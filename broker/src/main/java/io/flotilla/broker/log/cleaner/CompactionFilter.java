@@ -47,7 +47,8 @@ final class CompactionFilter {
     }
 
     /** Returns the retained part of the next batch, or null if only its offsets remain. */
-    @Nullable ByteBuffer filter(BatchView batch) {
+    @Nullable
+    ByteBuffer filter(BatchView batch) {
         if (batch.baseOffset() >= scope.end || batch.isControl()) {
             recordsRead += batch.recordCount();
             recordsKept += batch.recordCount();

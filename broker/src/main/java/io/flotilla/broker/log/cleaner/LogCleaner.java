@@ -126,7 +126,8 @@ public final class LogCleaner {
         var space = chosen.directory().space();
         CleanerStats report;
         try {
-            report = new CleanerTask(chosen.log(), chosen.claim(), chosen.part(), limits, throttler, space, clock).run();
+            report =
+                    new CleanerTask(chosen.log(), chosen.claim(), chosen.part(), limits, throttler, space, clock).run();
         } catch (DiskException | CorruptLogException e) {
             if (!(e instanceof DiskException disk && disk.isFull())) {
                 failed(chosen.id(), chosen.log(), e);

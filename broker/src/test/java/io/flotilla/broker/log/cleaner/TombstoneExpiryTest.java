@@ -3,11 +3,11 @@ package io.flotilla.broker.log.cleaner;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.log.Batches;
+import io.flotilla.broker.log.CompactionRules;
 import io.flotilla.broker.log.LogConfig;
 import io.flotilla.broker.log.LogOnDisk;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.RetentionPolicy;
-import io.flotilla.broker.log.CompactionRules;
 import io.flotilla.broker.log.directory.DirectorySettings;
 import io.flotilla.broker.log.directory.LogDirectory;
 import io.flotilla.broker.log.producer.ProducerLimits;

@@ -43,7 +43,8 @@ class ScrubComparisonTest {
         results.add(new CompletableFuture<>());
         return results.get(results.size() - 1);
     });
-    private final ScrubScheduler scheduler = new ScrubScheduler(scrub, new ScrubScheduler.Settings(1 << 20, 10 * SECOND), 0);
+    private final ScrubScheduler scheduler =
+            new ScrubScheduler(scrub, new ScrubScheduler.Settings(1 << 20, 10 * SECOND), 0);
 
     private long log(PartitionId partition, int batches, int bytes) {
         directory.create(Map.of(partition, "orders"));
