@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Checks joins and new subscriptions against the broker's quota, and reserves what fits. Stateless. */
+/**
+ * Checks joins and subscription changes against the broker's {@link GroupQuota}, and reserves memory for those that it
+ * admits. Stateless.
+ */
 final class Admission {
     private Admission() {}
 

@@ -3,13 +3,14 @@ package io.flotilla.broker.group;
 import java.util.List;
 
 /**
- * What a member is to hold: it gives up what is not in it, says so, then begins what is new.
+ * The partitions assigned to a member. The member first revokes those that are not listed and reports that, then starts
+ * consuming the new ones.
  *
- * @param memberEpoch goes with commits from now on; 1 or more
- * @param topics in the order of their ids; only topics that exist
- * @param heartbeatIntervalMs how often the member is to be heard at least, milliseconds
- * @param sessionTimeoutMs how long it may be silent, milliseconds
- * @param pending it is empty only because the rebalance is not complete; another assignment follows
+ * @param memberEpoch the epoch to send with offset commits; at least 1
+ * @param topics ordered by topic id; deleted topics are omitted
+ * @param heartbeatIntervalMs the maximum interval between the member's heartbeats
+ * @param sessionTimeoutMs the member is removed after this long without a heartbeat
+ * @param pending whether the assignment is empty only because the rebalance is incomplete; another one follows
  */
 public record Assignment(
         int memberEpoch, List<TopicPartitions> topics, int heartbeatIntervalMs, int sessionTimeoutMs, boolean pending) {

@@ -8,19 +8,17 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an assignor is to share out, and among whom.
+ * The input of an {@link Assignor}.
  *
- * @param members by member id; one or more
- * @param topics every topic that some member subscribes to and that exists; one or more of them may have no subscriber
+ * @param members by member id; not empty
+ * @param topics every existing topic that a member subscribes to; may also contain topics without subscribers
  */
 public record AssignmentRequest(SortedMap<String, MemberSpec> members, SortedMap<TopicId, TopicSpec> topics) {
     /**
-     * A member.
-     *
-     * @param instanceId of a static member
-     * @param rack where it is, if it said so
-     * @param subscribed topics that it wants; all exist
-     * @param target what the last assignment gave it; may name topics and partitions that are no more
+     * @param instanceId null unless the member is static
+     * @param rack null if the member sent none
+     * @param subscribed only existing topics
+     * @param target its previous target assignment, which may contain deleted topics and partitions
      */
     public record MemberSpec(
             @Nullable String instanceId,
@@ -29,10 +27,8 @@ public record AssignmentRequest(SortedMap<String, MemberSpec> members, SortedMap
             Map<TopicId, SortedSet<Integer>> target) {}
 
     /**
-     * A topic.
-     *
-     * @param partitions how many it has, 1 or more
-     * @param racks by partition: where its replicas are, as far as their brokers said so
+     * @param partitions the partition count; at least 1
+     * @param racks for each partition, the known racks of its replicas
      */
     public record TopicSpec(int partitions, List<SortedSet<String>> racks) {}
 }

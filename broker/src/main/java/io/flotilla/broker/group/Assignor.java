@@ -4,14 +4,14 @@ import io.flotilla.model.id.TopicId;
 import java.util.Map;
 import java.util.SortedSet;
 
-/** Shares partitions among the members of a group. A function of its request: no state, no clock, no chance. */
+/** Assigns partitions to the members of a group. Must be a deterministic function of the request. */
 public interface Assignor {
-    /** The name that members choose it by, for example "uniform". */
+    /** The name by which members select it, for example "uniform". */
     String name();
 
     /**
-     * The target of each member, by member id: every partition of every subscribed topic goes to exactly one member
-     * that subscribes to the topic. A member that gets nothing may be left out.
+     * Returns the target assignment by member id. Every partition of every subscribed topic goes to exactly one of the
+     * topic's subscribers. Members without partitions may be omitted.
      */
     Map<String, Map<TopicId, SortedSet<Integer>>> assign(AssignmentRequest request);
 }

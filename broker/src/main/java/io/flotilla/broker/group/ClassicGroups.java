@@ -180,7 +180,10 @@ final class ClassicGroups {
         return DecisionBuilder.reject(GroupRequestValidation.group(name).orElseGet(ClassicGroup::unknownMember));
     }
 
-    /** The response to the input's own request is its result, which waits until the leadership is confirmed. */
+    /**
+     * Adds a classic group's effects to a decision. The response to the request being handled becomes the decision's
+     * result, which is sent only after the coordinator's leadership is confirmed.
+     */
     private final class Effects implements ClassicEffects {
         static final long NO_REQUEST = -1;
 

@@ -19,12 +19,12 @@ import java.util.TreeSet;
 
 /**
  * Converts a classic group with members to a {@link MixedGroup} when a native or KIP-848 member joins it. The members
- * keep their partitions, and their generation becomes their epoch. Serves one decision.
+ * keep their partitions, and their generation becomes their epoch. Created per decision.
  */
 record ClassicUpgrade(Group group, GroupContext context) {
     private static final long RETRY_AFTER_MS = 200;
 
-    /** Why the group cannot be converted now. */
+    /** Returns an error if the group cannot be converted now. */
     Optional<FlotillaError> validate() {
         int level = context.topics().featureLevel();
         if (level < FeatureRange.KAFKA_PARITY) {

@@ -21,11 +21,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** How far groups have come: commits, resets and reads of offsets. Stateless. */
+/** Commits, resets, deletes and fetches a group's offsets. Stateless. */
 final class CommittedOffsets {
     private CommittedOffsets() {}
 
-    /** Commits what nothing speaks against, for a caller that may commit. */
+    /** Commits the valid entries and returns an error for each other one. The member must have been validated. */
     static List<OffsetResult> commit(OffsetCommit commit, GroupContext context, DecisionBuilder builder, long nowMs) {
         Group group = context.groups().named(commit.group());
         List<OffsetResult> results = new ArrayList<>(commit.offsets().size());
@@ -43,14 +43,16 @@ final class CommittedOffsets {
         return results;
     }
 
-    /** An older coordinator would hand a negative offset to native clients, so until then it deletes the offset. */
+    /**
+     * Below KAFKA_PARITY a negative offset deletes the offset: an older coordinator would return it to native clients.
+     */
     private static OffsetCommit.Entry storable(OffsetCommit.Entry entry, GroupContext context) {
         return entry.offset().orElse(0) < 0 && context.topics().featureLevel() < FeatureRange.KAFKA_PARITY
                 ? entry.withoutOffset()
                 : entry;
     }
 
-    /** Sets or takes away all offsets, or none. */
+    /** Sets or deletes the offsets atomically: one invalid entry rejects all. */
     static List<OffsetResult> reset(
             String group, List<OffsetCommit.Entry> entries, GroupContext context, DecisionBuilder builder, long nowMs) {
         List<OffsetResult> results = new ArrayList<>(entries.size());
@@ -117,7 +119,7 @@ final class CommittedOffsets {
         return withoutNegative(stored(group, Optional.empty(), context));
     }
 
-    /** Committed offsets of the partitions wanted. A negative one counts as none. */
+    /** The committed offsets of the requested partitions. A negative one counts as none. */
     static List<FetchedOffset> of(@Nullable Group group, List<NamedPartitions> wanted, GroupContext context) {
         return withoutNegative(stored(group, Optional.of(wanted), context));
     }
@@ -140,7 +142,7 @@ final class CommittedOffsets {
         return offsets.stream().filter(offset -> offset.offset() >= 0).toList();
     }
 
-    /** Takes away the offsets of a topic that is no more. */
+    /** Deletes the group's offsets for a deleted topic. */
     static void forget(Group group, TopicId topic, DecisionBuilder builder) {
         List<PartitionId> gone = List.copyOf(group.offsets()
                 .subMap(new PartitionId(topic, 0), true, new PartitionId(topic, Integer.MAX_VALUE), true)
@@ -216,8 +218,8 @@ final class CommittedOffsets {
     }
 
     /**
-     * A commit that was on its way while its partition was given up must not undo what the next owner commits. Kafka
-     * does not check this in the member's current epoch, and its applications may commit every offset they have seen.
+     * A commit that was in flight while its partition was revoked must not overwrite the next owner's offset. Kafka
+     * skips this check in the member's current epoch, because its applications may commit every offset they have seen.
      */
     private static Optional<FlotillaError> ownedByAnother(
             OffsetCommit.Entry entry, OffsetCommit commit, @Nullable Group group, GroupContext context) {

@@ -26,7 +26,7 @@ public record ConsumerHeartbeat(
     /** A static member leaves, and keeps its partitions for its session timeout. */
     public static final int LEAVE_TEMPORARILY = -2;
 
-    /** What a member sets once, when it joins. */
+    /** The settings that a member sends only when it joins. */
     public record Options(
             Optional<String> instanceId,
             Optional<String> rack,

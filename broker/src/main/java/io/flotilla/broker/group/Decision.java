@@ -4,14 +4,14 @@ import io.flotilla.model.error.FlotillaError;
 import java.util.List;
 
 /**
- * What the groups make of one input. The records are part of the live state already: the shell appends them in order,
- * after those of earlier decisions. The answer and the pushes show this state, so they are given, in order, once the
- * records of this and of all earlier decisions are committed; also where this decision has none.
+ * The outcome of one input to {@link GroupCore}. Its records are already applied to the in-memory state. The runtime
+ * appends them after those of earlier decisions. The result and the notifications reveal that state, so the runtime
+ * sends them, in order, only once these and all earlier records are committed, even if this decision has none.
  *
- * @param records to append; none where nothing changes
- * @param result for whoever asked
- * @param notifications for members, in order
- * @param deletions what the records delete, for the broker's log
+ * @param records empty if no persistent state changes
+ * @param result the response to the request
+ * @param notifications messages to members, in order
+ * @param deletions a summary of the deleted offsets and groups, for logging
  */
 public record Decision<R>(
         List<GroupRecord> records, Result<R> result, List<MemberNotification> notifications, List<Deletion> deletions) {
@@ -23,20 +23,19 @@ public record Decision<R>(
 
     /**
      * @param offsets how many of the group's committed offsets are deleted
-     * @param wholeGroup whether nothing of the group is left
+     * @param wholeGroup whether the group itself is deleted
      */
     public record Deletion(String group, int offsets, boolean wholeGroup) {}
 
-    /** An answer, or why there is none. */
+    /** A response or an error. */
     public sealed interface Result<R> {}
 
-    /** What was asked for. */
     public record Accepted<R>(R value) implements Result<R> {}
 
-    /** The whole input is refused; its outcome is NOT_APPLIED. A refused hello, heartbeat or leave ends its stream. */
+    /** The whole request failed with the outcome NOT_APPLIED. A rejected join, heartbeat or leave ends its stream. */
     public record Rejected<R>(FlotillaError error) implements Result<R> {}
 
-    /** The answer to inputs that ask for nothing. */
+    /** The value of a result that carries no data. */
     public enum Nothing {
         NOTHING
     }

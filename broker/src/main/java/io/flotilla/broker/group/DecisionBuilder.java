@@ -33,7 +33,7 @@ final class DecisionBuilder {
         pushes.add(push);
     }
 
-    /** How many records there are so far. */
+    /** The number of records added so far. */
     int size() {
         return records.size();
     }
@@ -53,7 +53,7 @@ final class DecisionBuilder {
         return new Decision<>(List.of(), new Decision.Rejected<>(error), List.of(), List.of());
     }
 
-    /** An answer that changes nothing. */
+    /** A decision without records. */
     static <R> Decision<R> readOnly(R answer) {
         return new Decision<>(List.of(), new Decision.Accepted<>(answer), List.of(), List.of());
     }

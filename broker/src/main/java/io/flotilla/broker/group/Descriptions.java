@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Groups as operators see them. Stateless. */
+/** Builds the results of describe and list requests. Stateless. */
 final class Descriptions {
     private Descriptions() {}
 
@@ -38,7 +38,7 @@ final class Descriptions {
                 classicView(group, false));
     }
 
-    /** The generation stands for every epoch. Only consumers have partitions that can be shown. */
+    /** Reports the generation as the group, assignment and member epoch. Only consumers' assignments can be decoded. */
     private static GroupDescription describe(Group group, Generation generation, GroupContext context) {
         boolean consumers = generation.protocolType().equals(ConsumerProtocol.TYPE);
         List<Member> members = new ArrayList<>();
@@ -94,7 +94,7 @@ final class Descriptions {
                 new Generation(classic == null ? "" : classic.protocolType(), 0, "", "", List.of(), 0)));
     }
 
-    /** The topics that members subscribe to; empty if some member is no consumer. */
+    /** The topics that members subscribe to; empty if a member does not use the consumer protocol. */
     static Optional<SortedSet<TopicId>> subscribedTopics(Group group, GroupContext context) {
         List<Subscription> subscriptions = new ArrayList<>(group.subscriptions());
         ClassicGroup classic = group.classic();

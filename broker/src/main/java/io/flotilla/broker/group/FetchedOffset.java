@@ -6,9 +6,9 @@ import java.util.OptionalInt;
 /**
  * A committed offset.
  *
- * @param topic its name
- * @param offset of the next record to read; negative only in {@link GroupCore#storedOffsets}
- * @param leaderEpoch of the last record that was read
+ * @param topic the topic's name
+ * @param offset the next offset to read; negative only in {@link GroupCore#storedOffsets}
+ * @param leaderEpoch the epoch of the last record that was read
  * @param commitTimeMs milliseconds since the Unix epoch
  */
 public record FetchedOffset(

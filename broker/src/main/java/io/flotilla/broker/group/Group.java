@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What is persisted of one group; changed by facts only. One thread. */
+/** The persistent state of one group, changed only by applying a {@link StateChange}. One thread. */
 final class Group {
     private final String name;
     private @Nullable StoredHeader header;
@@ -27,7 +27,7 @@ final class Group {
     private final SortedMap<String, StoredMember> members = new TreeMap<>();
     private final SortedMap<String, PartitionSet> targets = new TreeMap<>();
     private final NavigableMap<PartitionId, StoredOffset> offsets = new TreeMap<>();
-    /** Who holds each partition, revoking included: one member, but for moments of a replay. */
+    /** The members that own each partition, including those still revoking it. More than one only during replay. */
     private final SortedMap<PartitionId, SortedSet<String>> holders = new TreeMap<>();
 
     Group(String name) {
@@ -94,7 +94,7 @@ final class Group {
                 storedGeneration == null ? Long.MIN_VALUE : storedGeneration.emptySinceMs());
     }
 
-    /** Deletes what an empty group has besides its offsets. */
+    /** The tombstones that delete an empty group, apart from its offsets. */
     List<StateChange> tombstones() {
         List<StateChange> tombstones = new ArrayList<>();
         if (storedGeneration != null) {
@@ -146,7 +146,7 @@ final class Group {
         return null;
     }
 
-    /** By member id; those of members that are to hold nothing are not in it. */
+    /** The target assignment by member id. Members with an empty target are omitted. */
     SortedMap<String, PartitionSet> targets() {
         return Collections.unmodifiableSortedMap(targets);
     }
@@ -163,13 +163,13 @@ final class Group {
         return holders.containsKey(partition);
     }
 
-    /** Whether a member other than this one holds the partition. */
+    /** Whether a member other than this one owns the partition. */
     boolean isOwnedByAnother(PartitionId partition, String memberId) {
         SortedSet<String> of = holders.get(partition);
         return of != null && !(of.size() == 1 && of.contains(memberId));
     }
 
-    /** Whether every member holds what its target says. */
+    /** Whether every member owns exactly its target. */
     boolean isSettled() {
         return members.entrySet().stream()
                 .allMatch(member -> member.getValue().revoking().isEmpty()
@@ -194,7 +194,7 @@ final class Group {
         return isSettled() ? GroupState.STABLE : GroupState.RECONCILING;
     }
 
-    /** Whether nothing is known of the group: it does not exist. */
+    /** Whether the group has no live records, and therefore does not exist. */
     boolean hasNoState() {
         return header == null
                 && storedGeneration == null

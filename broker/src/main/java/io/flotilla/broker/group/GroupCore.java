@@ -17,17 +17,17 @@ import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;
 
 /**
- * All groups of one partition of {@code __consumer_offsets}: what survives a fail-over, which is the replay of that
- * partition's records, and what does not, which is who is connected and when it was heard.
+ * The state machine for all groups of one {@code __consumer_offsets} partition. Its persistent state is the replay of
+ * that partition's records. Its soft state, connections and session deadlines, is lost on failover.
  *
- * <p>Life: {@link #replay} every record of the log, then {@link #loaded} once, then any inputs, each with a time that
- * never goes back. Every decision's records are replayed here before it is returned, so that the next one builds on
- * them; the shell appends them in order, and gives answers and pushes, in order, once all that was decided before is
- * committed (R18). When an append is refused, or its outcome unknown, or the leader epoch is lost, this object is
- * thrown away and another one is loaded from the log. Any prefix of the records is a state to go on from.
+ * <p>Call {@link #replay} for every record of the log, then {@link #loaded} once, then pass inputs with non-decreasing
+ * times. A decision's records are applied before it is returned, so the next decision builds on them. The runtime
+ * appends them in order, and sends results and notifications in order once all earlier records are committed (R18). If
+ * an append fails, its outcome is unknown, or leadership is lost, the runtime discards this object and loads a new one
+ * from the log. Every prefix of the records is a valid state.
  *
- * <p>Targets are computed in {@link #tick}, for many inputs at once: call it when {@link #nextDeadlineNanos} has come,
- * which after a change of a group is at once, best after a batch of inputs.
+ * <p>Target assignments are computed in {@link #tick}, so that one computation covers many inputs. Call it at
+ * {@link #nextDeadlineNanos}. After a group changes that is immediately, preferably after a batch of inputs.
  *
  * <p>One thread. Call {@link #release} before discarding it.
  */
@@ -39,17 +39,12 @@ public final class GroupCore {
     private GroupContext context;
     private boolean loaded;
 
-    /**
-     * Groups of which nothing is known yet.
-     *
-     * @param settings limits and times
-     * @param assignors one or more with different names; the first is the default
-     */
+    /** @param assignors at least one, with distinct names; the first is the default */
     public GroupCore(GroupSettings settings, List<Assignor> assignors) {
         this(settings, assignors, GroupQuota.unlimited());
     }
 
-    /** @param quota shared by all cores of a broker; growth beyond it is refused with POLICY_VIOLATION */
+    /** @param quota shared by all cores of a broker; growth beyond it is rejected with POLICY_VIOLATION */
     public GroupCore(GroupSettings settings, List<Assignor> assignors, GroupQuota quota) {
         if (assignors.isEmpty()) {
             throw new IllegalArgumentException("at least one assignor is required");
@@ -65,8 +60,10 @@ public final class GroupCore {
     }
 
     /**
-     * One record of the log, oldest first; before {@link #loaded} only. Records of other kinds than this version knows
-     * are skipped. Throws IllegalArgumentException where the bytes are no record of groups.
+     * Applies the next record of the log; only before {@link #loaded}. Skips record types that this version does not
+     * know.
+     *
+     * @throws IllegalArgumentException if the bytes are not a group record
      */
     public void replay(GroupRecord record) {
         Invariant.check(!loaded, "a record was replayed after loading finished");
@@ -74,11 +71,11 @@ public final class GroupCore {
     }
 
     /**
-     * The whole log was replayed. Every member gets its session timeout to be heard again. What a predecessor left
-     * half-done is completed.
+     * Ends the replay. Every member gets its session timeout to reconnect, and changes that the previous coordinator
+     * logged only in part are completed.
      *
-     * @param topics of a metadata revision that is not before the leadership's, so that a topic that is not there was
-     *     deleted
+     * @param topics from a metadata revision no older than the one that made this broker the leader, so that a missing
+     *     topic is known to be deleted
      */
     public Decision<Nothing> loaded(GroupTopics topics, EventTime now) {
         Invariant.check(!loaded, "the log is loaded twice");
@@ -94,7 +91,7 @@ public final class GroupCore {
         return builder.done();
     }
 
-    /** The metadata changed; costs next to nothing unless topics were created, deleted or extended. */
+    /** Applies new metadata. Cheap unless topics were created or deleted, or gained partitions. */
     public Decision<Nothing> topicsChanged(GroupTopics topics, EventTime now) {
         GroupTopics before = context.topics();
         context = context.with(topics);
@@ -111,12 +108,12 @@ public final class GroupCore {
     }
 
     /**
-     * A member joins, or comes back. The answer is what it is to hold so far, often nothing until the first push. An
-     * earlier stream of the member gets a {@link MemberNotification.Ended}.
+     * Handles a join or rejoin. The result is the member's current assignment, often empty until the first
+     * notification. An earlier stream of the member gets a {@link MemberNotification.Ended}.
      *
-     * <p>Refused with INVALID_GROUP_ID, INVALID_REQUEST (ids, epoch, timeouts, names), INVALID_SESSION_TIMEOUT,
+     * <p>Rejected with INVALID_GROUP_ID, INVALID_REQUEST (ids, epoch, timeouts, names), INVALID_SESSION_TIMEOUT,
      * INVALID_REGULAR_EXPRESSION, UNSUPPORTED_ASSIGNOR, GROUP_MAX_SIZE_REACHED, UNRELEASED_INSTANCE_ID (with a retry
-     * delay where waiting helps), UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, and the errors of {@link ClassicUpgrade}.
+     * delay if waiting helps), UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, or an error of {@link ClassicUpgrade}.
      */
     public Decision<Assignment> join(JoinParams join, EventTime now) {
         Optional<FlotillaError> refusal = GroupRequestValidation.join(join, context)
@@ -130,8 +127,9 @@ public final class GroupCore {
     }
 
     /**
-     * A member was heard. The answer is its epoch. Refused with UNKNOWN_MEMBER_ID where the connection is not, or no
-     * longer, the member's, and with INVALID_REGULAR_EXPRESSION or INVALID_REQUEST for a subscription that cannot be.
+     * Handles a heartbeat; the result is the epoch last sent to the member. Rejected with UNKNOWN_MEMBER_ID unless it
+     * arrives on the member's current stream, and with INVALID_REGULAR_EXPRESSION or INVALID_REQUEST for an invalid
+     * subscription.
      */
     public Decision<Integer> heartbeat(Heartbeat heartbeat, EventTime now) {
         Session session = context.sessions().on(heartbeat.stream());
@@ -152,8 +150,8 @@ public final class GroupCore {
     }
 
     /**
-     * A member goes. A static one keeps its partitions for its session timeout, unless it gives up its place. Refused
-     * with UNKNOWN_MEMBER_ID where the connection is not the member's.
+     * Handles a leave. A static member keeps its partitions for its session timeout, unless it releases its instance
+     * id. Rejected with UNKNOWN_MEMBER_ID unless it arrives on the member's current stream.
      */
     public Decision<Nothing> leave(MemberStreamId stream, boolean releaseInstanceId, EventTime now) {
         Session session = context.sessions().on(stream);
@@ -166,9 +164,9 @@ public final class GroupCore {
     }
 
     /**
-     * A member's stream broke, or ended without a leave: it has {@link GroupSettings#RETURN_GRACE_MS} to come back, a
-     * static one its session timeout. Nothing happens when the connection is not, or no longer, the member's. Changes
-     * nothing that is logged; {@link #nextDeadlineNanos} may come nearer.
+     * Handles a stream that ended without a leave. A dynamic member has {@link GroupSettings#RETURN_GRACE_MS} to
+     * reconnect, a static one the rest of its session timeout. Ignored unless it is the member's current stream. Writes
+     * no records, but may move {@link #nextDeadlineNanos} earlier.
      */
     public void disconnected(MemberStreamId stream, EventTime now) {
         Session session = context.sessions().on(stream);
@@ -177,7 +175,7 @@ public final class GroupCore {
         }
     }
 
-    /** Kafka's ConsumerGroupHeartbeat. Refused as {@link #join} is. */
+    /** Kafka's ConsumerGroupHeartbeat. Has the errors of {@link #join}. */
     public Decision<Assignment> poll(ConsumerHeartbeat heartbeat, EventTime now) {
         return new PollingMembers(context, now).heartbeat(heartbeat);
     }
@@ -228,8 +226,8 @@ public final class GroupCore {
     }
 
     /**
-     * Does what is due: targets, members whose time is over, offsets that expired. Does at most a bounded amount, and
-     * has a deadline in the past when there is more.
+     * Computes the target assignments that are due, and expires members and offsets. The work per call is bounded; if
+     * more remains, {@link #nextDeadlineNanos} is in the past.
      */
     public Decision<Nothing> tick(EventTime now) {
         DecisionBuilder builder = new DecisionBuilder(context.groups());
@@ -251,21 +249,19 @@ public final class GroupCore {
         return builder.done();
     }
 
-    /**
-     * When to call {@link #tick} next, nanoseconds of {@link EventTime}; Long.MAX_VALUE when nothing will ever be due.
-     */
+    /** When to call {@link #tick} next, in {@link EventTime#nanos}; Long.MAX_VALUE for never. */
     public long nextDeadlineNanos() {
         long sessions = Math.min(context.sessions().nextNanos(), classic.nextNanos());
         return context.groups().all().isEmpty() ? sessions : Math.min(sessions, expiry.nextNanos());
     }
 
     /**
-     * Commits offsets. The answer has a result for each entry, in their order.
+     * Commits offsets, and returns one result per entry in request order.
      *
-     * <p>Refused as a whole with INVALID_GROUP_ID, INVALID_REQUEST (number of entries), UNKNOWN_MEMBER_ID (also from
-     * outside where the group has members), STALE_MEMBER_EPOCH and FENCED_MEMBER_EPOCH (of an epoch that the member
-     * cannot know). An entry is refused with UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, OFFSET_METADATA_TOO_LARGE or
-     * INVALID_REQUEST.
+     * <p>The request is rejected with INVALID_GROUP_ID, INVALID_REQUEST (number of entries), UNKNOWN_MEMBER_ID (also
+     * for a non-member while the group has members), STALE_MEMBER_EPOCH or FENCED_MEMBER_EPOCH (an epoch ahead of the
+     * member's). An entry is rejected with UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, OFFSET_METADATA_TOO_LARGE,
+     * INVALID_REQUEST, STALE_MEMBER_EPOCH (another member owns the partition) or POLICY_VIOLATION.
      */
     public Decision<List<OffsetResult>> commit(OffsetCommit commit, EventTime now) {
         Optional<FlotillaError> refusal = GroupRequestValidation.group(commit.group(), commit.kafka())
@@ -281,8 +277,8 @@ public final class GroupCore {
     }
 
     /**
-     * Committed offsets of a group, in the order of topic ids and partitions; none for a group that does not exist.
-     * Omits negative offsets. Refused with INVALID_GROUP_ID.
+     * A group's committed offsets, ordered by topic id and partition; none if the group does not exist. Omits negative
+     * offsets. Rejected with INVALID_GROUP_ID.
      *
      * @param wanted empty means all
      */
@@ -316,7 +312,7 @@ public final class GroupCore {
         return builder.build(CommittedOffsets.of(known, wanted, context));
     }
 
-    /** A group. Refused with GROUP_ID_NOT_FOUND. */
+    /** Rejected with GROUP_ID_NOT_FOUND. */
     public Decision<GroupDescription> describe(String group) {
         Group known = context.groups().named(group);
         return known == null
@@ -325,15 +321,15 @@ public final class GroupCore {
     }
 
     /**
-     * All groups, in the order of their names.
+     * Lists the groups, ordered by name.
      *
-     * @param states only groups in these; empty means all
+     * @param states the states to include; empty means all
      */
     public Decision<List<ListedGroup>> list(Set<GroupState> states) {
         return DecisionBuilder.readOnly(Descriptions.list(states, context));
     }
 
-    /** What every group has committed that has committed anything, in the order of their names. */
+    /** The committed offsets of every group that has any, ordered by group name. */
     public Decision<List<GroupOffsets>> offsets() {
         return DecisionBuilder.readOnly(context.groups().all().stream()
                 .map(group -> new GroupOffsets(group.name(), CommittedOffsets.all(group, context)))
@@ -341,7 +337,7 @@ public final class GroupCore {
                 .toList());
     }
 
-    /** Deletes a group with its offsets. Refused with GROUP_ID_NOT_FOUND and NON_EMPTY_GROUP. */
+    /** Deletes a group and its offsets. Rejected with GROUP_ID_NOT_FOUND or NON_EMPTY_GROUP. */
     public Decision<Nothing> delete(String group) {
         Group known = context.groups().named(group);
         if (known == null) {
@@ -358,8 +354,8 @@ public final class GroupCore {
     }
 
     /**
-     * Sets or takes away offsets of a group without members: all, or none where one entry is refused. Refused as
-     * {@link #commit} is, and with NON_EMPTY_GROUP.
+     * Sets or deletes offsets of an empty group atomically: one invalid entry rejects all. Has the errors of
+     * {@link #commit}, and NON_EMPTY_GROUP.
      */
     public Decision<List<OffsetResult>> reset(String group, List<OffsetCommit.Entry> offsets, EventTime now) {
         Group known = context.groups().named(group);
@@ -378,7 +374,8 @@ public final class GroupCore {
     }
 
     /**
-     * Kafka's OffsetDelete: keeps the offsets of subscribed topics. Refused with GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP.
+     * Kafka's OffsetDelete; keeps the offsets of subscribed topics. Rejected with GROUP_ID_NOT_FOUND or
+     * NON_EMPTY_GROUP.
      */
     public Decision<List<OffsetResult>> deleteOffsets(String group, List<NamedPartitions> partitions) {
         Group known = context.groups().named(group);
@@ -393,7 +390,7 @@ public final class GroupCore {
         return builder.build(CommittedOffsets.delete(known, partitions, subscribed.get(), context, builder));
     }
 
-    /** The state that survives, as records: replaying them into another core gives an equal state. For tests. */
+    /** The persistent state as records, whose replay gives an equal state. For tests. */
     public Collection<GroupRecord> snapshot() {
         return context.groups().snapshot().stream()
                 .map(GroupRecordSerde::encode)

@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What there is to know of a group.
+ * The result of describing a group.
  *
- * @param epoch rises with every change of members, subscriptions or topics that may change the target
- * @param assignmentEpoch the epoch that the target was computed for
- * @param assignor the assignor that computed it; empty before the first time
- * @param members in the order of their ids
- * @param offsets in the order of topic ids and partitions
+ * @param epoch increases with every change of members, subscriptions or topics that may change the target assignment
+ * @param assignmentEpoch the group epoch that the target assignment was computed for
+ * @param assignor the name of the assignor that computed it; empty before the first assignment
+ * @param members ordered by member id
+ * @param offsets ordered by topic id and partition
  * @param classic absent if its last members were native or KIP-848 consumers
  */
 public record GroupDescription(
@@ -28,11 +28,9 @@ public record GroupDescription(
     }
 
     /**
-     * A member.
-     *
-     * @param host address of its end of the stream; empty while it has none
-     * @param assigned what it holds, with what it has not given up yet
-     * @param target what it is to hold in the end
+     * @param host the client's address; empty while the member is disconnected
+     * @param assigned the partitions that it owns, including those it is still revoking
+     * @param target its target assignment
      */
     public record Member(
             String memberId,

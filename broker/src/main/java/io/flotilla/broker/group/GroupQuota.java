@@ -30,7 +30,7 @@ public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetB
         return of(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
-    /** One limit and its use. */
+    /** One limit and its current usage. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // single writer
     public static final class Resource {
         private final String key;
@@ -61,7 +61,7 @@ public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetB
             return rejections;
         }
 
-        /** How often loaded state left the use over the limit. Coordinator loop only. */
+        /** How often loading a group left the usage over the limit. Coordinator loop only. */
         long overflows() {
             return overflows;
         }

@@ -3,10 +3,10 @@ package io.flotilla.broker.group;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One record of {@code __consumer_offsets}. Whoever holds it does not change the arrays.
+ * One record of {@code __consumer_offsets}. The arrays must not be modified.
  *
- * @param key a serialised GroupRecordKey
- * @param value a serialised GroupRecordValue, or null for a tombstone
+ * @param key a serialized GroupRecordKey
+ * @param value a serialized GroupRecordValue, or null for a tombstone
  */
-@SuppressWarnings("ArrayRecordComponent") // a carrier between the log and the state, compared by nobody
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record GroupRecord(byte[] key, byte @Nullable [] value) {}

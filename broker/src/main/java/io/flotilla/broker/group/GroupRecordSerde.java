@@ -31,7 +31,7 @@ final class GroupRecordSerde {
         return new GroupRecord(key(change).toByteArray(), value == null ? null : value.toByteArray());
     }
 
-    /** What a record says; empty for a kind that this version does not know. */
+    /** Empty for a record type that this version does not know. */
     static Optional<StateChange> decode(GroupRecord record) {
         try {
             byte[] bytes = record.value();

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 final class GroupRefresh {
     private GroupRefresh() {}
 
-    /** Expects the members of a group from the log, and completes what was left half-done. */
+    /** Starts sessions for a loaded group's members, and completes changes that the log has only in part. */
     static void run(Group group, GroupContext context, DecisionBuilder builder, EventTime now) {
         Membership membership = new Membership(context, builder, now);
         group.members().forEach((memberId, member) -> membership.restoreSession(group, memberId, member));
@@ -33,7 +33,9 @@ final class GroupRefresh {
         }
     }
 
-    /** Has the targets of a group computed anew where they are not what the members subscribe to. */
+    /**
+     * Bumps the group epoch and schedules a new target assignment if the current one does not match the subscriptions.
+     */
     static void renewTargets(Group group, GroupContext context, DecisionBuilder builder, EventTime now) {
         if (group.hasMembers()
                 && group.epoch() == group.assignmentEpoch()

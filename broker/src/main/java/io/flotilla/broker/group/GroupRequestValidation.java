@@ -22,7 +22,7 @@ public final class GroupRequestValidation {
     /** The longest string of Kafka's protocol. The quota counts long ids. */
     private static final int ID_BYTES_MAX = Short.MAX_VALUE;
 
-    /** A member is one record. */
+    /** A member, with its subscription, must fit in one record. */
     private static final int SUBSCRIPTION_BYTES_MAX = 1 << 20;
 
     private static final int REGEX_BYTES_MAX = 8_192;
@@ -96,7 +96,7 @@ public final class GroupRequestValidation {
         return FlotillaError.notApplied(code, message);
     }
 
-    /** Length in bytes of UTF-8. */
+    /** The length in UTF-8. */
     static int bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8).length;
     }

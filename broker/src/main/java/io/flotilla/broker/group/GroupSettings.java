@@ -3,21 +3,19 @@ package io.flotilla.broker.group;
 import io.flotilla.broker.group.classic.ClassicSettings;
 
 /**
- * The limits and times of consumer groups. Names in parentheses are those of server.properties.
+ * The limits and timeouts of consumer groups. Config keys are in parentheses.
  *
- * @param sessionTimeoutMs for members that name none, milliseconds (group.consumer.session.timeout.ms)
- * @param kafkaSessionTimeoutMs for KIP-848 members, which cannot name one (the same key, with another default)
- * @param sessionTimeoutMsMin shortest that a member may ask for (group.consumer.min.session.timeout.ms)
- * @param sessionTimeoutMsMax longest (group.consumer.max.session.timeout.ms)
- * @param heartbeatIntervalMs told to members, milliseconds (group.consumer.heartbeat.interval.ms)
- * @param initialRebalanceDelayMs how long a group that was empty waits for more members before it shares partitions
- *     out, milliseconds, from 0 (group.initial.rebalance.delay.ms)
- * @param membersMax members of one group, 1 or more (group.consumer.max.size)
- * @param offsetMetadataBytesMax metadata of one committed offset, characters (offset.metadata.max.bytes)
- * @param offsetsRetentionMs how long the offsets of a group without members are kept, milliseconds
- *     (offsets.retention.minutes)
- * @param offsetsRetentionCheckIntervalMs how often that is looked at, milliseconds
- *     (offsets.retention.check.interval.ms)
+ * @param sessionTimeoutMs for native members that request none (group.consumer.session.timeout.ms)
+ * @param kafkaSessionTimeoutMs for KIP-848 members, which cannot request one (the same key, with another default)
+ * @param sessionTimeoutMsMin the minimum that a member may request (group.consumer.min.session.timeout.ms)
+ * @param sessionTimeoutMsMax the maximum that a member may request (group.consumer.max.session.timeout.ms)
+ * @param heartbeatIntervalMs sent to members (group.consumer.heartbeat.interval.ms)
+ * @param initialRebalanceDelayMs how long a previously empty group waits for more members before its first assignment;
+ *     may be 0 (group.initial.rebalance.delay.ms)
+ * @param membersMax per group; at least 1 (group.consumer.max.size)
+ * @param offsetMetadataBytesMax per committed offset, counted in characters (offset.metadata.max.bytes)
+ * @param offsetsRetentionMs how long the offsets of an empty group are kept (offsets.retention.minutes)
+ * @param offsetsRetentionCheckIntervalMs how often expired offsets are deleted (offsets.retention.check.interval.ms)
  */
 public record GroupSettings(
         int sessionTimeoutMs,
@@ -31,16 +29,16 @@ public record GroupSettings(
         long offsetsRetentionMs,
         long offsetsRetentionCheckIntervalMs,
         ClassicSettings classic) {
-    /** Kafka's default session timeout for KIP-848 members, milliseconds. */
+    /** Kafka's default session timeout for KIP-848 members. */
     public static final int KAFKA_SESSION_TIMEOUT_MS = 45_000;
 
-    /** How long a member whose stream broke may take to come back, milliseconds. */
+    /** How long a dynamic member may take to reconnect after its stream breaks. */
     public static final int RETURN_GRACE_MS = 2_000;
-    /** How long a member may take to give partitions up, unless it names another time, milliseconds. */
+    /** The default for how long a member may take to revoke partitions. */
     public static final int REBALANCE_TIMEOUT_MS = 300_000;
-    /** Records after which a tick leaves the rest to the next one; it may make more for one group. */
+    /** A tick defers its remaining work after this many records. It always finishes the group that it has started. */
     static final int RECORDS_PER_TICK_MAX = 10_000;
-    /** Offsets in one commit or reset. */
+    /** The most offsets in one commit or reset. */
     public static final int OFFSETS_PER_CALL_MAX = 10_000;
 
     public GroupSettings {
@@ -56,9 +54,9 @@ public record GroupSettings(
     }
 
     /**
-     * The defaults. They are Kafka's, but for the session timeout of native members (10 s; Kafka 45 s: a broken stream
-     * is evidence enough) and its range (6 to 60 s; Kafka 45 to 60 s), the heartbeat interval (3 s; Kafka 5 s), the
-     * initial rebalance delay (0.2 s; Kafka 3 s), and the members of a group (1,000; Kafka any number).
+     * Kafka's defaults, except for the session timeout of native members (10 s instead of 45 s, since a broken stream
+     * reveals a failure) and its range (6 to 60 s instead of 45 to 60 s), the heartbeat interval (3 s instead of 5 s),
+     * the initial rebalance delay (0.2 s instead of 3 s) and the group size (1,000 instead of unlimited).
      */
     public static GroupSettings defaults() {
         return new GroupSettings(

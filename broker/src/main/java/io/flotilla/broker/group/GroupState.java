@@ -1,13 +1,13 @@
 package io.flotilla.broker.group;
 
-/** How far a group is. */
+/** The state of a group, as in KIP-848. */
 public enum GroupState {
-    /** Has committed offsets, or a past, and no members. */
+    /** The group has no members, but has committed offsets or had members before. */
     EMPTY,
-    /** A target assignment is being computed, or waits for more members to join. */
+    /** The target assignment is out of date, or its computation waits for more members to join. */
     ASSIGNING,
-    /** Some member has yet to give up or take what the target says. */
+    /** A member has yet to revoke or acquire partitions to match its target. */
     RECONCILING,
-    /** Every member holds what the target says. */
+    /** Every member owns exactly its target. */
     STABLE
 }

@@ -18,12 +18,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The topics of the cluster as groups see them, at one revision of the metadata. Immutable; one serves all partitions
- * of a coordinator.
- */
+/** The cluster's topics at one metadata revision. Immutable, and shared by all offsets partitions of a coordinator. */
 public final class GroupTopics {
-    /** Before any metadata came. */
+    /** Used until the first metadata arrives. */
     public static final GroupTopics NONE = new GroupTopics(MetadataImage.EMPTY, 0);
 
     private final MetadataImage image;
@@ -34,14 +31,12 @@ public final class GroupTopics {
         this.changes = changes;
     }
 
-    /** The topics of the next image; costs a look at every topic. */
+    /** The view of the next image. Takes time linear in the number of topics. */
     public GroupTopics next(MetadataImage next) {
         return new GroupTopics(next, sameTopics(image, next) ? changes : changes + 1);
     }
 
-    /**
-     * Whether no topic was created, deleted or extended between this and the other one of its successors or ancestors.
-     */
+    /** Whether no topic was created, deleted or given more partitions between this view and an earlier or later one. */
     public boolean sameAs(GroupTopics other) {
         return changes == other.changes;
     }
@@ -51,7 +46,6 @@ public final class GroupTopics {
         return image.featureLevel();
     }
 
-    /** Whether a topic of this id exists. */
     boolean has(TopicId id) {
         return image.topics().byId().containsKey(id);
     }
@@ -64,7 +58,7 @@ public final class GroupTopics {
         return image.topics().withId(id);
     }
 
-    /** The topic that a caller means, or null where there is none such. */
+    /** Resolves a topic by name, id or both; null if there is no such topic. */
     @Nullable
     TopicImage find(NamedTopic wanted) {
         Optional<TopicImage> found = wanted.id().isPresent()
@@ -74,7 +68,7 @@ public final class GroupTopics {
                 .orElse(null);
     }
 
-    /** What to say where {@link #find} finds nothing. */
+    /** The error for a topic that {@link #find} cannot resolve. */
     static FlotillaError missing(NamedTopic wanted) {
         return wanted.id().isPresent()
                 ? FlotillaError.notApplied(
@@ -85,7 +79,7 @@ public final class GroupTopics {
                         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic " + wanted + "; create it first");
     }
 
-    /** The partitions that a caller names, as far as they exist. */
+    /** Resolves partitions to ids, omitting those that do not exist. */
     PartitionSet existing(List<NamedPartitions> named) {
         List<PartitionId> partitions = new ArrayList<>();
         for (NamedPartitions some : named) {
@@ -99,7 +93,7 @@ public final class GroupTopics {
         return PartitionSet.of(partitions);
     }
 
-    /** Partitions by the names of their topics, as far as these exist. */
+    /** Adds topic names to the partitions, omitting deleted topics. */
     List<TopicPartitions> names(PartitionSet partitions) {
         List<TopicPartitions> named = new ArrayList<>();
         partitions
@@ -110,19 +104,19 @@ public final class GroupTopics {
         return named;
     }
 
-    /** The topics that are no more in a later view. */
+    /** The topics that a later view no longer has. */
     List<TopicId> deletedIn(GroupTopics later) {
         return image.topics().byId().keySet().stream()
                 .filter(id -> !later.has(id))
                 .toList();
     }
 
-    /** All topics, in the order of their names. */
+    /** Ordered by name. */
     Collection<TopicImage> all() {
         return image.topics().byName().values();
     }
 
-    /** By partition: the racks of its replicas, as far as their brokers have one. */
+    /** For each partition, the known racks of its replicas. */
     List<SortedSet<String>> racksOf(TopicImage topic) {
         List<SortedSet<String>> racks = new ArrayList<>(topic.partitions().size());
         for (PartitionState partition : topic.partitions()) {

@@ -54,9 +54,9 @@ final class GroupUsage {
     }
 
     /**
-     * What a group may hold regardless of the limit. A failover can put a broker over its limit, and consumers must
-     * still be able to restart: a group may return to its size at that time, plus one member that overlaps the one it
-     * replaces. Only loading raises an allowance, so clients cannot accumulate them.
+     * The memory that a group may use regardless of the limit. A failover can put a broker over its limit, and
+     * consumers must still be able to restart: a group may return to its size at that time, plus one member that
+     * overlaps the one it replaces. Only loading raises an allowance, so clients cannot accumulate them.
      */
     private final class Allowance {
         private final Group group;
@@ -174,7 +174,7 @@ final class GroupUsage {
         return (long) PARTITION_BYTES * (partitions - reserved.getOrDefault(group, 0));
     }
 
-    /** Accounts for a fact that is about to be applied to the group. */
+    /** Accounts for a change that is about to be applied to the group. */
     void charge(Group group, StateChange change) {
         if (change instanceof StateChange.Member member) {
             allowances

@@ -8,7 +8,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** All groups of one partition of {@code __consumer_offsets}, as their records tell. One thread. */
+/** The persistent state of all groups of one {@code __consumer_offsets} partition. One thread. */
 final class Groups {
     private final NavigableMap<String, Group> byName = new TreeMap<>();
     private final GroupUsage usage;
@@ -21,18 +21,17 @@ final class Groups {
         return usage;
     }
 
-    /** The group, or null where there is none. */
     @Nullable
     Group named(String name) {
         return byName.get(name);
     }
 
-    /** In the order of their names. */
+    /** Ordered by name. */
     Collection<Group> all() {
         return Collections.unmodifiableCollection(byName.values());
     }
 
-    /** The groups after a name, in order; all after null. */
+    /** The groups whose names sort after {@code name}, in order; all groups if it is null. */
     Collection<Group> after(@Nullable String name) {
         return Collections.unmodifiableCollection((name == null ? byName : byName.tailMap(name, false)).values());
     }
@@ -48,7 +47,7 @@ final class Groups {
         usage.setGroupCount(byName.size());
     }
 
-    /** The whole state as facts; equal states give equal lists. */
+    /** The changes that recreate the state. Equal states give equal lists. */
     List<StateChange> snapshot() {
         List<StateChange> changes = new ArrayList<>();
         for (Group group : byName.values()) {

@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A member is alive.
+ * A heartbeat on a member's stream.
  *
- * @param owned what it holds now, when that changed
- * @param subscription what it wants now, when that changed
+ * @param owned the partitions that the member owns; absent if unchanged
+ * @param subscription absent if unchanged
  */
 public record Heartbeat(
         MemberStreamId stream, Optional<List<NamedPartitions>> owned, Optional<Subscription> subscription) {}

@@ -10,7 +10,6 @@ import java.util.Optional;
  * @param memberId 1 to 32,767 bytes of UTF-8
  * @param memberEpoch 0 to join; otherwise the last epoch that the member received
  * @param instanceId makes the member static; 1 to 32,767 bytes of UTF-8
- * @param rack the member's rack
  * @param assignor empty for the default
  * @param sessionTimeoutMs 0 for the default
  * @param rebalanceTimeoutMs 0 for the default
@@ -34,11 +33,11 @@ public record JoinParams(
     }
 
     /**
-     * The other end of a member's stream.
+     * The client side of a member's stream.
      *
-     * @param connection a number that the shell gives to this stream and to no other
-     * @param clientId as the call says; may be empty
-     * @param host its address
+     * @param connection an id that is unique to this stream on this broker
+     * @param clientId may be empty
+     * @param host the client's address
      */
     public record Peer(long connection, String clientId, String host) {}
 }

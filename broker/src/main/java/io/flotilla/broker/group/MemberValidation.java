@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class MemberValidation {
     private MemberValidation() {}
 
-    /** Why a hello that keeps the limits is refused. */
+    /** Checks a join that has passed {@link GroupRequestValidation}. */
     static Optional<FlotillaError> validateJoin(JoinParams join, GroupContext context, long nowNanos) {
         Group group = context.groups().named(join.group());
         if (group != null && group.hasClassicGeneration() && join.memberEpoch() == 0) {
@@ -33,7 +33,7 @@ final class MemberValidation {
         }
         String place = instanceOwner(join, group);
         if (group != null && place != null) {
-            // A static classic member never says that it leaves; its successor fences it.
+            // A static classic member never sends LeaveGroup, so its successor fences it.
             return Objects.requireNonNull(group.member(place)).config().classic()
                     ? Optional.empty()
                     : validateInstanceReleased(join, place, context, nowNanos);
@@ -50,7 +50,7 @@ final class MemberValidation {
                 : Optional.empty();
     }
 
-    /** The id of another member that has the static place which a hello asks for, or null. */
+    /** The id of another member that owns the join's instance id, or null. */
     static @Nullable String instanceOwner(JoinParams join, @Nullable Group group) {
         if (group == null || join.instanceId().isEmpty()) {
             return null;
@@ -59,7 +59,7 @@ final class MemberValidation {
         return owner == null || owner.equals(join.memberId()) ? null : owner;
     }
 
-    /** Why a commit is refused as a whole. */
+    /** Returns an error that applies to the whole commit. */
     static Optional<FlotillaError> validateCommit(OffsetCommit commit, @Nullable Group group, long nowNanos) {
         if (commit.memberId().isEmpty()) {
             return group == null || group.memberCount() == 0
@@ -83,7 +83,7 @@ final class MemberValidation {
         if (member.config().classic()) {
             return ClassicGroup.validateGeneration(member.epoch(), commit.memberEpoch());
         }
-        // A commit can cross the heartbeat that raises its member's epoch, and Kafka's consumer does not retry it.
+        // A commit can race with the heartbeat that bumps the member epoch, and Kafka's consumer does not retry it.
         if (commit.memberEpoch() == member.epoch()
                 || (commit.kafka() && commit.memberEpoch() == member.previousEpoch())) {
             return Optional.empty();
@@ -127,7 +127,9 @@ final class MemberValidation {
                                 + "; release all partitions and join with member epoch 0"));
     }
 
-    /** Nobody takes the place of a member that is connected, or that may not have found a new coordinator yet. */
+    /**
+     * An instance id cannot be taken from a member that is connected, or that may still be finding a new coordinator.
+     */
     private static Optional<FlotillaError> validateInstanceReleased(
             JoinParams join, String owner, GroupContext context, long nowNanos) {
         Session session = context.sessions().of(join.group(), owner);

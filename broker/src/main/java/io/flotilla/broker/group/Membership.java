@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who comes, stays and goes. A change that may change targets raises the group's epoch before anything else, so that a
- * successor which sees only a part of the change computes the targets anew. Of use for one decision.
+ * Adds, updates and removes members. A change that may affect the target assignment bumps the group epoch in its first
+ * record, so a coordinator that loads only part of the change recomputes the assignment. Created per decision.
  */
 final class Membership {
     private final GroupContext context;
@@ -22,7 +22,7 @@ final class Membership {
         this.now = now;
     }
 
-    /** A hello that nothing speaks against. */
+    /** The join must have been validated. */
     Assignment handleJoin(JoinParams join) {
         return handleJoin(join, StoredMember.MemberConfig.of(join, context.settings()));
     }
@@ -90,7 +90,7 @@ final class Membership {
         Reconciliation.run(builder, group, context, now.nanos());
     }
 
-    /** A dynamic member whose stream broke has a short time to come back, a static one as long as if it were silent. */
+    /** A dynamic member gets a short grace period to reconnect; a static one keeps its session deadline. */
     void disconnect(Session session) {
         StoredMember member = member(group(session), session);
         session.disconnect();
@@ -100,7 +100,7 @@ final class Membership {
         context.sessions().schedule(session);
     }
 
-    /** Begins the session of a member that the log knows: it has its session timeout to be heard. */
+    /** Starts a session for a stored member, which then has its session timeout to reconnect. */
     Session restoreSession(Group group, String memberId, StoredMember member) {
         Session session = context.sessions().begin(group.name(), memberId, now.nanos());
         session.expireAt(deadlineAfter(member.config().sessionTimeoutMs()));
@@ -108,7 +108,7 @@ final class Membership {
         return session;
     }
 
-    /** Removes a member whose time is over. */
+    /** Removes the member if its session or revocation deadline has passed, and otherwise reschedules its timer. */
     void expire(Session session) {
         Group group = group(session);
         StoredMember member = member(group, session);
@@ -168,8 +168,8 @@ final class Membership {
     }
 
     /**
-     * The one who had the place goes first: a successor that sees only that finds partitions without an owner, never
-     * with two.
+     * The previous member is deleted first, so a prefix of these records may leave a partition without an owner, but
+     * never with two.
      */
     private void replaceStaticMember(Group group, String owner, String memberId, StoredMember.MemberConfig terms) {
         StoredMember member = Objects.requireNonNull(group.member(owner));

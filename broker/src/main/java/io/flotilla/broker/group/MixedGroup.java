@@ -21,9 +21,9 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Handles requests of the classic protocol for a group that the coordinator assigns, as in KIP-848's online migration.
- * A classic member counts as connected only during its JoinGroup, which reports what it owns and moves it towards its
- * target. It is always a follower, and its generation is its epoch. Serves one decision.
+ * Handles classic protocol requests for a group with server-side assignment, as in KIP-848's online migration. A
+ * classic member counts as connected only during its JoinGroup, which reports its owned partitions and reconciles it
+ * with its target. It is never the group's leader, and its generation is its member epoch. Created per decision.
  */
 record MixedGroup(Group group, GroupContext context, EventTime now) {
     Decision<Optional<ClassicResponse>> join(ClassicJoin join) {

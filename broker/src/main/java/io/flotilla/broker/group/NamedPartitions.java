@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Partitions of one topic as a caller names them. */
+/** Partitions of one topic, as named in a request. */
 public record NamedPartitions(NamedTopic topic, List<Integer> partitions) {
     public NamedPartitions {
         partitions = List.copyOf(partitions);

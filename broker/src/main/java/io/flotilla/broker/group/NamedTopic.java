@@ -4,7 +4,7 @@ import io.flotilla.model.id.TopicId;
 import java.util.Optional;
 
 /**
- * A topic as a caller names it: by name, by id, or by both, which then must agree.
+ * A topic as named in a request: by name, by id, or by both, which must then match.
  *
  * @param name empty when only the id is given
  */

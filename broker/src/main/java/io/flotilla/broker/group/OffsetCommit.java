@@ -6,11 +6,11 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * Offsets that a member, or somebody from outside, commits.
+ * An offset commit request.
  *
- * @param memberId empty from outside, which only a group without members takes
- * @param memberEpoch the epoch that the member was told last; of no meaning from outside
- * @param offsets 1 to 10,000
+ * @param memberId empty for a non-member, which may commit only while the group is empty
+ * @param memberEpoch the last epoch that the member received; ignored for a non-member
+ * @param offsets 1 to 10,000 entries
  * @param kafka whether Kafka's rules apply, which also accept an empty group id, negative offsets, the member's
  *     previous epoch and, in its current epoch, another member's partitions
  */
@@ -43,8 +43,8 @@ public record OffsetCommit(
     /**
      * The offset of one partition.
      *
-     * @param offset of the next record to read; absent deletes the committed offset
-     * @param leaderEpoch of the last record that was read
+     * @param offset the next offset to read; absent deletes the committed offset
+     * @param leaderEpoch the epoch of the last record that was read
      * @param metadata at most offset.metadata.max.bytes characters
      */
     public record Entry(

@@ -7,18 +7,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forgets offsets that were committed long ago, of groups that have had no member for as long; and such groups, once
- * they have no offsets. Looks at all groups once in an interval, in steps that end between groups. One thread.
+ * Deletes offsets older than the retention period from groups that have been empty for at least as long (KIP-211), and
+ * then groups without offsets. Scans all groups once per check interval; a scan may span several ticks. One thread.
  */
 final class OffsetExpiry {
     /** Bounds the records that renewals write for one offset, however often clients ask. */
     private static final int RENEWALS_PER_RETENTION_MAX = 10;
 
     private long nextNanos = Session.NEVER;
-    /** The last group that the round under way has looked at; null between rounds. */
+    /** The last group checked by the scan in progress; null between scans. */
     private @Nullable String lookedAt;
 
-    /** Begins to count; the first round is an interval away. */
+    /** Schedules the next scan, one check interval from now. */
     void start(GroupSettings settings, long nowNanos) {
         nextNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(settings.offsetsRetentionCheckIntervalMs());
     }
@@ -57,7 +57,7 @@ final class OffsetExpiry {
         }
     }
 
-    /** @param untilMs what was committed, and which groups were empty, at or before then is forgotten */
+    /** Deletes the offsets committed at or before {@code untilMs}, if the group has been empty since then. */
     private static void expire(Group group, long untilMs, DecisionBuilder builder) {
         if (group.emptySinceMs() > untilMs) {
             return;

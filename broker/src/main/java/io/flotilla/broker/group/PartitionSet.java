@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** Partitions, in the order of topic ids and numbers. Immutable. */
+/** An immutable set of partitions, ordered by topic id and partition number. */
 record PartitionSet(SortedSet<PartitionId> all) {
     static final PartitionSet EMPTY = new PartitionSet(Collections.emptySortedSet());
 
@@ -61,7 +61,6 @@ record PartitionSet(SortedSet<PartitionId> all) {
         return rest.size() == all.size() ? this : of(rest);
     }
 
-    /** The numbers of the partitions of each topic. */
     SortedMap<TopicId, SortedSet<Integer>> byTopic() {
         SortedMap<TopicId, SortedSet<Integer>> topics = new TreeMap<>();
         for (PartitionId partition : all) {

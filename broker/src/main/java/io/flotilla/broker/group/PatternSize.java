@@ -4,9 +4,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * How large a pattern becomes when its repetitions are written out, which is what RE2 compiles:
- * {@code ((x{999}){999}){999}} takes more memory than there is. An estimate, and for a pattern that is none any number.
- * Of use once.
+ * Estimates the size of a regular expression with its repetitions expanded, which is what RE2 compiles:
+ * {@code ((x{999}){999}){999}} would exhaust the heap. The estimate for an invalid pattern is arbitrary. Single use.
  */
 final class PatternSize {
     /**
@@ -22,7 +21,7 @@ final class PatternSize {
     private final Deque<Long> outer = new ArrayDeque<>();
     private long outerSum;
     private long size;
-    /** Size of what a repetition that follows would repeat. */
+    /** The size of the last element, which a following repetition would multiply. */
     private long last;
 
     private int at;
@@ -31,7 +30,7 @@ final class PatternSize {
         this.regex = regex;
     }
 
-    /** Whether a pattern, written out, has more parts than a limit. */
+    /** Whether the expanded pattern has more than {@code limit} parts. */
     static boolean exceeds(String regex, long limit) {
         PatternSize pattern = new PatternSize(regex);
         while (pattern.at < regex.length()) {
@@ -87,7 +86,7 @@ final class PatternSize {
         size += parts;
     }
 
-    /** {@code {n}}, {@code {n,}} or {@code {n,m}}; anything else is a brace. */
+    /** Parses {@code {n}}, {@code {n,}} or {@code {n,m}}. Any other brace is a literal. */
     private void repeat() {
         int end = regex.indexOf('}', at);
         String[] bounds = end < 0 ? new String[0] : regex.substring(at, end).split(",", 2);
@@ -121,8 +120,8 @@ final class PatternSize {
     }
 
     /**
-     * To behind the bracket that closes a class; one that comes first, or is escaped, or ends a name in it, closes
-     * none.
+     * Skips past the bracket that closes a character class. A leading or escaped bracket does not close it, nor does
+     * that of {@code [:name:]}.
      */
     private void skipClass() {
         if (at < regex.length() && regex.charAt(at) == '^') {

@@ -10,7 +10,7 @@ import java.util.TreeSet;
 /**
  * Handles the heartbeats of Kafka's KIP-848 consumers, which share groups with native members. Such a member counts as
  * connected only during its heartbeat, so its epoch and assignment change only when the response can report them.
- * Serves one decision.
+ * Created per decision.
  */
 record PollingMembers(GroupContext context, EventTime now) {
     /** The heartbeat interval of a member that waits for partitions, which no stream can push to it. */
@@ -79,7 +79,7 @@ record PollingMembers(GroupContext context, EventTime now) {
         return builder.build(endPoll(Objects.requireNonNull(context.sessions().of(join.group(), join.memberId()))));
     }
 
-    /** Every response carries the assignment, so a lost one needs no repair. */
+    /** Every response carries the full assignment, so the next one makes up for a lost one. */
     private Assignment endPoll(Session session) {
         session.endPoll();
         Group group = Objects.requireNonNull(context.groups().named(session.group()));

@@ -6,15 +6,16 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Takes each member of a group from what it holds towards its target, on its own (KIP-848): first it gives up what is
- * not in the target, then it enters the epoch of the target, then it gets what nobody holds any more. Stateless.
+ * Moves each member independently towards its target assignment (KIP-848). The member first revokes the partitions that
+ * are not in its target, then enters the target's epoch, then receives the target partitions that have no owner.
+ * Created per run.
  *
- * <p>A partition counts as given up when the member, on one stream, first said that it holds it and then that it does
- * not: what it says of its partitions crosses what it is told of them, so that the mere absence of a partition may be
- * the absence from before it was told to take it. A new stream begins with what the member holds, and nothing crosses
- * that.
+ * <p>A partition counts as revoked only after the member has reported, on the same stream, first that it owns the
+ * partition and then that it does not. Heartbeats race with assignments, so a heartbeat that omits a partition may have
+ * been sent before the member received it. The join that opens a stream lists the owned partitions and races with
+ * nothing.
  *
- * <p>Members without a stream stay as they are: they may come back with their epoch.
+ * <p>Disconnected members are left unchanged, because they may reconnect with their epoch.
  */
 final class Reconciliation {
     private final DecisionBuilder builder;
@@ -30,8 +31,8 @@ final class Reconciliation {
     }
 
     /**
-     * Reconciles all members. Those that are to hold something else now, or in another epoch, are pushed their
-     * assignments; a member that just said hello is told by the answer instead.
+     * Reconciles all members, and notifies those whose assignment or epoch changed. A member that is joining gets its
+     * assignment in the join response instead.
      */
     static void run(DecisionBuilder builder, Group group, GroupContext context, long nowNanos) {
         Reconciliation reconciliation = new Reconciliation(builder, group, context, nowNanos);
@@ -41,14 +42,15 @@ final class Reconciliation {
         members.forEach(reconciliation::notifyMember);
     }
 
-    /** Whether a member has no partitions because its target is not computed yet, or is still held by others. */
+    /**
+     * Whether a member has no partitions because its target is not computed yet, or is still owned by other members.
+     */
     static boolean isPending(Group group, String memberId, StoredMember member) {
         return member.assigned().isEmpty()
                 && (member.epoch() > group.assignmentEpoch()
                         || !group.target(memberId).isEmpty());
     }
 
-    /** The assignment of a member. */
     static Assignment assignment(StoredMember member, boolean pending, GroupContext context) {
         return new Assignment(
                 member.epoch(),
@@ -113,7 +115,7 @@ final class Reconciliation {
         return Objects.requireNonNull(group.member(memberId));
     }
 
-    /** A partition of a deleted topic needs not be given up: nobody else will ever get it. */
+    /** A partition of a deleted topic need not be revoked, because it will never be reassigned. */
     private boolean exists(PartitionId partition) {
         return context.topics().has(partition.topic());
     }

@@ -2,11 +2,11 @@ package io.flotilla.broker.group;
 
 import org.jspecify.annotations.Nullable;
 
-/** What is known of a living member and never logged: its stream, and when it was heard. One thread. */
+/** The soft state of a member: its connection, deadlines and last reported partitions. Never logged. One thread. */
 final class Session {
     static final long NEVER = Long.MAX_VALUE;
 
-    /** The connection of a polling member while its heartbeat is handled. No stream has this number. */
+    /** The connection id of a polling member while its heartbeat is handled. No stream has this id. */
     static final long POLL = 0;
 
     private static final long NO_CONNECTION = -1;
@@ -19,18 +19,18 @@ final class Session {
     private boolean heard;
     private boolean gone;
     private boolean polls;
-    /** When the member is removed unless it is heard. */
+    /** The member is removed at this time unless it sends a heartbeat. */
     private long expiryNanos;
-    /** When the member is removed unless it has given up what it is to give up; {@link #NEVER} for nothing. */
+    /** The member is removed at this time unless it completes its revocation; {@link #NEVER} if none is pending. */
     private long revocationDeadlineNanos = NEVER;
-    /** What the member said on this stream that it holds. */
+    /** The partitions that the member last reported as owned on this stream. */
     private PartitionSet owned = PartitionSet.EMPTY;
-    /** What the member was told on this stream to hold, or null before the first time. */
+    /** The assignment last sent on this stream; null before the first. */
     private @Nullable PartitionSet sentAssignment;
 
     private int sentEpoch;
     private boolean sentPending;
-    /** The time of the one timer that counts; {@link #NEVER} for none. For Sessions only. */
+    /** When the session's current timer fires; {@link #NEVER} if it has none. Used only by {@link Sessions}. */
     private long timerNanos = NEVER;
 
     Session(String group, String memberId, long nowNanos) {
@@ -60,7 +60,9 @@ final class Session {
         return isConnected() || polls;
     }
 
-    /** Unlike a new stream, a heartbeat may cross an assignment, so the member is taken to own what it was given. */
+    /**
+     * Unlike a join, a heartbeat may race with an assignment, so the first poll assumes that the member owns all of it.
+     */
     void beginPoll(String peerHost, StoredMember member) {
         if (!polls) {
             owned = member.held();
@@ -71,7 +73,7 @@ final class Session {
         onAssignmentSent(member, false);
     }
 
-    /** A classic member was heard, in a request that cannot change its assignment. */
+    /** Records a request from a classic member that cannot change its assignment. */
     void onPolled(String peerHost) {
         host = peerHost;
         heard = true;
@@ -91,17 +93,17 @@ final class Session {
         return connection;
     }
 
-    /** Address of the other end; empty while there is none. */
+    /** The client's address; empty while the member is disconnected. */
     String host() {
         return host;
     }
 
-    /** Whether the member was heard of since the coordinator became one. */
+    /** Whether the member has contacted this coordinator since it loaded the group. */
     boolean wasHeard() {
         return heard;
     }
 
-    /** Whether the member left a static place that is kept for it: it holds nothing. */
+    /** Whether this static member has left. It owns nothing, but its assignment is kept until the session expires. */
     boolean hasLeft() {
         return gone;
     }
@@ -114,12 +116,12 @@ final class Session {
         return sentAssignment != null;
     }
 
-    /** Whether the member was told last what it is to hold, and in which epoch. */
+    /** Whether the last assignment sent equals the member's current assignment and epoch. */
     boolean isAssignmentSent(StoredMember member, boolean pending) {
         return member.epoch() == sentEpoch && member.assigned().equals(sentAssignment) && pending == sentPending;
     }
 
-    /** The epoch that the member was told last on this stream. */
+    /** The member epoch last sent on this stream. */
     int sentEpoch() {
         return sentEpoch;
     }
@@ -153,7 +155,7 @@ final class Session {
         gone = false;
     }
 
-    /** What it is to give up by a date it still is: breaking streams wins no time. */
+    /** Keeps the revocation deadline, so that a member cannot extend it by reconnecting. */
     void disconnect() {
         connection = NO_CONNECTION;
         polls = false;
@@ -181,7 +183,7 @@ final class Session {
         expiryNanos = nanos;
     }
 
-    /** The member has until then to give up, unless it has an earlier date already. */
+    /** Sets the revocation deadline, unless an earlier one is set. */
     void revokeBy(long nanos) {
         revocationDeadlineNanos = Math.min(revocationDeadlineNanos, nanos);
     }

@@ -6,11 +6,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The soft state of all groups: sessions of members, and when which group's targets are due. Lost on a fail-over, and
- * begun anew by the next coordinator. One thread.
+ * The soft state of all groups: member sessions, and when each group's target assignment is due. A new coordinator
+ * rebuilds it after loading. One thread.
  */
 final class Sessions {
-    /** A moment at which to look at a member, or, where there is none, at a group. */
+    /** A member's deadline or, if {@code memberId} is null, the time at which a group's target assignment is due. */
     record Timer(
             long nanos,
             long sequence,
@@ -34,7 +34,7 @@ final class Sessions {
         return members == null ? null : members.get(memberId);
     }
 
-    /** The session of a member on a connection, or null when it is not, or no longer, the member's. */
+    /** The member's session; null unless this is its current stream. */
     @Nullable
     Session on(MemberStreamId stream) {
         Session session = of(stream.group(), stream.memberId());
@@ -54,7 +54,7 @@ final class Sessions {
         });
     }
 
-    /** To be called when a session's dates have changed: its timer is never later than they are. */
+    /** Call after a session's deadlines change. Ensures that its timer fires no later than the earliest of them. */
     void schedule(Session session) {
         if (session.dueNanos() < session.timerNanos()) {
             session.timerAt(session.dueNanos());
@@ -62,14 +62,14 @@ final class Sessions {
         }
     }
 
-    /** The group's targets are to be computed at a time; a date that there is stays. */
+    /** Schedules the computation of the group's target assignment, unless it is already scheduled. */
     void targetsDueAt(String group, long nanos) {
         if (targetsDue.putIfAbsent(group, nanos) == null) {
             timers.add(new Timer(nanos, sequence++, group, null));
         }
     }
 
-    /** Whether the targets of a group are due at a time; if so, they are no longer. */
+    /** Returns whether the group's target assignment is due, and if so unschedules it. */
     boolean takeTargetsDue(String group, long nanos) {
         Long due = targetsDue.get(group);
         if (due == null || due > nanos) {
@@ -79,14 +79,14 @@ final class Sessions {
         return true;
     }
 
-    /** The next timer that is due, which is none any more; or null. */
+    /** Removes and returns the earliest expired timer; null if none has expired. */
     @Nullable
     Timer takeTimer(long nowNanos) {
         Timer first = timers.peek();
         return first == null || first.nanos() > nowNanos ? null : timers.poll();
     }
 
-    /** The session that a timer is for, or null when another timer counts for it. */
+    /** The timer's session; null if the session has ended or a newer timer has replaced this one. */
     @Nullable
     Session of(Timer timer) {
         Session session = timer.memberId() == null ? null : of(timer.group(), timer.memberId());

@@ -1,12 +1,12 @@
 package io.flotilla.broker.group;
 
 /**
- * What is persisted of a group as a whole.
+ * The persistent group-level metadata.
  *
- * @param epoch rises with every change that may change the target
- * @param assignmentEpoch the epoch that the targets were computed for
- * @param assignor which computed them; empty before the first time
- * @param emptySinceMs when the last member went, or the group began, milliseconds since the Unix epoch
+ * @param epoch increases with every change that may affect the target assignment
+ * @param assignmentEpoch the group epoch that the target assignment was computed for
+ * @param assignor the name of the assignor that computed it; empty before the first assignment
+ * @param emptySinceMs when the last member left, or the group was created, in milliseconds since the Unix epoch
  */
 record StoredHeader(int epoch, int assignmentEpoch, String assignor, long emptySinceMs) {
     static StoredHeader begun(long nowMs) {

@@ -5,19 +5,18 @@ import io.flotilla.broker.group.classic.ConsumerProtocol;
 import java.util.Optional;
 
 /**
- * What is persisted of a member.
+ * The persistent state of a member.
  *
- * @param config what it asked for
- * @param epoch 1 or more; never falls while it is a member
- * @param previousEpoch the one before, which a member that has not heard of the epoch may come back with; 0 for none
- * @param assigned what it is to hold
- * @param revoking what it held and has not given up yet; disjoint from assigned
+ * @param epoch at least 1; never decreases
+ * @param previousEpoch accepted from a rejoining member that missed the last epoch bump; 0 if there is none
+ * @param assigned the partitions that it may consume
+ * @param revoking the partitions that it has yet to revoke; disjoint from {@code assigned}
  */
 record StoredMember(MemberConfig config, int epoch, int previousEpoch, PartitionSet assigned, PartitionSet revoking) {
     /**
-     * What a member asks for.
+     * The settings that a member joined with.
      *
-     * @param assignor empty when it names none
+     * @param assignor empty if the member has no preference
      * @param classic whether it uses Kafka's classic protocol; see {@link MixedGroup}
      */
     record MemberConfig(
@@ -53,7 +52,7 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
                     true);
         }
 
-        /** Whether a target made for these terms is one for the others too. */
+        /** Whether the two configs agree in everything that affects the target assignment. */
         boolean assignsLike(MemberConfig other) {
             return subscription.equals(other.subscription)
                     && rack.equals(other.rack)
@@ -75,7 +74,7 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
         return config.instanceId().isPresent();
     }
 
-    /** What nobody else may have. */
+    /** The partitions that must not be assigned to another member. */
     PartitionSet held() {
         return assigned.plus(revoking);
     }
@@ -88,7 +87,7 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
         return new StoredMember(config, epoch, previousEpoch, nowAssigned, nowRevoking);
     }
 
-    /** The member in an epoch, which is not lower than its own. */
+    /** The new epoch must not be lower than the current one. */
     StoredMember inEpoch(int now) {
         return now == epoch ? this : new StoredMember(config, now, epoch, assigned, revoking);
     }

@@ -3,7 +3,7 @@ package io.flotilla.broker.group;
 import java.util.OptionalInt;
 
 /**
- * What is persisted of a committed offset.
+ * The persistent state of a committed offset.
  *
  * @param commitTimeMs milliseconds since the Unix epoch
  */

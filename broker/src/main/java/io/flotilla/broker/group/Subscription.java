@@ -6,10 +6,10 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What a member wants to read: topics by name, by a pattern, or both.
+ * The topics that a member subscribes to: by name, by regular expression, or both.
  *
- * @param topics need not exist (yet)
- * @param regex in RE2's syntax; matches whole names, internal ones never
+ * @param topics need not exist
+ * @param regex in RE2 syntax; must match the whole name, and never matches an internal topic
  */
 public record Subscription(SortedSet<String> topics, Optional<String> regex) {
     public Subscription {

@@ -19,10 +19,7 @@ import java.util.TreeSet;
 final class TargetAssignments {
     private TargetAssignments() {}
 
-    /**
-     * Computes the targets of a group with members anew. The header comes last: until it is there, targets are
-     * incomplete.
-     */
+    /** Recomputes the target assignment of a non-empty group. The header record comes last and marks it as complete. */
     static void compute(DecisionBuilder builder, Group group, GroupContext context) {
         AssignmentRequest request = request(group, context);
         Assignor assignor = chosen(group, context);
@@ -57,7 +54,7 @@ final class TargetAssignments {
                 group.name(), Objects.requireNonNull(group.header()).assignedBy(assignor.name())));
     }
 
-    /** Whether the targets hold all partitions of all subscribed topics, and no others. */
+    /** Whether the target assignment contains all partitions of all subscribed topics, and no others. */
     static boolean cover(Group group, GroupContext context) {
         SortedMap<TopicId, Integer> counts = new TreeMap<>();
         for (PartitionSet target : group.targets().values()) {
@@ -74,7 +71,7 @@ final class TargetAssignments {
         return counts.equals(wanted);
     }
 
-    /** Partitions of all topics that at least one of the subscriptions matches. */
+    /** The total partition count of the topics that match at least one subscription. */
     static int subscribedPartitions(List<Subscription> subscriptions, GroupContext context) {
         SortedSet<TopicId> topics = new TreeSet<>();
         subscriptions.forEach(subscription -> topics.addAll(context.patterns().resolve(subscription)));
@@ -108,7 +105,7 @@ final class TargetAssignments {
         return context.topics().withId(id).orElseThrow().partitions().size();
     }
 
-    /** The assignor that most members name; of equals the one that comes first. */
+    /** The assignor that most members request. A tie goes to the one that is configured first. */
     private static Assignor chosen(Group group, GroupContext context) {
         Assignor best = context.assignors().get(0);
         long bestVotes = 0;

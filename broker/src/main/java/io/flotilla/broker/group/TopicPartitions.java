@@ -3,12 +3,7 @@ package io.flotilla.broker.group;
 import io.flotilla.model.id.TopicId;
 import java.util.List;
 
-/**
- * Partitions of one topic.
- *
- * @param topic its name
- * @param partitions ascending
- */
+/** Partitions of one topic in ascending order, with the topic's name and id. */
 public record TopicPartitions(String topic, TopicId id, List<Integer> partitions) {
     public TopicPartitions {
         partitions = List.copyOf(partitions);

@@ -12,9 +12,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * Which topics members subscribe to, with patterns in RE2's syntax resolved. Serves one view of the topics. One thread.
- */
+/** Resolves subscriptions against one {@link GroupTopics} view, and caches regular expression matches. One thread. */
 final class TopicPatterns {
     /** Estimated size beyond which the cache of matches is cleared. */
     private static final int CACHE_BYTES_MAX = 512 << 10;
@@ -22,7 +20,7 @@ final class TopicPatterns {
     private static final int PATTERN_OVERHEAD_BYTES = 160;
     private static final int MATCH_BYTES = 40;
 
-    /** Parts of a pattern with its repetitions written out; a compiled part takes some hundred bytes. */
+    /** The limit on a pattern's {@link PatternSize}. Each compiled part takes a few hundred bytes. */
     private static final int SIZE_MAX = 10_000;
 
     private static final SortedSet<String> INTERNAL =
@@ -36,7 +34,7 @@ final class TopicPatterns {
         this.topics = topics;
     }
 
-    /** What is wrong with a pattern, for people; empty when it is one. */
+    /** Returns an error message if the pattern is invalid or too large. */
     static Optional<String> validate(String regex) {
         if (PatternSize.exceeds(regex, SIZE_MAX)) {
             return Optional.of("the regular expression '" + regex + "' has more than " + SIZE_MAX
@@ -52,7 +50,7 @@ final class TopicPatterns {
         }
     }
 
-    /** The topics that exist and that a subscription means. */
+    /** The existing topics that match a subscription. */
     SortedSet<TopicId> resolve(Subscription subscription) {
         SortedSet<TopicId> resolved = new TreeSet<>();
         for (String name : subscription.topics()) {

@@ -1,7 +1,7 @@
 /**
- * Consumer groups as pure state: members, assignments and committed offsets of one coordinator partition. An input and
- * the time are decided into records, and replaying records is all that changes what survives. Knows no threads, clocks,
- * logs, files or streams: the shell appends the records, and shows answers once they are committed.
+ * The consumer group state machine: members, assignments and committed offsets of one offsets partition. It turns an
+ * input and the time into records, and only records change its persistent state. Must not know threads, clocks, logs,
+ * files or streams: the runtime appends the records and sends responses once they are committed.
  */
 @NullMarked
 package io.flotilla.broker.group;

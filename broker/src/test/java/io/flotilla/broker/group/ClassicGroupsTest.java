@@ -73,7 +73,7 @@ class ClassicGroupsTest {
     }
 
     @Test
-    void aLeaderThatNeverSyncsReleasesItsFollowers() {
+    void followersSyncFailsWhenTheLeaderNeverSyncs() {
         stable("a");
         join("b", "", null, "range");
         join("a", "a", null, "range");
@@ -184,7 +184,7 @@ class ClassicGroupsTest {
     }
 
     @Test
-    void aMemberIdThatNeverJoinsDoesNotHoldTheGroup() {
+    void pendingMemberIdDoesNotPreventGroupDeletion() {
         GroupQuota quota = GroupQuota.unlimited();
         story.failOverTo(quota);
         join("pending", "", null, "range");

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The topics of a cluster that a test changes; every topic gets an id that no other had. */
+/** Mutable topic metadata for tests. Every created topic gets a new id. */
 final class ClusterTopics {
     private MetadataImage image = MetadataImage.EMPTY.withFeatureLevel(FeatureRange.CURRENT.max());
     private GroupTopics view = GroupTopics.NONE;

@@ -28,7 +28,7 @@ class CommittedOffsetsTest {
     private final Story story = begun();
 
     @Test
-    void aMemberCommitsInItsEpochAndReadsItAllBack() {
+    void committedOffsetIsFetchedUnchangedBeforeAndAfterFailover() {
         long a = joined();
         story.commits("a", story.epoch(a), offset("orders", 1, 42));
         FetchedOffset fetched = fetched().get(0);
@@ -46,7 +46,7 @@ class CommittedOffsetsTest {
     }
 
     @Test
-    void otherEpochsAndStrangersAreRefused() {
+    void commitWithWrongEpochOrUnknownMemberIsRejected() {
         long a = joined();
         int epoch = story.epoch(a);
         assertThat(refused("a", epoch - 1)).isEqualTo(ErrorCode.STALE_MEMBER_EPOCH);
@@ -56,7 +56,7 @@ class CommittedOffsetsTest {
     }
 
     @Test
-    void aLateCommitDoesNotUndoTheNextOwners() {
+    void lateCommitDoesNotOverwriteTheNextOwnersOffset() {
         long a = joined();
         long b = story.joins("b", "orders");
         story.settle().reports("a", a);
@@ -69,7 +69,7 @@ class CommittedOffsetsTest {
     }
 
     @Test
-    void entriesAreRefusedOneByOne() {
+    void invalidEntriesAreRejectedIndividually() {
         var decision = story.commits(
                 "",
                 0,
@@ -101,7 +101,7 @@ class CommittedOffsetsTest {
     }
 
     @Test
-    void aNegativeOffsetIsStoredForKafkaClientsAndIsNoOffsetForAllOthers() {
+    void negativeOffsetIsVisibleOnlyToKafkaClients() {
         story.commitsAsKafka("", -1, offset("orders", 0, 5));
 
         assertThat(codes(story.commitsAsKafka("", -1, offset("orders", 0, -2)))).containsExactly("");
@@ -130,7 +130,7 @@ class CommittedOffsetsTest {
     }
 
     @Test
-    void aCallHolds1To10000Offsets() {
+    void commitMustHave1To10000Offsets() {
         assertThat(refusal(story.commits("", 0)).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
         List<OffsetCommit.Entry> many = Collections.nCopies(10_001, offset("orders", 0, 1));
         assertThat(refusal(story.core().commit(new OffsetCommit(GROUP, "", 0, many), story.now()))
@@ -139,7 +139,7 @@ class CommittedOffsetsTest {
     }
 
     @Test
-    void aDeletedTopicsOffsetsGoAndANewTopicOfTheNameStartsFromNothing() {
+    void recreatedTopicDoesNotInheritOffsets() {
         story.commits("", 0, offset("orders", 0, 8), offset("bills", 0, 9));
         story.topics.delete("orders");
         story.topicsChanged();
@@ -151,7 +151,7 @@ class CommittedOffsetsTest {
     }
 
     @Test
-    void offsetsOfATopicThatWasDeletedMeanwhileGoWhenTheLogIsLoaded() {
+    void offsetsOfATopicDeletedDuringFailoverAreDeletedOnLoad() {
         story.commits("", 0, offset("orders", 0, 8));
         story.topics.delete("orders");
         story.failOver();
@@ -171,7 +171,7 @@ class CommittedOffsetsTest {
     }
 
     @Test
-    void aResetSetsAllOrNothing() {
+    void resetIsAtomic() {
         story.commits("", 0, offset("orders", 0, 8));
         var refused = story.core().reset(GROUP, List.of(offset("orders", 0, 1), offset("orders", 9, 1)), story.now());
         assertThat(codes(refused)).containsExactly("INVALID_REQUEST", "UNKNOWN_TOPIC_OR_PARTITION");
@@ -184,7 +184,7 @@ class CommittedOffsetsTest {
     }
 
     @Test
-    void aResetOfALivingGroupIsRefused() {
+    void resetOfANonEmptyGroupIsRejected() {
         joined();
         assertThat(refusal(story.core().reset(GROUP, List.of(offset("orders", 0, 1)), story.now()))
                         .code())
@@ -192,7 +192,7 @@ class CommittedOffsetsTest {
     }
 
     @Test
-    void offsetsExpireAWeekAfterTheGroupWasLeft() {
+    void offsetsExpireAWeekAfterTheGroupBecomesEmpty() {
         long a = joined();
         story.commits("a", story.epoch(a), offset("orders", 0, 8));
         for (long minutes = 0; minutes < TimeUnit.DAYS.toMinutes(8); minutes++) {
@@ -209,7 +209,7 @@ class CommittedOffsetsTest {
     }
 
     @Test
-    void offsetsFromOutsideExpireAWeekAfterTheirCommit() {
+    void offsetsOfANonMemberExpireAWeekAfterTheirCommit() {
         story.commits("", 0, offset("orders", 0, 8)).records();
         story.after(WEEK_MS / 2).commits("", 0, offset("orders", 1, 8));
         story.after(WEEK_MS / 2 + 600_000);

@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/**
- * Members, topics and coordinators that come, go and break as seeds draw it; see {@link ModelChecks} for what must
- * hold.
- */
+/** Runs seeded random joins, leaves, topic changes and failovers, and checks {@link ModelChecks} after each. */
 class GroupModelTest {
     private static final int SEEDS = Integer.getInteger("group.model.seeds", 40);
     private static final int STEPS = 1_000;
@@ -15,7 +12,7 @@ class GroupModelTest {
     private static final int CALM_ROUNDS_MAX = 120;
 
     @Test
-    void whatHoldsOfGroupsHoldsWhateverHappens() {
+    void invariantsHoldAndGroupsConvergeUnderRandomFaults() {
         int accepted = 0;
         int refused = 0;
         int settled = 0;
@@ -26,7 +23,7 @@ class GroupModelTest {
                     world.happen();
                 }
                 int rounds = world.calm(CALM_ROUNDS_MAX);
-                assertThat(rounds).as("rounds until nothing moves").isLessThan(CALM_ROUNDS_MAX);
+                assertThat(rounds).as("rounds until the groups converge").isLessThan(CALM_ROUNDS_MAX);
             } catch (AssertionError | RuntimeException e) {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
             }
@@ -35,7 +32,7 @@ class GroupModelTest {
             settled += world.checks.settledGroups;
         }
         assertThat(accepted).as("commits accepted").isGreaterThan(SEEDS * 10);
-        assertThat(refused).as("commits refused").isGreaterThan(SEEDS * 5);
-        assertThat(settled).as("moments with a stable group").isGreaterThan(SEEDS * 20);
+        assertThat(refused).as("commits rejected").isGreaterThan(SEEDS * 5);
+        assertThat(settled).as("checks that saw a stable group").isGreaterThan(SEEDS * 20);
     }
 }

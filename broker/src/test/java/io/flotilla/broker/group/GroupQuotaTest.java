@@ -52,7 +52,7 @@ class GroupQuotaTest {
     }
 
     @Test
-    void offsetMetadataCounts() {
+    void offsetMetadataCountsAgainstTheQuota() {
         story.failOverTo(GroupQuota.of(ANY, ANY, 4_000));
         var large = new OffsetCommit.Entry(
                 new NamedTopic("orders", Optional.empty()),
@@ -82,7 +82,7 @@ class GroupQuotaTest {
     }
 
     @Test
-    void assignmentOfANewTopicWaitsForRoom() {
+    void assignmentOfANewTopicWaitsForQuota() {
         GroupQuota quota = GroupQuota.of(ANY, 2 * MEMBER_BYTES + 7 * PARTITION_BYTES, ANY);
         Story other = Story.begun().failOverTo(quota);
         other.joins("b", "orders");

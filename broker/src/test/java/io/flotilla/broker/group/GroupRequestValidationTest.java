@@ -18,7 +18,7 @@ class GroupRequestValidationTest {
     private final Story story = begun();
 
     @Test
-    void aGroupsIdHas1To1024Bytes() {
+    void groupIdMustHave1To1024Bytes() {
         assertThat(hello("", "a", names("orders"), "", 0).code()).isEqualTo(ErrorCode.INVALID_GROUP_ID);
         assertThat(hello("g".repeat(1_025), "a", names("orders"), "", 0).message())
                 .contains("1025 bytes");
@@ -28,21 +28,21 @@ class GroupRequestValidationTest {
     }
 
     @Test
-    void aMembersIdHas1To32767Bytes() {
+    void memberIdMustHave1To32767Bytes() {
         assertThat(hello("g", "", names("orders"), "", 0).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
         assertThat(hello("g", "m".repeat(32_768), names("orders"), "", 0).message())
                 .contains("32768 bytes");
     }
 
     @Test
-    void anUnreadablePatternIsNamedWithWhatIsWrong() {
+    void invalidRegexErrorQuotesThePatternAndTheSyntaxError() {
         FlotillaError error = hello("g", "a", matching("orders(-"), "", 0);
         assertThat(error.code()).isEqualTo(ErrorCode.INVALID_REGULAR_EXPRESSION);
         assertThat(error.message()).contains("'orders(-'").contains("missing closing )");
     }
 
     @Test
-    void aPatternThatWouldFillTheMemoryIsRefused() {
+    void regexThatWouldExhaustTheHeapIsRejected() {
         String bomb = "((((a{1000}){1000}){1000}){1000})";
         assertThat(hello("g", "a", matching(bomb), "", 0).message())
                 .contains(bomb)
@@ -57,7 +57,7 @@ class GroupRequestValidationTest {
     }
 
     @Test
-    void aPatternThatWouldOverflowTheStackIsRefused() {
+    void regexThatWouldOverflowTheStackIsRejected() {
         for (String regex : List.of(
                 "(a?){1000}(a?){1000}",
                 "^".repeat(8_000),
@@ -76,7 +76,7 @@ class GroupRequestValidationTest {
     }
 
     @Test
-    void aSubscriptionFitsInOneRecord() {
+    void subscriptionTooLargeForOneRecordIsRejected() {
         String[] topics =
                 IntStream.range(0, 5_000).mapToObj(i -> i + "t".repeat(240)).toArray(String[]::new);
 
@@ -84,26 +84,26 @@ class GroupRequestValidationTest {
     }
 
     @Test
-    void aSubscriptionNamesLegalTopicsAndAtLeastOne() {
+    void emptySubscriptionOrInvalidTopicNameIsRejected() {
         assertThat(hello("g", "a", names(), "", 0).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
         assertThat(hello("g", "a", names("or/ders"), "", 0).code()).isEqualTo(ErrorCode.INVALID_TOPIC_EXCEPTION);
     }
 
     @Test
-    void aSessionTimeoutIsWithinTheBrokersRange() {
+    void sessionTimeoutOutsideTheBrokersRangeIsRejected() {
         assertThat(hello("g", "a", names("orders"), "", 5_999).code()).isEqualTo(ErrorCode.INVALID_SESSION_TIMEOUT);
         assertThat(hello("g", "a", names("orders"), "", 60_001).message()).contains("6000 to 60000 ms");
     }
 
     @Test
-    void anUnknownAssignorIsAnsweredWithTheKnownOnes() {
+    void unknownAssignorErrorListsTheSupportedAssignors() {
         FlotillaError error = hello("g", "a", names("orders"), "best", 0);
         assertThat(error.code()).isEqualTo(ErrorCode.UNSUPPORTED_ASSIGNOR);
         assertThat(error.message()).contains("uniform, range");
     }
 
     @Test
-    void aFullGroupTakesNobodyElse() {
+    void fullGroupRejectsNewMembersButAcceptsRejoins() {
         for (int member = 0; member < 5; member++) {
             story.joins("m" + member, "orders");
         }

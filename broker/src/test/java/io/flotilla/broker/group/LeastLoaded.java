@@ -8,9 +8,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * A plain assignor for tests: members keep what they have up to their share, and the one with the least gets the rest.
- */
+/** A simple test assignor: members keep their partitions up to an equal share, and the rest go to the least loaded. */
 record LeastLoaded(String name) implements Assignor {
     @Override
     public Map<String, Map<TopicId, SortedSet<Integer>>> assign(AssignmentRequest request) {

@@ -16,7 +16,7 @@ class MembershipTest {
     private final Story story = begun();
 
     @Test
-    void theFirstMemberGetsEverything() {
+    void firstMemberIsAssignedAllPartitions() {
         long a = story.joins("a", "orders", "bills");
         assertThat(story.holds(a)).isEmpty();
         assertThat(story.state()).isEqualTo(GroupState.ASSIGNING);
@@ -26,7 +26,7 @@ class MembershipTest {
     }
 
     @Test
-    void anEmptyGroupWaitsForMoreMembersBeforeItSharesOut() {
+    void firstAssignmentWaitsForTheInitialRebalanceDelay() {
         Story slow = new Story(GroupSettings.defaults()).with("orders", 3);
         long a = slow.joins("a", "orders");
         slow.after(100);
@@ -40,7 +40,7 @@ class MembershipTest {
     }
 
     @Test
-    void aNewcomerGetsWhatOthersGaveUpAndNothingElseMoves() {
+    void newMemberGetsOnlyTheRevokedPartitions() {
         long a = story.joins("a", "orders");
         story.settle().reports("a", a);
         long b = story.joins("b", "orders");
@@ -55,7 +55,7 @@ class MembershipTest {
     }
 
     @Test
-    void aMemberThatGivesUpKeepsItsEpochUntilItHasDone() {
+    void memberKeepsItsEpochUntilItCompletesRevocation() {
         long a = story.joins("a", "orders");
         story.settle().reports("a", a);
         story.joins("b", "orders");
@@ -67,9 +67,9 @@ class MembershipTest {
         assertThat(story.epoch(a)).isEqualTo(2);
     }
 
-    /** The report was sent before the member heard that it is to take the partition at all. */
+    /** The heartbeat omits the partition only because it was sent before the member received its assignment. */
     @Test
-    void aReportThatCrossesAnAssignmentGivesNothingUp() {
+    void heartbeatThatRacesWithAnAssignmentIsNotARevocation() {
         long a = story.joins("a", "orders");
         story.settle();
         long b = story.joins("b", "orders");
@@ -84,7 +84,7 @@ class MembershipTest {
     }
 
     @Test
-    void aShortBreakOfTheStreamRebalancesNobody() {
+    void reconnectWithinTheGracePeriodCausesNoRebalance() {
         long a = story.joins("a", "orders");
         long b = story.joins("b", "orders");
         story.settle().reports("a", a).reports("b", b);
@@ -98,7 +98,7 @@ class MembershipTest {
     }
 
     @Test
-    void aMemberThatDoesNotComeBackIsReplacedAfterTwoSeconds() {
+    void disconnectedMemberIsRemovedAfterTwoSeconds() {
         long a = story.joins("a", "orders");
         long b = story.joins("b", "orders");
         story.settle().reports("a", a).reports("b", b);
@@ -112,7 +112,7 @@ class MembershipTest {
     }
 
     @Test
-    void aSilentMemberIsRemovedAfterItsSessionTimeoutAndToldSo() {
+    void sessionTimeoutRemovesTheMemberAndEndsItsStream() {
         long a = story.joins("a", "orders");
         story.settle().after(9_000).beats("a", a).after(9_999);
         assertThat(story.described().members()).hasSize(1);
@@ -123,7 +123,7 @@ class MembershipTest {
     }
 
     @Test
-    void aMemberThatDoesNotGiveUpInTimeIsRemoved() {
+    void memberThatDoesNotRevokeWithinTheRebalanceTimeoutIsRemoved() {
         long a = story.joins("a", "orders");
         story.settle().reports("a", a);
         long b = story.joins("b", "orders");
@@ -135,7 +135,7 @@ class MembershipTest {
     }
 
     @Test
-    void aMemberThatLeavesIsReplacedAtOnce() {
+    void leaveReassignsPartitionsImmediately() {
         long a = story.joins("a", "orders");
         long b = story.joins("b", "orders");
         story.settle().leaves("a", a, false).settle();
@@ -144,7 +144,7 @@ class MembershipTest {
     }
 
     @Test
-    void anOldEpochMustJoinAnewAndTheLastOneMayNotHaveArrived() {
+    void rejoinAcceptsThePreviousEpochAndFencesOlderOnes() {
         long a = story.joins("a", "orders");
         story.settle().reports("a", a);
         for (String other : new String[] {"b", "c"}) {
@@ -166,7 +166,7 @@ class MembershipTest {
     }
 
     @Test
-    void anotherStreamOfTheMemberEndsTheFirst() {
+    void newStreamOfAMemberEndsItsOldStream() {
         long first = story.joins("a", "orders");
         long second = story.joins("a", "orders");
         story.settle();
@@ -176,7 +176,7 @@ class MembershipTest {
     }
 
     @Test
-    void aStaticMemberKeepsItsPlaceThroughARestart() {
+    void staticMemberKeepsItsPartitionsAcrossARestart() {
         long a = story.says(asInstance(story.hello("a", 0, "orders"), "one"));
         long b = story.joins("b", "orders");
         story.settle().reports("a", a).reports("b", b);
@@ -191,7 +191,7 @@ class MembershipTest {
     }
 
     @Test
-    void aLivingStaticMemberKeepsItsIdToItself() {
+    void instanceIdOfAConnectedMemberCannotBeTaken() {
         story.says(asInstance(story.hello("a", 0, "orders"), "one"));
         var refused = story.core().join(asInstance(story.hello("b", 0, "orders"), "one"), story.now());
         assertThat(refusal(refused).code()).isEqualTo(ErrorCode.UNRELEASED_INSTANCE_ID);
@@ -199,7 +199,7 @@ class MembershipTest {
     }
 
     @Test
-    void afterAFailOverAStaticMemberHasTimeToBeHeardFirst() {
+    void instanceIdIsReservedForTheGracePeriodAfterFailover() {
         story.says(asInstance(story.hello("a", 0, "orders"), "one"));
         story.settle().failOver().after(500);
         var refused = story.core().join(asInstance(story.hello("b", 0, "orders"), "one"), story.now());
@@ -210,7 +210,7 @@ class MembershipTest {
     }
 
     @Test
-    void aStaticMemberThatLeftIsWaitedForUntilItsSessionEnds() {
+    void staticMemberThatLeftKeepsItsPartitionsUntilItsSessionExpires() {
         long a = story.says(asInstance(story.hello("a", 0, "orders"), "one"));
         long b = story.joins("b", "orders");
         story.settle().reports("a", a).reports("b", b);
@@ -221,7 +221,7 @@ class MembershipTest {
     }
 
     @Test
-    void aStaticMemberThatGivesUpItsPlaceIsReplacedAtOnce() {
+    void releasingTheInstanceIdReassignsPartitionsImmediately() {
         long a = story.says(asInstance(story.hello("a", 0, "orders"), "one"));
         long b = story.joins("b", "orders");
         story.settle().leaves("a", a, true).settle();
@@ -229,7 +229,7 @@ class MembershipTest {
     }
 
     @Test
-    void aFailOverRebalancesNobody() {
+    void failoverCausesNoRebalance() {
         long a = story.joins("a", "orders");
         long b = story.joins("b", "orders");
         story.settle().reports("a", a).reports("b", b);
@@ -243,7 +243,7 @@ class MembershipTest {
     }
 
     @Test
-    void whoIsNotHeardAfterAFailOverIsRemovedAfterItsSession() {
+    void memberThatDoesNotReconnectAfterFailoverExpires() {
         long a = story.joins("a", "orders");
         story.settle();
         story.failOver().after(9_999);
@@ -254,7 +254,7 @@ class MembershipTest {
     }
 
     @Test
-    void aChangedSubscriptionMovesOnlyWhatItMust() {
+    void subscriptionChangeKeepsPartitionsOfRemainingTopics() {
         long a = story.joins("a", "orders");
         story.settle().reports("a", a);
         story.wants("a", a, names("orders", "bills")).settle();
@@ -266,7 +266,7 @@ class MembershipTest {
     }
 
     @Test
-    void aPatternFindsTopicsThatComeLaterAndNoInternalOnes() {
+    void regexMatchesNewTopicsButNotInternalOnes() {
         story.with("__consumer_offsets", 4);
         long a = story.joins("a", "orders");
         story.wants("a", a, matching(".*s")).settle();
@@ -276,7 +276,7 @@ class MembershipTest {
     }
 
     @Test
-    void partitionsThatAreAddedAreSharedOut() {
+    void addedPartitionsAreAssigned() {
         long a = story.joins("a", "orders");
         story.settle().reports("a", a);
         story.topics.extend("orders", 5);
@@ -285,7 +285,7 @@ class MembershipTest {
     }
 
     @Test
-    void aDeletedTopicNeedsNotBeGivenUp() {
+    void partitionsOfADeletedTopicNeedNoRevocation() {
         long a = story.joins("a", "orders", "bills");
         story.settle().reports("a", a);
         story.topics.delete("orders");
@@ -295,7 +295,7 @@ class MembershipTest {
     }
 
     @Test
-    void topicsThatChangeWhileNobodyCoordinatesAreNoticedByTheNext() {
+    void partitionsAddedDuringFailoverAreAssigned() {
         long a = story.joins("a", "orders");
         story.settle().reports("a", a);
         story.topics.extend("orders", 4);
@@ -305,7 +305,7 @@ class MembershipTest {
     }
 
     @Test
-    void theAssignorThatMostMembersNameIsTaken() {
+    void defaultAssignorIsUsedIfNoMemberRequestsOne() {
         story.joins("a", "orders");
         story.settle();
         assertThat(story.described().assignor()).isEqualTo("uniform");

@@ -68,7 +68,7 @@ class MixedGroupTest {
     }
 
     @Test
-    void aPartitionThatWasBeingRevokedAtTheUpgradeIsNotFree() {
+    void partitionBeingRevokedDuringTheUpgradeIsNotReassignedEarly() {
         classicGroup("a", BOTH, assignment(List.of(0)));
         long stream = story.joins("n", "bills");
 
@@ -191,7 +191,7 @@ class MixedGroupTest {
     }
 
     @Test
-    void aTruncatedSubscriptionIsNone() {
+    void truncatedSubscriptionIsNotParsed() {
         ByteString whole = subscription(BOTH);
 
         assertThat(ConsumerProtocol.subscription(whole).orElseThrow().owned()).isEqualTo(Map.of("bills", BOTH));

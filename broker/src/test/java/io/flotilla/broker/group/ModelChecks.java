@@ -14,7 +14,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** What must hold of groups at every moment (docs/design/groups.md), and what must once nothing disturbs them. */
+/** The invariants of groups (docs/design/groups.md), and the condition for convergence once faults stop. */
 final class ModelChecks {
     private record Place(String group, PartitionId partition) implements Comparable<Place> {
         @Override
@@ -26,12 +26,12 @@ final class ModelChecks {
 
     private final ModelWorld world;
     private final Map<Place, Long> acknowledged = new TreeMap<>();
-    /** Offsets of a group up to these were deleted, or may have been. */
+    /** By group: offsets up to this value may have been deleted with the group. */
     private final Map<String, Long> erased = new TreeMap<>();
 
     private final Map<String, Integer> epochs = new TreeMap<>();
     private final Map<ModelMember, Integer> told = new IdentityHashMap<>();
-    /** The epoch that the committing member was in. */
+    /** The committing member's epoch at the coordinator, just before the commit. */
     private int epochBefore;
 
     private int runs;
@@ -58,7 +58,7 @@ final class ModelChecks {
         }
     }
 
-    /** Whether every group with members is stable, and what they really hold is all there is to hold, once. */
+    /** Whether every non-empty group is stable, and its clients own exactly the subscribed partitions. */
     boolean settled() {
         Map<String, GroupDescription> described = world.described();
         for (GroupDescription group : described.values()) {
@@ -79,7 +79,7 @@ final class ModelChecks {
     void told(ModelMember member, Assignment assignment) {
         int before = member.epoch == 0 && member.inbox.isEmpty() ? 0 : told.getOrDefault(member, 0);
         assertThat(assignment.memberEpoch())
-                .as("epoch told to %s", member.id)
+                .as("epoch sent to %s", member.id)
                 .isGreaterThanOrEqualTo(Math.max(1, before));
         told.put(member, assignment.memberEpoch());
     }
@@ -95,11 +95,11 @@ final class ModelChecks {
                         .orElse(-1);
     }
 
-    /** Another epoch than the member's changes nothing. */
+    /** Checks that a commit with the wrong member epoch stored nothing. */
     void decided(OffsetCommit commit) {
         boolean there = offsets(commit.group()).values().stream().anyMatch(offset -> offset == world.lastOffset);
         if (commit.memberEpoch() != epochBefore) {
-            assertThat(there).as("a commit of another epoch was taken").isFalse();
+            assertThat(there).as("a commit with the wrong epoch was stored").isFalse();
             commitsRefused++;
         }
     }
@@ -130,7 +130,7 @@ final class ModelChecks {
         epochs.keySet().removeIf(member -> member.startsWith(group + " "));
     }
 
-    /** What was not committed may be gone, with epochs that nobody was told. */
+    /** A failover may lose uncommitted epochs, which no member has received. */
     void failedOver() {
         epochs.clear();
     }
@@ -140,7 +140,7 @@ final class ModelChecks {
         for (GroupDescription.Member member : group.members()) {
             for (PartitionId partition : partitions(member.assigned())) {
                 assertThat(seen.add(partition))
-                        .as("%s is held once in %s", partition, group.group())
+                        .as("%s has one owner in %s", partition, group.group())
                         .isTrue();
             }
         }
@@ -154,7 +154,7 @@ final class ModelChecks {
         for (GroupDescription.Member member : group.members()) {
             for (PartitionId partition : partitions(member.target())) {
                 assertThat(targets.add(partition))
-                        .as("%s is a target once in %s", partition, group.group())
+                        .as("%s is in one member's target in %s", partition, group.group())
                         .isTrue();
             }
         }
@@ -169,7 +169,7 @@ final class ModelChecks {
         }
     }
 
-    /** What a current member really holds, it holds in the coordinator's books too: so nobody else gets it. */
+    /** Every partition that a client owns is assigned to it at the coordinator, so no other member can get it. */
     private void whatIsReallyHeldIsKnown(Map<String, GroupDescription> described) {
         for (ModelMember client : world.members) {
             GroupDescription group = described.get(client.group);
@@ -179,7 +179,7 @@ final class ModelChecks {
             group.members().stream()
                     .filter(member -> member.memberId().equals(client.id))
                     .forEach(member -> assertThat(partitions(member.assigned()))
-                            .as("what %s holds in %s", client.id, group.group())
+                            .as("the assignment of %s in %s", client.id, group.group())
                             .containsAll(existing(client.owned)));
         }
     }

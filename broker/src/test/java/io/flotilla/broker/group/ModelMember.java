@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** A member of the model: a client with a stream that takes time in both directions, and what it really holds. */
+/** A simulated consumer, with messages in flight in both directions and the partitions that it actually owns. */
 final class ModelMember {
     final String group;
     final Optional<String> instance;
@@ -17,19 +17,19 @@ final class ModelMember {
     Subscription subscription;
     /** -1 while it has no stream. */
     long connection = -1;
-    /** 0 while it is no member. */
+    /** 0 while it is not a member. */
     int epoch;
 
     boolean frozen;
-    /** Left for good, or its process is dead. */
+    /** It has left permanently, or its process has died. */
     boolean over;
-    /** What it holds, whatever anybody believes. */
+    /** The partitions that the client owns, which may differ from the coordinator's view. */
     final SortedSet<PartitionId> owned = new TreeSet<>();
-    /** On their way to it. */
+    /** In flight from the coordinator. */
     final Deque<Assignment> inbox = new ArrayDeque<>();
-    /** On their way from it. */
+    /** In flight to the coordinator. */
     final Deque<Heartbeat> outbox = new ArrayDeque<>();
-    /** What it still has to give up before it takes what is new; null when it is done. */
+    /** The assignment that it is reconciling; null if there is none. */
     Assignment underWay;
 
     ModelMember(String group, String id, Optional<String> instance, Subscription subscription) {
@@ -56,7 +56,7 @@ final class ModelMember {
         owned.clear();
     }
 
-    /** One step of its own: hears an assignment, gives up, or takes; and says so. Returns whether there was any. */
+    /** Receives an assignment, or revokes or acquires partitions and reports that. Returns false if it is idle. */
     boolean step(ClusterTopics topics) {
         if (underWay != null) {
             SortedSet<PartitionId> assigned = partitions(underWay);

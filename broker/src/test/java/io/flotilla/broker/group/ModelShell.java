@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
 
-/** The shell of the model: a log of which a prefix is committed, and answers that wait for it. */
+/**
+ * A simulated coordinator runtime: a log with a committed prefix, and responses that wait for their records to commit.
+ */
 final class ModelShell {
     private record Waiting(int end, Runnable show) {}
 
@@ -25,7 +27,7 @@ final class ModelShell {
         this.settings = settings;
     }
 
-    /** Appends a decision's records; answer and pushes are shown once they are committed. */
+    /** Appends a decision's records. Its result and notifications are delivered once they are committed. */
     <R> void take(Decision<R> decision, Consumer<Decision.Result<R>> answered, Consumer<MemberNotification> pushed) {
         log.addAll(decision.records());
         waiting.add(new Waiting(log.size(), () -> {
@@ -34,7 +36,7 @@ final class ModelShell {
         }));
     }
 
-    /** Some more of the log is committed. */
+    /** Commits up to this many more records. */
     void commit(int records) {
         committed = Math.min(log.size(), committed + records);
         while (!waiting.isEmpty() && waiting.peek().end() <= committed) {
@@ -46,9 +48,7 @@ final class ModelShell {
         commit(log.size());
     }
 
-    /**
-     * The coordinator is lost, with some of what was not committed; another one reads what is left, perhaps compacted.
-     */
+    /** Loses a random part of the uncommitted records, and loads a new core from the rest, which may be compacted. */
     GroupCore failOver(Random random) {
         waiting.clear();
         int kept = committed + random.nextInt(log.size() - committed + 1);
@@ -75,7 +75,7 @@ final class ModelShell {
         return Story.state(core.snapshot());
     }
 
-    /** Below an offset only the last record of each key is left. */
+    /** Keeps only the last record of each key below the offset. */
     private void compact(int below) {
         Map<ByteBuffer, Integer> last = new HashMap<>();
         for (int offset = 0; offset < log.size(); offset++) {

@@ -18,7 +18,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Members, topics, a coordinator and its log, in which everything that may happen happens as a seed draws it. */
+/** A seeded simulation of members, topics, a coordinator and its log. */
 final class ModelWorld {
     static final List<String> GROUPS = List.of("g1", "g2");
     private static final List<Subscription> SUBSCRIPTIONS =
@@ -37,7 +37,7 @@ final class ModelWorld {
     private long connections;
     private int ids;
     private int topicsMade = 2;
-    /** Offsets to commit only ever rise, so that a larger one is a later one. */
+    /** Committed offsets always increase, so a larger one is a later commit. */
     long lastOffset;
 
     ModelWorld(long seed) {
@@ -84,7 +84,7 @@ final class ModelWorld {
         }
     }
 
-    /** Nothing bad happens any more; answers how many rounds of half a second it took until nothing happened at all. */
+    /** Runs without faults, and returns the number of 500 ms rounds until the groups converge. */
     int calm(int roundsMax) {
         members.forEach(member -> member.frozen = false);
         int quiet = 0;
@@ -191,7 +191,7 @@ final class ModelWorld {
         member.over = true;
     }
 
-    /** The process dies, and another one takes its place: a static one with its instance id. */
+    /** Kills the client and starts a new one with a new member id and the same instance id. */
     private void restart(ModelMember member) {
         breakStream(member);
         member.over = true;
@@ -232,7 +232,7 @@ final class ModelWorld {
         });
     }
 
-    /** Commits in the epoch that the member knows, or in another one. */
+    /** Commits with the member's epoch, or sometimes with a stale one. */
     private void commitSome(ModelMember member) {
         int epoch = random.nextInt(4) == 0 ? Math.max(0, member.epoch - 1 - random.nextInt(2)) : member.epoch;
         SortedSet<PartitionId> some = new TreeSet<>(member.owned);
@@ -328,7 +328,7 @@ final class ModelWorld {
                         }));
     }
 
-    /** The groups that exist, described. */
+    /** Describes every existing group. */
     Map<String, GroupDescription> described() {
         Map<String, GroupDescription> described = new TreeMap<>();
         for (String group : GROUPS) {

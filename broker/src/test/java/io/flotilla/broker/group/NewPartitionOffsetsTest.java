@@ -53,7 +53,7 @@ class NewPartitionOffsetsTest {
     }
 
     @Test
-    void aFailoverBeforeTheFirstAssignmentTakesNoPartitionForNew() {
+    void failoverBeforeTheFirstAssignmentCommitsNoOffsets() {
         story.joins("a", "orders");
         story.failOver().settle();
 
@@ -71,7 +71,7 @@ class NewPartitionOffsetsTest {
     }
 
     @Test
-    void aGroupThatNeverHadAMemberIsLeftAlone() {
+    void groupThatNeverHadAMemberGetsNoOffsetsForNewPartitions() {
         story.commits("", 0, offset("orders", 0, 7));
         story.topics.extend("orders", 4);
         story.topicsChanged();

@@ -26,7 +26,7 @@ class PollingMembersTest {
     }
 
     @Test
-    void aNewCoordinatorDoesNotTakeSilenceForARevocation() {
+    void heartbeatWithoutOwnedPartitionsIsNotARevocationAfterFailover() {
         int epoch = ownsBills("a");
         int other = accepted(poll("b", 0, null)).memberEpoch();
         story.settle();
@@ -39,7 +39,7 @@ class PollingMembersTest {
     }
 
     @Test
-    void aMemberCommitsWithTheEpochItLastReceivedWhileOthersComeAndGo() {
+    void commitWithTheLastReceivedEpochSucceedsAfterAnotherMemberJoins() {
         int epoch = ownsBills("a");
 
         story.joins("native", "orders");

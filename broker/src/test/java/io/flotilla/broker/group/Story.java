@@ -15,13 +15,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
-/** One coordinator's partition, its log and its time, for tests that tell a story. Everything commits at once. */
+/** Drives a {@link GroupCore} with an in-memory log and a manual clock. Records commit immediately. */
 final class Story {
     static final String GROUP = "readers";
 
     final ClusterTopics topics = new ClusterTopics();
     final List<GroupRecord> log = new ArrayList<>();
-    /** What every connection was told last. */
+    /** The last assignment sent on each connection. */
     final Map<Long, Assignment> told = new TreeMap<>();
 
     final Map<Long, FlotillaError> ended = new TreeMap<>();
@@ -82,7 +82,7 @@ final class Story {
         return new EventTime(TimeUnit.MILLISECONDS.toNanos(nowMs), nowMs);
     }
 
-    /** Time passes; what becomes due meanwhile happens at its time. */
+    /** Advances the clock, running each tick at its deadline. */
     Story after(long ms) {
         long end = nowMs + ms;
         while (core.nextDeadlineNanos() <= TimeUnit.MILLISECONDS.toNanos(end)) {
@@ -93,12 +93,12 @@ final class Story {
         return this;
     }
 
-    /** What is due now happens. */
+    /** Runs the ticks that are due now. */
     Story settle() {
         return after(0);
     }
 
-    /** Another coordinator takes over, on a log of which only the last record of each key may be left. */
+    /** Replaces the core with a new one that is loaded from the log. */
     Story failOver() {
         return failOverTo(GroupQuota.unlimited());
     }
@@ -111,12 +111,12 @@ final class Story {
         return this;
     }
 
-    /** Joins anew; answers the connection. */
+    /** Joins with epoch 0, and returns the connection id. */
     long joins(String member, String... topicNames) {
         return says(hello(member, 0, topicNames));
     }
 
-    /** Says hello on a new connection, which must be accepted. */
+    /** Sends a join, which must be accepted, and returns its connection id. */
     long says(JoinParams join) {
         Decision<Assignment> decision = take(core.join(join, now()));
         told.put(join.peer().connection(), ((Accepted<Assignment>) decision.result()).value());
@@ -180,7 +180,7 @@ final class Story {
         return new NamedPartitions(new NamedTopic(topic, Optional.empty()), List.of(numbers));
     }
 
-    /** Reports that it holds what it was told to hold. */
+    /** Sends a heartbeat that reports the last assignment as owned. */
     Story reports(String member, long connection) {
         return reports(
                 member,
@@ -224,7 +224,7 @@ final class Story {
         return this;
     }
 
-    /** What a connection was told last, as "orders[0, 1] bills[0]". */
+    /** The last assignment sent on a connection, as "orders[0, 1] bills[0]". */
     String holds(long connection) {
         List<String> texts = new ArrayList<>();
         told.get(connection).topics().stream()
@@ -269,7 +269,7 @@ final class Story {
         return ((Rejected<?>) decision.result()).error();
     }
 
-    /** The whole state that survives, for comparison. */
+    /** Decodes records to text, for comparison. */
     static List<String> state(Collection<GroupRecord> records) {
         return records.stream()
                 .map(record -> GroupRecordSerde.decode(record).orElseThrow().toString())

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * What the gateway runs on. Thread-safe.
+ * The gateway's dependencies. Thread-safe.
  *
  * @param self this broker's internal endpoint
  * @param controllerLost whether the controller has been silent for longer than its failover takes, so that the image

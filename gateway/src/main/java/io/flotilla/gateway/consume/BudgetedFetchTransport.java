@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class BudgetedFetchTransport implements FetchTransport {
     static final int FETCH_BYTES = 1 << 20;
 
-    /** Less is lost if the stream has to give the memory back. */
+    /** The fetch size while memory is contended, so that less is fetched again if the stream must release it. */
     private static final int CONTENDED_FETCH_BYTES = 256 << 10;
 
     private static final int PREFETCH_BYTES = 4 << 20;
@@ -56,7 +56,7 @@ final class BudgetedFetchTransport implements FetchTransport {
     /** Brokers whose streams keep breaking without a response. */
     private final Map<Endpoint, Outage> outages = new LinkedHashMap<>();
 
-    /** Since when the stream has waited without a successful fetch; Long.MAX_VALUE while it does not wait. */
+    /** When the stream began waiting for a successful fetch; Long.MAX_VALUE while it is not waiting. */
     private long progressNanos;
 
     private String lastError = NO_LEADER;
@@ -126,7 +126,10 @@ final class BudgetedFetchTransport implements FetchTransport {
         return Math.min(RECHECK_NANOS, progressNanos + Limits.TIMEOUT_NANOS - now);
     }
 
-    /** A dead broker loses its partitions long before the timeout, so this broker is the one that is cut off. */
+    /**
+     * Fails the stream after a long outage. A dead leader is replaced much sooner, so this broker must be the isolated
+     * one.
+     */
     private void checkOutage(Endpoint broker) {
         long now = clock.nanos();
         Outage known = outages.get(broker);
@@ -227,7 +230,7 @@ final class BudgetedFetchTransport implements FetchTransport {
         });
     }
 
-    /** Of a read's storage errors, only that of a corrupt replica without a successor has a retry delay. */
+    /** A storage error has a retry delay only if the leader's replica is corrupt and no other replica can take over. */
     private void checkCorruption(@Nullable FlotillaError error) {
         if (error != null && error.code() == ErrorCode.KAFKA_STORAGE_ERROR && error.retryAfterMs() > 0) {
             corruptOnlyCopy = error;

@@ -6,7 +6,7 @@ import io.flotilla.broker.network.MemoryBudget;
  * The shares of the node's memory budget for all Read and Consume streams. Thread-safe.
  *
  * @param state caps the state of streams and their partitions, which is charged to their connections
- * @param polls what long polls may return; never waited for
+ * @param polls the responses of long polls; a stream never waits for this pool
  * @param fetches batches that are in flight or not yet delivered
  * @param decompression separate from {@code fetches}, which streams hold while they wait for this
  */

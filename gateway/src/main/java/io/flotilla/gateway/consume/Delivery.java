@@ -51,7 +51,9 @@ final class Delivery {
         }
     }
 
-    /** @param deliveredBytes what the client has read so far, which earns it larger responses when memory is short */
+    /**
+     * @param deliveredBytes the bytes that the client has read so far; more allow larger responses when memory is short
+     */
     Delivery(MemoryBudget budget, int recordsMax, int messageBytesMax, long deliveredBytes) {
         this.budget = budget;
         this.recordsMax = recordsMax;

@@ -37,7 +37,7 @@ final class FetchedBatches {
     private @Nullable BatchView batch;
     private @Nullable Lease decompressed;
 
-    /** Stands on the next record to deliver if {@link #hasRecord}. */
+    /** Positioned at the next record to deliver if {@link #hasRecord}. */
     private @Nullable RecordReader reader;
 
     private boolean hasRecord;

@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The group member behind a Consume stream. It follows the coordinator's assignment, commits what is acknowledged, and
+ * The group member behind a Consume stream. It follows the coordinator's assignment, commits acknowledged offsets, and
  * releases a revoked partition once all its delivered records are committed. Confined to the loop.
  */
 final class GatewayMember implements RecordFeed.Listener {

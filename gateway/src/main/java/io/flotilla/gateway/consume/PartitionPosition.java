@@ -3,7 +3,7 @@ package io.flotilla.gateway.consume;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.TopicId;
 
-/** How far a stream has delivered one partition. Confined to the loop. */
+/** A stream's delivery position in one partition. Confined to the loop. */
 final class PartitionPosition {
     static final int UNKNOWN = -1;
 

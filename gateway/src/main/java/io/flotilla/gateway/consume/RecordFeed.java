@@ -78,7 +78,10 @@ final class RecordFeed {
         final long generation;
         int bufferedResponses;
 
-        /** A reset or failure arrived behind buffered records. Fetching restarts after them, and meets it again. */
+        /**
+         * A reset or failure arrived behind buffered records. Fetching restarts once they are delivered, and hits it
+         * again.
+         */
         boolean suspended;
 
         Assigned(PartitionPosition partition, long generation) {

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the requests of one call when to stop. If a request with a token were appended after an earlier one had failed,
- * the earlier one could never be resent. Thread-safe.
+ * Aborts the remaining requests of one call after a cancellation or a failure. If a request with a token were appended
+ * after an earlier one had failed, the earlier one could never be resent. Thread-safe.
  */
 final class AbortSignal {
     private static final FlotillaError CANCELLED =

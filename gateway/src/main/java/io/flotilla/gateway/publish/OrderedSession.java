@@ -180,7 +180,7 @@ final class OrderedSession implements PublishSession {
         }
     }
 
-    /** Returns what the request must wait for: leaders keep the order only among the batches of one producer. */
+    /** Returns a future that the request must wait for, because leaders order only the batches of one producer. */
     private CompletableFuture<Void> register(String topic, long producerId, PendingPublish pending) {
         TopicWrites earlier = writes.get(topic);
         if (earlier == null) {

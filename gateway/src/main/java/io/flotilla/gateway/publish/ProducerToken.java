@@ -11,8 +11,8 @@ import java.util.Base64;
 import java.util.UUID;
 
 /**
- * All that a broker needs to split a retried request into the same batches as the original. The checksum detects
- * truncated or edited tokens; a token is not a credential.
+ * The parameters that let any broker split a retried request into the same batches as the original. The checksum
+ * detects truncated or edited tokens; a token is not a credential.
  *
  * @param partitions the topic's partition count when the token was issued
  * @param batchBytesMax the size at which the records of a partition are split

@@ -10,7 +10,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.Objects;
 
-/** Sends the responses of one gRPC call. Thread-safe; drops what is sent after the call has ended. */
+/** Sends the responses of one gRPC call. Thread-safe; drops responses sent after the call has ended. */
 final class CallSink<R> implements ResponseSink<R> {
     private final ServerCall<?, R> call;
     private final CallMemory memory;

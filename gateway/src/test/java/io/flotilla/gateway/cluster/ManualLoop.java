@@ -6,7 +6,7 @@ import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A loop and a clock that advance only when the test says so. */
+/** A loop and a clock that advance only in {@link #pass}. */
 public class ManualLoop implements ControlLoop, Clock {
     private final PriorityQueue<Task> tasks =
             new PriorityQueue<>(Comparator.comparingLong(Task::atNanos).thenComparingLong(Task::order));

@@ -131,7 +131,7 @@ class GroupSessionTest {
     }
 
     @Test
-    void aHalfCloseFailsIfItsCommitDoes() {
+    void halfCloseFailsIfTheFinalCommitFails() {
         leader.append(0, 2, 1);
         join(subscribe);
         send(ack(1));
@@ -142,7 +142,7 @@ class GroupSessionTest {
     }
 
     @Test
-    void aFencedMemberIsToldToSubscribeAgain() {
+    void fencedMemberGetsAnErrorThatSaysToResubscribe() {
         leader.append(0, 2, 1);
         join(subscribe);
         send(ack(1));

@@ -40,7 +40,7 @@ class ReadSessionTest {
 
     @ParameterizedTest
     @EnumSource(Codec.class)
-    void nullsEmptyValuesAndHeadersSurvive(Codec codec) {
+    void nullsEmptyValuesAndHeadersArePreserved(Codec codec) {
         List<RecordHeader> headers =
                 List.of(new RecordHeader("a", null), new RecordHeader("a", ByteBuffer.allocate(0)));
         leader.append(
@@ -225,7 +225,7 @@ class ReadSessionTest {
     }
 
     @Test
-    void aLastingFetchErrorIsReported() {
+    void persistentFetchErrorFailsTheRead() {
         leader.append(0, 1, 1);
         leader.fetchError = FlotillaError.notApplied(ErrorCode.KAFKA_STORAGE_ERROR, "the disk failed");
         var sink = gateway.read(toEnd(), ALWAYS_READY);
@@ -241,7 +241,7 @@ class ReadSessionTest {
     }
 
     @Test
-    void idleStreamsWokenByOneLargeBatchTakeTurns() {
+    void idleStreamsWokenByOneLargeBatchStayWithinTheFetchPool() {
         var sinks = IntStream.range(0, 1_000)
                 .mapToObj(i -> gateway.read(ReadRequest.newBuilder(), ALWAYS_READY))
                 .toList();

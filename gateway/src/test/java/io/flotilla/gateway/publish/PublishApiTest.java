@@ -173,7 +173,7 @@ class PublishApiTest {
     }
 
     @Test
-    void timeoutIsUnknownOnlyForWhatWasSent() {
+    void timeoutOutcomeIsUnknownOnlyForSentRequests() {
         session = gateway.api.open(CALLER.until(TimeUnit.SECONDS.toNanos(1)));
         IntStream.range(0, 6).forEach(i -> publish(request(1, 1)));
         gateway.pass(950);

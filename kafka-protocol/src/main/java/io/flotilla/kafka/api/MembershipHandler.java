@@ -55,7 +55,7 @@ record MembershipHandler(KafkaContext context, KafkaRequest request, CallContext
     /** A member id starts with the client's id, and must still fit a 16-bit length. */
     private static final int MEMBER_ID_PREFIX_CHARS_MAX = 1_024;
 
-    /** The failures of a working group, which need no warning. */
+    /** Errors that a healthy group produces routinely, which are not logged. */
     private static final Set<ErrorCode> ROUTINE =
             EnumSet.of(ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION, ErrorCode.REBALANCE_IN_PROGRESS);
 
@@ -195,7 +195,7 @@ record MembershipHandler(KafkaContext context, KafkaRequest request, CallContext
                             "the member epoch is " + body.memberEpoch() + "; use at least -2")
                     .exception();
         }
-        // In version 0 the coordinator names a new member.
+        // In version 0 the coordinator generates a new member's id.
         String memberId = body.memberId().isEmpty() && request.version() == 0
                 ? Uuid.randomUuid().toString()
                 : body.memberId();

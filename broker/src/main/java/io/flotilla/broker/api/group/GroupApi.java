@@ -69,7 +69,6 @@ public final class GroupApi {
         this.endpoints = endpoints;
     }
 
-    /** The requests of Kafka's group protocols. */
     public KafkaGroupApi kafka() {
         return new KafkaGroupApi(shards, connectionIds::incrementAndGet, places::featureLevel, authorizer);
     }

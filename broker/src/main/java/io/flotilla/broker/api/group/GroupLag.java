@@ -1,10 +1,9 @@
 package io.flotilla.broker.api.group;
 
 /**
- * How far a group is behind in a partition.
+ * A group's consumer lag in one partition.
  *
- * @param records offsets from the committed one to the end that can be read; 0 when the group has caught up
- * @param ageMs how long ago the oldest record that the group has not consumed was appended, milliseconds; 0 when it has
- *     caught up
+ * @param records the readable log end offset minus the committed offset; 0 if the group has caught up
+ * @param ageMs the time since the oldest unconsumed record was appended; 0 if the group has caught up
  */
 public record GroupLag(String group, String topic, int partition, long records, long ageMs) {}

@@ -18,7 +18,6 @@ public final class GroupLagCollector {
     private final GroupCoordinatorService shards;
     private final PartitionLagClient leaders;
 
-    /** @param shards the groups that are coordinated here */
     public GroupLagCollector(GroupCoordinatorService shards, PartitionLagClient leaders) {
         this.shards = shards;
         this.leaders = leaders;

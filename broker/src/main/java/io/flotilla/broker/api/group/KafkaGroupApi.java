@@ -101,7 +101,7 @@ public final class KafkaGroupApi {
                         group, (core, now) -> core.heartbeatClassic(group, member, generation, now), reply)));
     }
 
-    /** The result has each member's error. */
+    /** Returns one optional error per member, in request order. */
     public CompletableFuture<List<Optional<FlotillaError>>> leave(
             String group, List<MemberIdentity> members, CallContext caller) {
         return authorizer.ifAllowed(
@@ -206,7 +206,7 @@ public final class KafkaGroupApi {
                         all.errors()));
     }
 
-    /** @param request the equivalent native one */
+    /** @param request the equivalent native request, which the audit log records */
     private <R> CompletableFuture<R> audited(CallContext caller, Message request, CompletableFuture<R> result) {
         return authorizer.acls().audit().change(caller, request, result);
     }

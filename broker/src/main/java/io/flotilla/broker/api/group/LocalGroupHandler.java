@@ -115,7 +115,6 @@ public final class LocalGroupHandler {
                 .build();
     }
 
-    /** A value or an error. */
     private record Result<A>(@Nullable A value, @Nullable FlotillaError error) {}
 
     private static <A, R> CompletableFuture<List<R>> each(

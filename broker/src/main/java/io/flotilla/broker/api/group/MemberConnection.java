@@ -53,7 +53,7 @@ public final class MemberConnection {
         }
     }
 
-    /** Every heartbeat is checked, so a revocation ends the stream. */
+    /** Heartbeats are authorized too, so that removing an ACL ends the stream. */
     private void authorize(JoinRequest request, CallContext caller) {
         Optional<FlotillaError> denied = Optional.empty();
         if (request.hasHello()) {

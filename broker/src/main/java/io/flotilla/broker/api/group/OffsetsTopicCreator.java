@@ -74,7 +74,7 @@ public final class OffsetsTopicCreator {
         this.shape = shape;
     }
 
-    /** An image that has the topic; fails with COORDINATOR_NOT_AVAILABLE if it cannot be created. */
+    /** Completes with an image that has the topic; fails with COORDINATOR_NOT_AVAILABLE if it cannot be created. */
     CompletionStage<MetadataImage> ensureExists() {
         MetadataImage now = image.get();
         if (isIn(now)) {

@@ -20,7 +20,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Requests lag from partition leaders, in one request per leader and 10,000 offsets. Thread-safe. */
+/** Requests lag from partition leaders, with up to 10,000 offsets per request. Thread-safe. */
 public final class PartitionLagClient {
     private static final long TIMEOUT_MS = 3_000;
 
@@ -33,7 +33,7 @@ public final class PartitionLagClient {
         this.image = image;
     }
 
-    /** An offset of the next record to read. */
+    /** A partition, and the offset of the next record to read from it. */
     public record PartitionOffset(PartitionId partition, long offset) implements Comparable<PartitionOffset> {
         @Override
         public int compareTo(PartitionOffset other) {

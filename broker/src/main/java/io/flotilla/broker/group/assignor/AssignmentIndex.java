@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
  * deterministic. Topics without subscribers are omitted. Not thread-safe.
  */
 final class AssignmentIndex {
-    /** Nobody has the partition. */
+    /** The owner of an unassigned partition. */
     static final int NOBODY = -1;
 
     private static final int[] NO_RACKS = {};
@@ -81,7 +81,7 @@ final class AssignmentIndex {
         return topicOf.length;
     }
 
-    /** Partitions of a topic, as numbers among those of all topics. */
+    /** The indexes of a topic's partitions. Partitions are indexed across all topics. */
     IntStream partitionsOf(int topic) {
         return IntStream.range(firstPartitions[topic], firstPartitions[topic + 1]);
     }
@@ -90,12 +90,12 @@ final class AssignmentIndex {
         return topicOf[partition];
     }
 
-    /** The cohorts that are subscribed to a topic; one or more. */
+    /** The cohorts that subscribe to a topic; never empty. */
     List<Cohort> subscribers(int topic) {
         return subscribers.get(topic);
     }
 
-    /** The cohorts that are subscribed to a partition's topic, and in whose rack there is a replica of it. */
+    /** The cohorts that subscribe to a partition's topic and whose rack has a replica of the partition. */
     List<Cohort> localSubscribers(int partition) {
         List<Cohort> local = new ArrayList<>();
         for (int rack : racksOf[partition]) {
@@ -108,7 +108,7 @@ final class AssignmentIndex {
         return cohort.isSubscribedTo(topics.get(topicOf[partition]));
     }
 
-    /** The member that had the partition, and may keep it; or {@link #NOBODY}. */
+    /** The partition's previous owner, if that may keep it; otherwise {@link #NOBODY}. */
     int before(int partition) {
         return before[partition];
     }
@@ -123,12 +123,12 @@ final class AssignmentIndex {
         return false;
     }
 
-    /** The racks of members that have a replica of the partition. The caller does not change the array. */
+    /** The members' racks that have a replica of the partition. The caller must not modify the array. */
     int[] racksOf(int partition) {
         return racksOf[partition];
     }
 
-    /** Turns owners, by partition, into an assignment, in which every member appears. */
+    /** Converts the owner of each partition to an assignment that lists every member. */
     Map<String, Map<TopicId, SortedSet<Integer>>> assignment(int[] owners) {
         List<Map<TopicId, SortedSet<Integer>>> byMember = new ArrayList<>();
         members.forEach(member -> byMember.add(new TreeMap<>()));
@@ -161,7 +161,6 @@ final class AssignmentIndex {
         subscribersByRack.add(new TreeMap<>());
     }
 
-    /** Members of one subscription and one rack are of one cohort. */
     private record CohortKey(int rack, SortedSet<TopicId> subscribed) {}
 
     private void join(AssignmentRequest request, SortedMap<String, Integer> racks) {
@@ -212,7 +211,9 @@ final class AssignmentIndex {
         });
     }
 
-    /** A member may keep what it had as far as it still exists, is still wanted, and nobody before it has it. */
+    /**
+     * A member may keep a previous partition if it still exists, is still subscribed, and no earlier member claims it.
+     */
     private void remember(Member member) {
         member.spec().target().forEach((id, partitions) -> {
             Integer topic = topicNumbers.get(id);

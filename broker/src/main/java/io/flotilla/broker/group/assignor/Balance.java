@@ -8,16 +8,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes loads as equal as subscriptions allow: as long as partitions can pass, from member to member and each of a
- * topic that its taker subscribes to, from one to another with at least two fewer, they do. What is left has the
- * smallest largest load, the smallest second largest, and so on; among members of one subscription, loads differ by one
- * at most (Harvey, Ladner, Lovász, Tamir: Semi-matchings for bipartite graphs and load balancing, 2006). The way with
- * the fewest moves is taken, from the most to the least: where all have one subscription, no assignment as balanced
- * moves fewer. One thread; of use once.
+ * Balances the members' partition counts as far as their subscriptions allow. While a chain of moves, each to a
+ * subscriber of the moved partition's topic, leads from a member to one with at least two fewer partitions, the chain
+ * is applied. The result minimizes the largest load, then the second largest, and so on; members with equal
+ * subscriptions differ by at most one (Harvey, Ladner, Lovász, Tamir: Semi-matchings for bipartite graphs and load
+ * balancing, 2006). The shortest chain from the most loaded member goes first, so if all subscriptions are equal, no
+ * equally balanced assignment moves fewer partitions. Single use.
  */
 final class Balance {
     private final AssignmentIndex roster;
-    /** By cohort: whether nothing of it can pass to anyone with two fewer than the most that is left. */
+    /** By cohort: whether its load is final, because no chain from it can improve the balance. */
     private final boolean[] settled;
 
     private Balance(AssignmentIndex roster) {
@@ -32,10 +32,10 @@ final class Balance {
         }
     }
 
-    /** One partition of a topic passes to a cohort, after the hop before. */
+    /** One move of a chain: a partition of {@code topic} goes to {@code cohort}. */
     private record Hop(Cohort cohort, int topic, @Nullable Hop before) {}
 
-    /** The member with the most partitions, unless no unsettled one has two more than another. */
+    /** The most loaded member of the unsettled cohorts; null if their loads differ by less than two. */
     private @Nullable Member heaviest() {
         List<Cohort> open = roster.cohorts().stream()
                 .filter(cohort -> !settled[cohort.number()])
@@ -71,7 +71,7 @@ final class Balance {
         settle(member.cohort(), reached);
     }
 
-    /** The cohorts that can be reached by one partition more, and were not reached before. */
+    /** One step of the breadth-first search: the unvisited cohorts that subscribe to one of the topics. */
     private List<Hop> spread(Iterable<Integer> topics, @Nullable Hop from, boolean[] reached, boolean[] passed) {
         List<Hop> hops = new ArrayList<>();
         for (int topic : topics) {
@@ -106,7 +106,9 @@ final class Balance {
         }
     }
 
-    /** What was reached gives to nobody else, and nobody in it has two fewer than the most: it stays as it is. */
+    /**
+     * No chain leaves the visited cohorts, and none of their members has two fewer than the source, so they are final.
+     */
     private void settle(Cohort source, boolean[] reached) {
         settled[source.number()] = true;
         for (int cohort = 0; cohort < reached.length; cohort++) {

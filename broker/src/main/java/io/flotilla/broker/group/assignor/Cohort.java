@@ -9,11 +9,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Members that stand for one another: the same subscription and the same rack. An assignment is made between cohorts,
- * and a partition that comes to one goes to its member with the least. One thread.
+ * Members that are interchangeable because they have the same subscription and rack. Partitions are assigned to
+ * cohorts, and within a cohort to the least loaded member. One thread.
  */
 final class Cohort {
-    /** The rack of members that named none, and of those in racks without replicas. */
+    /** The rack of members that sent none. */
     static final int NO_RACK = -1;
 
     private final int number;
@@ -45,22 +45,22 @@ final class Cohort {
         return byLoad.size();
     }
 
-    /** The member with the fewest partitions; of several the first. */
+    /** The member with the fewest partitions; the first by id on a tie. */
     Member lightest() {
         return byLoad.first();
     }
 
-    /** The member with the most partitions; of several the last. */
+    /** The member with the most partitions; the last by id on a tie. */
     Member heaviest() {
         return byLoad.last();
     }
 
-    /** Topics of which members of the cohort are to have partitions. */
+    /** The topics of which the cohort is assigned at least one partition. */
     SortedSet<Integer> topics() {
         return Collections.unmodifiableSortedSet(held.navigableKeySet());
     }
 
-    /** The first member that is to have a partition of the topic, of which the cohort must have one. */
+    /** The most loaded member that is assigned a partition of the topic. The cohort must have one. */
     Member holderOf(int topic) {
         return byLoad.descendingSet().stream()
                 .filter(member -> member.held(topic) > 0)
@@ -68,7 +68,7 @@ final class Cohort {
                 .orElseThrow();
     }
 
-    /** The members, by load. */
+    /** In ascending order of load. */
     SortedSet<Member> members() {
         return Collections.unmodifiableSortedSet(byLoad);
     }
@@ -77,7 +77,7 @@ final class Cohort {
         byLoad.add(member);
     }
 
-    /** A member of this cohort had a partition of the topic before, and is to keep it for now. */
+    /** Counts a partition that the member owned before, and keeps unless balancing moves it. */
     void keep(Member member, int topic) {
         byLoad.remove(member);
         member.keeps(topic);

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** A member while an assignment is being made: how many partitions of each topic it had, and is to have. One thread. */
+/** A member's previous and new partition counts per topic, while an assignment is computed. One thread. */
 final class Member {
     private final int number;
     private final String id;
@@ -17,7 +17,7 @@ final class Member {
     private final NavigableMap<Integer, Integer> held = new TreeMap<>();
     private int load;
 
-    /** @param number position among the members, by id */
+    /** @param number the member's index in id order */
     Member(int number, String id, MemberSpec spec, Cohort cohort) {
         this.number = number;
         this.id = id;
@@ -41,7 +41,7 @@ final class Member {
         return cohort;
     }
 
-    /** Partitions that the member is to have, of all topics. */
+    /** The number of partitions assigned to the member, over all topics. */
     int load() {
         return load;
     }
@@ -50,13 +50,14 @@ final class Member {
         return held.getOrDefault(topic, 0);
     }
 
-    /** Topics of which the member is to have partitions, with how many: 1 or more. */
+    /** The number of assigned partitions by topic; never 0. */
     NavigableMap<Integer, Integer> held() {
         return Collections.unmodifiableNavigableMap(held);
     }
 
     /**
-     * Topics that the member can give from: first those of which it is to have more than it had, which moves nothing.
+     * The topics of which it can give up a partition. Those where it has gained partitions come first, because giving
+     * up a gain causes no extra move.
      */
     List<Integer> topicsToGive() {
         List<Integer> gained = new ArrayList<>();
@@ -66,19 +67,19 @@ final class Member {
         return gained;
     }
 
-    /** The member had one partition more of a topic before, and may keep it. For its cohort only. */
+    /** Counts a partition that the member owned before. Called only by its cohort. */
     void keeps(int topic) {
         before.merge(topic, 1, Integer::sum);
         takes(topic);
     }
 
-    /** For its cohort only, which orders its members by load. */
+    /** Called only by its cohort, which orders its members by load. */
     void takes(int topic) {
         held.merge(topic, 1, Integer::sum);
         load++;
     }
 
-    /** For its cohort only. */
+    /** Called only by its cohort. */
     void gives(int topic) {
         held.computeIfPresent(topic, (same, count) -> count == 1 ? null : Integer.valueOf(count - 1));
         load--;

@@ -11,9 +11,9 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Turns how many partitions of each topic a member is to have into which: it keeps what it had, as far as the number
- * allows, and rather what its rack has a replica of; the others go where they are local, and then where there is room.
- * One thread; of use once.
+ * Chooses the actual partitions, given each member's count per topic. A member keeps its previous partitions up to its
+ * count, preferring those with a replica in its rack. The rest go first to members in a replica's rack, then to any
+ * member below its count. Single use.
  */
 final class Placement {
     private final AssignmentIndex roster;
@@ -25,14 +25,14 @@ final class Placement {
         Arrays.fill(owners, AssignmentIndex.NOBODY);
     }
 
-    /** The owner of each partition: the number of a member. */
+    /** Returns the owning member's index for each partition. */
     static int[] of(AssignmentIndex roster) {
         Placement placement = new Placement(roster);
         IntStream.range(0, roster.topicCount()).forEach(placement::place);
         return placement.owners;
     }
 
-    /** How many partitions of the topic a member has yet to be given. */
+    /** The number of partitions of the topic that a member still needs. */
     private static final class Room {
         private final Member member;
         private int seats;
@@ -101,7 +101,7 @@ final class Placement {
         }
     }
 
-    /** Gives the partition to the first that has room; whether there was one. */
+    /** Assigns the partition to the first member that still needs one; returns false if there is none. */
     private boolean assignTo(int partition, Deque<Room> rooms) {
         while (!rooms.isEmpty() && rooms.getFirst().seats == 0) {
             rooms.removeFirst();

@@ -11,19 +11,19 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets partitions that move anyway change places, as long as that brings one more of them to a rack with a replica. A
- * partition in the wrong rack takes the place of another, which takes the place of a third, and so on, until the last
- * one takes the first's: an augmenting path of a matching between partitions and places. So loads stay, nothing more
- * moves, and where all have one subscription no other exchange would do better. One thread; of use once.
+ * Improves rack locality by swapping the new owners of partitions that move anyway. A partition is local if its owner's
+ * rack has a replica. A non-local partition displaces a second, which displaces a third, and so on, until the last goes
+ * to the first one's owner: an augmenting path in a bipartite matching. Loads stay balanced and no further partition
+ * moves. If all subscriptions are equal, no other exchange makes more partitions local. Single use.
  */
 final class RackExchange {
     private final AssignmentIndex roster;
     private final int[] owners;
-    /** By cohort: the partitions that came to it and are local there. */
+    /** By cohort: the partitions that moved to it and are local. */
     private final List<NavigableSet<Integer>> local = new ArrayList<>();
-    /** By cohort: the partitions that came to it and would be local elsewhere. */
+    /** By cohort: the partitions that moved to it and are not local. */
     private final List<NavigableSet<Integer>> remote = new ArrayList<>();
-    /** By cohort: whether every exchange that enters it ends in it, among partitions that are all local. */
+    /** By cohort: whether searches skip it, because no augmenting path passes through it. */
     private final boolean[] exhausted;
 
     private RackExchange(AssignmentIndex roster, int[] owners) {
@@ -53,13 +53,13 @@ final class RackExchange {
                 .forEach(exchange::improve);
     }
 
-    /** A partition comes to a cohort, in whose stead one of that cohort goes on. */
+    /** One step of a path: a partition moves to {@code cohort} and displaces one of that cohort's partitions. */
     private record Step(Cohort cohort, int comer, @Nullable Step before) {}
 
     private void improve(int partition) {
         Cohort home = home(partition);
         if (roster.isLocal(home, partition)) {
-            return; // it took part in another's exchange
+            return; // an earlier exchange made it local
         }
         boolean[] reached = new boolean[exhausted.length];
         List<Step> steps = steps(partition, null, reached);
@@ -86,7 +86,7 @@ final class RackExchange {
         exhaust(steps);
     }
 
-    /** Where a partition would be local, as far as nobody came there yet. */
+    /** The steps to the unvisited cohorts in which the partition would be local. */
     private List<Step> steps(int partition, @Nullable Step before, boolean[] reached) {
         List<Step> steps = new ArrayList<>();
         for (Cohort cohort : roster.localSubscribers(partition)) {
@@ -105,14 +105,17 @@ final class RackExchange {
                 .orElse(null);
     }
 
-    /** Nothing local gives way to anything, for ever, when no exchange leads out and there is nothing remote inside. */
+    /**
+     * After a failed search no path leaves the visited cohorts. If all their partitions are local, none ever ends
+     * there.
+     */
     private void exhaust(List<Step> steps) {
         if (steps.stream().allMatch(step -> remote.get(step.cohort().number()).isEmpty())) {
             steps.forEach(step -> exhausted[step.cohort().number()] = true);
         }
     }
 
-    /** Those who come, in the order in which each takes the place of the next. */
+    /** The partitions of a path, in the order in which each displaces the next. */
     private static Deque<Integer> chain(Step last) {
         Deque<Integer> chain = new ArrayDeque<>();
         for (Step step = last; step != null; step = step.before()) {
@@ -121,7 +124,7 @@ final class RackExchange {
         return chain;
     }
 
-    /** Each takes the place of the next; the last one goes to a member. */
+    /** Moves each partition to the owner of the next, and the last to {@code end}. */
     private void shift(Deque<Integer> chain, Member end) {
         List<Integer> comers = List.copyOf(chain);
         List<Member> places = new ArrayList<>();

@@ -19,14 +19,14 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * Kafka's range: each topic is cut into as many ranges as it has subscribers, the first ones longer by one, and dealt
- * out in the order of the members: the static ones first, by instance id, then the others by member id. Topics with
- * equal subscribers and equal numbers of partitions are dealt alike, so that what is joined by key stays together.
- * Where racks are known, members change partitions until as many numbers as possible are local in all of these topics
- * (KIP-881 has the aim, not the way). What members had before does not matter. Stateless.
+ * Kafka's range assignor. Each topic is split into one contiguous range per subscriber, the first ranges longer by one.
+ * Ranges go to static members first, by instance id, then to the others by member id. Topics with the same subscribers
+ * and partition count are co-partitioned, so that joins by key work. If racks are known, members then swap partitions
+ * until as many as possible are rack-local in all co-partitioned topics (the goal of KIP-881, with another algorithm).
+ * Previous assignments are ignored. Stateless.
  */
 public final class RangeAssignor implements Assignor {
-    /** Stands for topics that are dealt alike. */
+    /** Represents a whole set of co-partitioned topics. */
     private static final TopicId ANY_OF_THEM = new TopicId(new UUID(0, 0));
 
     @Override
@@ -48,7 +48,6 @@ public final class RangeAssignor implements Assignor {
         return assignment;
     }
 
-    /** A member among the others in the order in which ranges are dealt out. */
     private record Place(String member, MemberSpec spec) {
         /** Empty unless the member is static. */
         String instance() {
@@ -56,7 +55,7 @@ public final class RangeAssignor implements Assignor {
         }
     }
 
-    /** Static members come first, and keep their places whatever member ids their lives have. */
+    /** Static members come first and are ordered by instance id, so that a restart does not change their ranges. */
     private static List<Place> places(AssignmentRequest request) {
         return request.members().entrySet().stream()
                 .map(member -> new Place(member.getKey(), member.getValue()))
@@ -68,9 +67,9 @@ public final class RangeAssignor implements Assignor {
     }
 
     /**
-     * Topics of one likeness are dealt alike.
+     * Topics with equal keys are co-partitioned.
      *
-     * @param subscribers numbers of their places
+     * @param subscribers indexes into the ordered members
      */
     private record CopartitionKey(List<Integer> subscribers, int partitions) {}
 
@@ -92,10 +91,10 @@ public final class RangeAssignor implements Assignor {
         return alike;
     }
 
-    /** The numbers of the partitions that each member gets of every one of the topics; who gets none is left out. */
+    /** The partition numbers that each member gets in all of the topics. Members without partitions are omitted. */
     private static Map<String, SortedSet<Integer>> distribute(
             List<Place> places, CopartitionKey likeness, Collection<TopicSpec> topics) {
-        // Named by their places, so that their order is that of the places.
+        // Each member's index is its id here, which preserves the order.
         SortedMap<String, MemberSpec> members = new TreeMap<>(Comparator.comparingInt(Integer::parseInt));
         SortedSet<TopicId> subscribed = new TreeSet<>(List.of(ANY_OF_THEM));
         for (int place : likeness.subscribers()) {
@@ -116,7 +115,7 @@ public final class RangeAssignor implements Assignor {
         return dealt;
     }
 
-    /** A topic that is in a rack where all the topics are. */
+    /** A topic whose racks, for each partition, are those that all of the topics have in common. */
     private static TopicSpec common(List<TopicSpec> topics) {
         int partitions = topics.get(0).partitions();
         List<SortedSet<String>> racks = IntStream.range(0, partitions)

@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.SortedSet;
 
 /**
- * The default: everybody gets as many partitions as everybody else, counted over all topics. In this order: every
- * partition that somebody wants has one owner; loads are as equal as subscriptions allow, and within one among members
- * of one subscription; as little moves as possible (where all members have one subscription, never more than the
- * balance demands); and what moves goes, as far as possible, to members in a rack with a replica. Stateless.
+ * The default assignor, which balances partition counts over all topics. Its goals, by priority: every subscribed
+ * partition has one owner; loads are as equal as subscriptions allow, and differ by at most one among members with
+ * equal subscriptions; few partitions move (the minimum, if all subscriptions are equal); partitions that move go to
+ * members in a replica's rack where possible. Stateless.
  */
 public final class UniformAssignor implements Assignor {
     @Override

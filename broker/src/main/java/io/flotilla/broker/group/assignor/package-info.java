@@ -1,7 +1,6 @@
 /**
- * Who is to read which partition: the assignors that a group may choose from. Each is a function of its request, the
- * same on every broker. Knows no epochs, sessions, records or streams: how members come from what they hold to what is
- * assigned here is the group's affair.
+ * The server-side assignors. Each is a deterministic function from members and topics to a target assignment. Must not
+ * know epochs, sessions, records, streams or reconciliation.
  */
 @NullMarked
 package io.flotilla.broker.group.assignor;

@@ -3,7 +3,7 @@ package io.flotilla.broker.group.classic;
 import io.flotilla.model.error.FlotillaError;
 import java.util.Optional;
 
-/** Receives what a {@link ClassicGroup} decides, and supplies the time of one input. */
+/** Receives the records and responses of a {@link ClassicGroup}, and supplies the time of the current input. */
 public interface ClassicEffects {
     long nowNanos();
 
@@ -16,6 +16,6 @@ public interface ClassicEffects {
     /** Completes a JoinGroup or SyncGroup request. */
     void respond(long requestId, ClassicResponse response);
 
-    /** The error if the broker has no memory for so many more bytes. */
+    /** Returns an error if this many more bytes would exceed the broker's quota. */
     Optional<FlotillaError> checkGrowth(long bytes);
 }

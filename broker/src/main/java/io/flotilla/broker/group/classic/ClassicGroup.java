@@ -26,7 +26,7 @@ public final class ClassicGroup {
     private final ClassicSettings settings;
     private final long initialDelayNanos;
     private final ClassicMembers members = new ClassicMembers();
-    /** What a failover would return to. */
+    /** The generation that a new coordinator would load. */
     private Generation stored;
 
     private ClassicState state;
@@ -39,7 +39,7 @@ public final class ClassicGroup {
     /** While preparing, the end of the wait for JoinGroup; afterwards, for SyncGroup. */
     private long deadlineNanos = NEVER;
 
-    /** The first rebalance of an empty group waits for more members, at most until then; otherwise NEVER. */
+    /** The latest end of an empty group's initial rebalance delay; NEVER outside that delay. */
     private long initialDelayLimitNanos = NEVER;
 
     /** Resumes a stored generation. Each member has its session timeout to find the new coordinator. */
@@ -389,7 +389,7 @@ public final class ClassicGroup {
         return errors;
     }
 
-    /** Removes the members whose time is over. */
+    /** Removes the members whose session or rebalance timeout has expired. */
     public void tick(ClassicEffects effects) {
         long nowNanos = effects.nowNanos();
         int countBefore = members.count();
@@ -432,7 +432,7 @@ public final class ClassicGroup {
         return validateMember(member).or(() -> validateGeneration(generation, memberGeneration));
     }
 
-    /** Rejects a request that is not of the current generation. */
+    /** Rejects a request from any generation but the current one. */
     public static Optional<FlotillaError> validateGeneration(int generation, int memberGeneration) {
         return memberGeneration == generation
                 ? Optional.empty()
@@ -455,7 +455,6 @@ public final class ClassicGroup {
         return Objects.requireNonNull(members.get(validated.memberId()));
     }
 
-    /** The error for a member that no classic group knows. */
     public static FlotillaError unknownMember() {
         return FlotillaError.notApplied(ErrorCode.UNKNOWN_MEMBER_ID, "the group has no such member; rejoin");
     }

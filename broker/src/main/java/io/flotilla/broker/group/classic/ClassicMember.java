@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a member sent in JoinGroup, and what its leader assigned to it.
+ * A member's JoinGroup parameters, and the assignment from the group's leader.
  *
  * @param protocols in order of preference
  * @param assignment empty until the leader's SyncGroup

@@ -11,6 +11,6 @@ public record ClassicSettings(int sessionTimeoutMsMin, int sessionTimeoutMsMax, 
     /** Kafka's defaults. */
     public static final ClassicSettings DEFAULTS = new ClassicSettings(6_000, 1_800_000, Integer.MAX_VALUE);
 
-    /** The members and assignments of one group. They are one record, which must fit in a batch. */
+    /** Limits a group's members and assignments together. They are one record, which must fit in a batch. */
     public static final int GROUP_BYTES_MAX = 8 << 20;
 }

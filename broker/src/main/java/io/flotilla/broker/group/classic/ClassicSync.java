@@ -8,7 +8,7 @@ import java.util.Optional;
  * A SyncGroup request.
  *
  * @param protocolType absent in old versions, as is the protocol
- * @param assignments by member id; only the leader's count
+ * @param assignments by member id; ignored unless the leader sends them
  */
 public record ClassicSync(
         MemberIdentity member,

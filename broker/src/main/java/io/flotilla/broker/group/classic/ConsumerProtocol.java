@@ -19,23 +19,23 @@ public final class ConsumerProtocol {
     /** The protocol type of consumers and of Kafka Streams. */
     public static final String TYPE = "consumer";
 
-    /** The most that Kafka stores of a member by default. */
+    /** The most that Kafka stores for one member by default. */
     public static final int SUBSCRIPTION_BYTES_MAX = 1 << 20;
 
     private static final int NULL_LENGTH = -1;
 
     private ConsumerProtocol() {}
 
-    /** @param owned what a cooperative member keeps during the rebalance, by topic */
+    /** @param owned the partitions that a cooperative member keeps during the rebalance, by topic */
     public record Subscription(
             SortedSet<String> topics, SortedMap<String, List<Integer>> owned, Optional<String> rack) {}
 
-    /** The subscribed topics; empty if the bytes are no subscription. */
+    /** The subscribed topics; empty if the subscription is malformed. */
     public static Optional<SortedSet<String>> topics(ByteString subscription) {
         return read(subscription, ConsumerProtocol::topics);
     }
 
-    /** Empty if the bytes are no subscription, or too many. Some clients omit the fields that their version has. */
+    /** Empty if the subscription is malformed or too large. Some clients omit trailing fields of their version. */
     public static Optional<Subscription> subscription(ByteString encoded) {
         if (encoded.size() > SUBSCRIPTION_BYTES_MAX) {
             return Optional.empty();
@@ -55,12 +55,14 @@ public final class ConsumerProtocol {
         });
     }
 
-    /** The assigned partitions by topic; empty if the bytes are no assignment. */
+    /** The assigned partitions by topic; empty if the assignment is malformed. */
     public static Optional<SortedMap<String, List<Integer>>> partitions(ByteString assignment) {
         return read(assignment, ConsumerProtocol::partitions);
     }
 
-    /** As {@link #partitions}, but also empty if the assignor has added data. A member may have been given no bytes. */
+    /**
+     * As {@link #partitions}, but also empty if the assignor added user data. Zero bytes are a valid, empty assignment.
+     */
     public static Optional<SortedMap<String, List<Integer>>> plainPartitions(ByteString assignment) {
         if (assignment.isEmpty()) {
             return Optional.of(new TreeMap<>());
@@ -105,7 +107,7 @@ public final class ConsumerProtocol {
         return topics;
     }
 
-    /** Returns its length. */
+    /** Returns the length of the user data. */
     private static int skipUserData(ByteBuffer bytes) {
         int length = bytes.hasRemaining() ? Math.max(0, bytes.getInt()) : 0;
         if (length > bytes.remaining()) {

@@ -3,7 +3,8 @@ package io.flotilla.broker.group.classic;
 import java.util.List;
 
 /**
- * What survives a failover: the last generation that had an assignment or no members.
+ * One generation of a classic group. The last one with an assignment or without members is stored, and survives a
+ * failover.
  *
  * @param protocolType "consumer", "connect" and so on
  * @param protocol the one that the members chose; empty without members

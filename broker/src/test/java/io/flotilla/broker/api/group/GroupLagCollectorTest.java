@@ -47,7 +47,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Broker 1 coordinates all groups, and leads partitions 0 and 2 of topic orders; broker 2 leads 1, nobody 3. */
+/** Broker 1 coordinates all groups and leads orders-0 and orders-2. Broker 2 leads orders-1; orders-3 has no leader. */
 class GroupLagCollectorTest {
     private static final long LOG_END = 10;
 
@@ -71,7 +71,9 @@ class GroupLagCollectorTest {
     private final GroupLagCollector lags =
             new GroupLagCollector(shards, new PartitionLagClient(new GrpcPeerClient(channels, loop), this::image));
 
-    /** All logs end at 10; what is unread in a partition is as many seconds old as its number, and one more. */
+    /**
+     * All logs end at 10. The oldest unread record of partition n is n + 1 seconds old. Partition 2 returns an error.
+     */
     private static final class Leaders extends ReplicationServiceGrpc.ReplicationServiceImplBase {
         private final List<Integer> requested = new ArrayList<>();
 
@@ -129,7 +131,7 @@ class GroupLagCollectorTest {
         } while (shardLoop.runOne() > 0);
     }
 
-    /** Offsets of partitions 0, 1 and so on. */
+    /** Commits the offsets for partitions 0, 1 and so on. */
     private void commit(String group, long... offsets) {
         List<OffsetCommit.Entry> entries = new ArrayList<>();
         for (int partition = 0; partition < offsets.length; partition++) {
@@ -153,11 +155,11 @@ class GroupLagCollectorTest {
     }
 
     @Test
-    void eachLeaderIsAskedOnceAboutAllGroupsAndAllOrNothingIsToldOfATopic() {
+    void sendsOneRequestPerLeaderAndOmitsPartlyMeasuredTopics() {
         commit("returns", 3, 4);
 
         assertThat(answer(lags.measure()))
-                .as("without billing, of which two partitions cannot be measured")
+                .as("billing is omitted because two of its partitions cannot be measured")
                 .containsExactly(
                         new GroupLag("returns", "orders", 0, 7, 1_000),
                         new GroupLag("returns", "orders", 1, 6, 2_000),
@@ -167,7 +169,7 @@ class GroupLagCollectorTest {
     }
 
     @Test
-    void whoCoordinatesNothingHasNothingToMeasure() {
+    void brokerThatCoordinatesNoGroupSendsNoLagRequests() {
         stage.show(Cluster.change(
                 stage.applied().image(),
                 Cluster.topic(InternalTopics.CONSUMER_OFFSETS, new TopicId(new UUID(7, 7)), Cluster.led(2, 6, 6))));
@@ -176,7 +178,7 @@ class GroupLagCollectorTest {
     }
 
     @Test
-    void aDescriptionTellsTheLagToWhoeverWantsIt() {
+    void describeIncludesLagOnlyIfRequested() {
         GroupRequestRouter queries = new GroupRequestRouter(
                 new GrpcPeerClient(channels, loop), this::image, places, broker -> "client" + broker + ":9092");
         DescribeGroupsRequest request =

@@ -40,7 +40,7 @@ class KafkaGroupApiTest {
             GroupQuota.unlimited());
 
     @Test
-    void aClassicJoinWaitsForItsFeatureLevel() {
+    void classicJoinIsRejectedBelowItsFeatureLevel() {
         assertThat(joinAt(FeatureRange.CLASSIC_GROUPS - 1))
                 .failsWithin(Duration.ZERO)
                 .withThrowableOfType(ExecutionException.class)

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What holds of every assignment, in the lives of hundreds of groups. A failure names the seed and the generation. */
+/** Checks properties of the assignments of hundreds of random groups. A failure names the seed and the generation. */
 class AssignorPropertiesTest {
     private static final int SEEDS = 200;
     private static final int GENERATIONS = 6;
@@ -36,7 +36,7 @@ class AssignorPropertiesTest {
 
     @ParameterizedTest
     @MethodSource("assignors")
-    void everyPartitionHasOneOwnerWhoWantsIt(Assignor assignor) {
+    void everyPartitionIsAssignedToExactlyOneSubscriber(Assignor assignor) {
         everyLife(SeededGroup::ofManySubscriptions, assignor, (life, outcome) -> {
             assertThat(outcome.assigned()).as(life).containsExactlyInAnyOrderElementsOf(outcome.wanted());
             assertThat(outcome.asSubscribed()).as(life).isTrue();
@@ -48,7 +48,7 @@ class AssignorPropertiesTest {
 
     @ParameterizedTest
     @MethodSource("assignors")
-    void theOrderInWhichThingsAreNamedDoesNotMatter(Assignor assignor) {
+    void assignmentDoesNotDependOnInputOrder(Assignor assignor) {
         everyLife(
                 SeededGroup::ofManySubscriptions,
                 assignor,
@@ -58,7 +58,7 @@ class AssignorPropertiesTest {
     }
 
     @Test
-    void uniformLoadsOfOneSubscriptionDifferByOneAtMost() {
+    void uniformLoadsDifferByAtMostOneForEqualSubscriptions() {
         everyLife(
                 SeededGroup::ofManySubscriptions,
                 UNIFORM,
@@ -75,7 +75,7 @@ class AssignorPropertiesTest {
     }
 
     @Test
-    void uniformMovesNoMoreThanTheBalanceDemands() {
+    void uniformMovesTheMinimumNumberOfPartitions() {
         everyLife(
                 SeededGroup::ofOneSubscription,
                 UNIFORM,
@@ -83,7 +83,7 @@ class AssignorPropertiesTest {
     }
 
     @Test
-    void uniformMovesNothingWhenNothingHappens() {
+    void uniformKeepsTheAssignmentOfAnUnchangedGroup() {
         everyLife(
                 SeededGroup::ofManySubscriptions,
                 UNIFORM,
@@ -92,7 +92,7 @@ class AssignorPropertiesTest {
     }
 
     @Test
-    void noExchangeOfWhatUniformMovesBringsMoreOfItToItsRack() {
+    void uniformMaximizesRackLocalityOfMovedPartitions() {
         everyLife(
                 SeededGroup::ofOneSubscription,
                 UNIFORM,
@@ -101,7 +101,7 @@ class AssignorPropertiesTest {
     }
 
     @Test
-    void noExchangeWithinATopicBringsMoreOfARangeToItsRack() {
+    void rangeMaximizesRackLocalityWithinATopic() {
         everyLife(SeededGroup::ofOneSubscription, RANGE, (life, outcome) -> {
             AssignmentRequest one = ofItsFirstTopic(outcome.request());
             Outcome dealt = new Outcome(one, RANGE.assign(one));

@@ -16,7 +16,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** What an assignor made of a request, and what a judge who knows no assignor can say about it. Immutable. */
+/** An assignment with its request, and measures of its quality that are independent of any assignor. Immutable. */
 final class Outcome {
     private final AssignmentRequest request;
     private final Map<String, Map<TopicId, SortedSet<Integer>>> assignment;
@@ -34,17 +34,16 @@ final class Outcome {
         return assignment;
     }
 
-    /** A partition of a topic. */
     record Partition(TopicId topic, int number) {}
 
-    /** Every partition that somebody wants, once for each owner. */
+    /** Every assigned partition, once per owner. */
     List<Partition> assigned() {
         return assignment.values().stream()
                 .flatMap(topics -> partitions(topics).stream())
                 .toList();
     }
 
-    /** What must have an owner. */
+    /** All partitions of subscribed topics. */
     Set<Partition> wanted() {
         Set<TopicId> topics = new HashSet<>();
         request.members().values().forEach(member -> topics.addAll(member.subscribed()));
@@ -55,7 +54,7 @@ final class Outcome {
                 .collect(Collectors.toSet());
     }
 
-    /** Whether nobody has what he did not subscribe to. */
+    /** Whether every member is assigned only topics that it subscribes to. */
     boolean asSubscribed() {
         return assignment.entrySet().stream()
                 .allMatch(entry -> member(entry.getKey())
@@ -67,7 +66,7 @@ final class Outcome {
         return partitions(assignment.get(member)).size();
     }
 
-    /** By subscription: the difference of the largest and the smallest load. */
+    /** By subscription: the difference between the largest and the smallest load. */
     Map<SortedSet<TopicId>, Integer> spreads() {
         Map<SortedSet<TopicId>, List<Integer>> loads = new HashMap<>();
         request.members()
@@ -86,7 +85,7 @@ final class Outcome {
                                         .orElseThrow()));
     }
 
-    /** Members that could pass a partition on, over others, to somebody with at least two fewer. */
+    /** Members from which a chain of moves leads to a member with at least two fewer partitions. */
     List<String> overloaded() {
         return request.members().keySet().stream()
                 .filter(member -> reachable(member).stream().anyMatch(other -> load(other) <= load(member) - 2))
@@ -107,12 +106,12 @@ final class Outcome {
         return reached;
     }
 
-    /** Partitions that stayed with the member that had them. */
+    /** The number of partitions that kept their owner. */
     int kept() {
         return assigned().size() - moved().size();
     }
 
-    /** The most that could have stayed, in a group of one subscription, in any balanced assignment. */
+    /** The most partitions that keep their owner in any balanced assignment, if all subscriptions are equal. */
     int keptAtMost() {
         int members = request.members().size();
         int wanted = wanted().size();
@@ -126,7 +125,7 @@ final class Outcome {
                         withOneMore, had.stream().filter(count -> count > few).count());
     }
 
-    /** Partitions that moved and are in a rack of their member. */
+    /** The number of moved partitions with a replica in their new owner's rack. */
     int movedToTheirRack() {
         return (int) moved().stream()
                 .filter(move -> member(move.member()).rack() != null)
@@ -136,7 +135,7 @@ final class Outcome {
     }
 
     /**
-     * The most that could be in their rack, if those that moved changed places in all possible ways: Kuhn's matching.
+     * The maximum of {@link #movedToTheirRack} over all exchanges of moved partitions, by Kuhn's matching algorithm.
      */
     int movedToTheirRackAtMost() {
         List<Move> moves = moved();
@@ -182,7 +181,7 @@ final class Outcome {
         return request.topics().get(partition.topic()).racks().get(partition.number());
     }
 
-    /** What the member had of what there still is. */
+    /** The member's previous partitions that still exist. */
     private Set<Partition> had(String id) {
         Set<Partition> had = partitions(member(id).target());
         had.removeIf(partition -> !isWanted(partition));

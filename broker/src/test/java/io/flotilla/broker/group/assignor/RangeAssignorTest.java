@@ -27,7 +27,7 @@ class RangeAssignorTest {
     private final SortedMap<TopicId, TopicSpec> topics = new TreeMap<>();
 
     @Test
-    void aTopicIsCutIntoRangesOfWhichTheFirstAreLonger() {
+    void firstRangesGetTheRemainder() {
         topic(ORDERS, 8);
         join("a", ORDERS);
         join("b", ORDERS);
@@ -39,7 +39,7 @@ class RangeAssignorTest {
     }
 
     @Test
-    void topicsOfOneNumberOfPartitionsAreDealtAlike() {
+    void topicsWithEqualPartitionCountsAreCopartitioned() {
         topic(ORDERS, 5);
         topic(PAYMENTS, 5);
         join("a", ORDERS, PAYMENTS);
@@ -50,7 +50,7 @@ class RangeAssignorTest {
     }
 
     @Test
-    void eachTopicIsDealtAmongItsOwnSubscribers() {
+    void eachTopicIsSplitAmongItsOwnSubscribers() {
         topic(ORDERS, 2);
         topic(AUDIT, 3);
         join("a", ORDERS);
@@ -62,7 +62,7 @@ class RangeAssignorTest {
     }
 
     @Test
-    void moreMembersThanPartitionsLeaveTheLastWithNothing() {
+    void surplusMemberGetsNoPartitions() {
         topic(ORDERS, 2);
         join("a", ORDERS);
         join("b", ORDERS);
@@ -72,7 +72,7 @@ class RangeAssignorTest {
     }
 
     @Test
-    void staticMembersComeFirstAndKeepTheirPlacesThroughRestarts() {
+    void staticMembersComeFirstAndKeepTheirRangesAcrossRestarts() {
         topic(ORDERS, 3);
         join("a", ORDERS);
         joinStatic("y", "instance-2", ORDERS);
@@ -91,7 +91,7 @@ class RangeAssignorTest {
     }
 
     @Test
-    void rangesStayWholeWhereEveryRackHasEverything() {
+    void rangesStayContiguousIfEveryRackHasAllPartitions() {
         topic(ORDERS, List.of("here", "there"), List.of("here", "there"), List.of("here", "there"));
         joinInRack("a", "there", ORDERS);
         joinInRack("b", "here", ORDERS);
@@ -101,7 +101,7 @@ class RangeAssignorTest {
     }
 
     @Test
-    void partitionsGoToTheRackThatHasThem() {
+    void partitionsGoToMembersInTheirReplicasRack() {
         topic(ORDERS, List.of("here"), List.of("there"), List.of("here"), List.of("there"));
         joinInRack("a", "there", ORDERS);
         joinInRack("b", "here", ORDERS);
@@ -111,7 +111,7 @@ class RangeAssignorTest {
     }
 
     @Test
-    void topicsStayAlikeAndAreLocalWhereAllOfThemAre() {
+    void copartitionedTopicsGoToTheRackThatHasAllOfThem() {
         topic(ORDERS, List.of("here"), List.of("there", "here"));
         topic(PAYMENTS, List.of("here", "there"), List.of("there"));
         joinInRack("a", "there", ORDERS, PAYMENTS);

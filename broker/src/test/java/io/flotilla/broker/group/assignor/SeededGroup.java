@@ -16,7 +16,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A group whose life is drawn from a seed: members join and leave, topics come and grow. One thread. */
+/** A group that changes randomly from a seed: members join and leave; topics are created, extended and deleted. */
 final class SeededGroup {
     private final SplittableRandom random;
     private final boolean oneSubscription;
@@ -32,12 +32,12 @@ final class SeededGroup {
         IntStream.rangeClosed(0, random.nextInt(12)).forEach(any -> join());
     }
 
-    /** All members want all topics, also those to come. */
+    /** All members subscribe to all topics, including future ones. */
     static SeededGroup ofOneSubscription(long seed) {
         return new SeededGroup(seed, true);
     }
 
-    /** Each member wants some of the topics. */
+    /** Each member subscribes to a random subset of the topics. */
     static SeededGroup ofManySubscriptions(long seed) {
         return new SeededGroup(seed, false);
     }
@@ -52,7 +52,7 @@ final class SeededGroup {
                 new MemberSpec(member.instanceId(), member.rack(), member.subscribed(), assignment.get(id)));
     }
 
-    /** One to three things happen. */
+    /** Applies one to three random changes. */
     void live() {
         IntStream.rangeClosed(0, random.nextInt(3)).forEach(any -> {
             switch (random.nextInt(8)) {

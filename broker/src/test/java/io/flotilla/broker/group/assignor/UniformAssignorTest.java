@@ -29,12 +29,12 @@ class UniformAssignorTest {
     private final SortedMap<TopicId, TopicSpec> topics = new TreeMap<>();
 
     @Test
-    void nobodyIsAssignedNothingOfNothing() {
+    void emptyRequestGivesAnEmptyAssignment() {
         assertThat(assign()).isEmpty();
     }
 
     @Test
-    void topicsThatNobodyWantsAndTopicsThatDoNotExistAreLeftOut() {
+    void unsubscribedAndUnknownTopicsAreNotAssigned() {
         topic(ORDERS, 2);
         join("a", PAYMENTS);
 
@@ -42,7 +42,7 @@ class UniformAssignorTest {
     }
 
     @Test
-    void aThirdMemberTakesFromTheOthersWhatItNeedsAndNoMore() {
+    void onlyTheNewMembersShareOfPartitionsMoves() {
         topic(ORDERS, 12);
         join("a", ORDERS);
         join("b", ORDERS);
@@ -57,7 +57,7 @@ class UniformAssignorTest {
     }
 
     @Test
-    void whatAMemberLeavesIsSharedByTheOthersWhoKeepTheirs() {
+    void onlyTheLeavingMembersPartitionsMove() {
         topic(ORDERS, 9);
         Stream.of("a", "b", "c").forEach(member -> join(member, ORDERS));
         SortedSet<Integer> firstOfA = numbers("a", ORDERS);
@@ -71,7 +71,7 @@ class UniformAssignorTest {
     }
 
     @Test
-    void loadPassesOverAMemberInBetween() {
+    void loadIsBalancedThroughAMemberWithOverlappingSubscriptions() {
         topic(ORDERS, 2);
         topic(PAYMENTS, 1);
         hold("a", Map.of(ORDERS, sorted(0, 1)), ORDERS);
@@ -84,7 +84,7 @@ class UniformAssignorTest {
     }
 
     @Test
-    void twoWhoClaimTheSamePartitionDoNotBothKeepIt() {
+    void partitionInTwoPreviousTargetsGetsOneOwner() {
         topic(ORDERS, 2);
         hold("a", Map.of(ORDERS, sorted(0)), ORDERS);
         hold("b", Map.of(ORDERS, sorted(0)), ORDERS);
@@ -94,7 +94,7 @@ class UniformAssignorTest {
     }
 
     @Test
-    void whatIsGivenUpIsRatherWhatItsRackHasNoReplicaOf() {
+    void memberLosesPartitionsWithoutAReplicaInItsRackFirst() {
         topic(ORDERS, List.of("there"), List.of("here"), List.of("there"), List.of("here"));
         holdInRack("a", "here", Map.of(ORDERS, sorted(0, 1, 2, 3)), ORDERS);
         holdInRack("b", "there", Map.of(), ORDERS);
@@ -104,7 +104,7 @@ class UniformAssignorTest {
     }
 
     @Test
-    void racksDoNotMoveWhatMayStay() {
+    void stickinessTakesPriorityOverRackLocality() {
         topic(ORDERS, List.of("there"), List.of("here"));
         holdInRack("a", "here", Map.of(ORDERS, sorted(0)), ORDERS);
         holdInRack("b", "there", Map.of(ORDERS, sorted(1)), ORDERS);
@@ -115,7 +115,7 @@ class UniformAssignorTest {
 
     @Test
     @Timeout(20)
-    void tenThousandPartitionsAreSharedByAThousandMembersAndByOneMore() {
+    void joinOfMember1001MovesNineOfTenThousandPartitions() {
         IntStream.range(0, 100).forEach(topic -> topic(topicId(topic), inThreeRacks(100)));
         IntStream.range(0, 1_000).forEach(member -> joinAll("member-" + member, "rack-" + member % 3));
         Outcome first = new Outcome(request(), assign());
@@ -129,7 +129,7 @@ class UniformAssignorTest {
 
     @Test
     @Timeout(20)
-    void oneWhoHoldsEverythingGivesItToAThousand() {
+    void partitionsOfOneMemberAreSpreadEvenlyOverAThousand() {
         topic(ORDERS, 10_000);
         hold("a", Map.of(ORDERS, sorted(IntStream.range(0, 10_000).toArray())), ORDERS);
         IntStream.range(1, 1_000).forEach(member -> join("member-" + member, ORDERS));
@@ -201,7 +201,7 @@ class UniformAssignorTest {
         members.put(member, new MemberSpec(null, rack, new TreeSet<>(List.of(subscribed)), held));
     }
 
-    /** The members come to hold what is assigned. */
+    /** Makes the current assignment the members' previous target. */
     private void settle() {
         Map<String, Map<TopicId, SortedSet<Integer>>> assignment = assign();
         members.replaceAll((id, member) ->

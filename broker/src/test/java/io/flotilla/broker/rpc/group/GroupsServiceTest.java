@@ -72,7 +72,7 @@ import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Stubs talk to broker 1, whose coordinator and controller answer when the test lets their loops run. */
+/** Calls broker 1 through gRPC stubs. Its coordinator and controller respond only when the test runs their loops. */
 class GroupsServiceTest {
     private static final TopicId OFFSETS = new TopicId(new UUID(7, 7));
     private static final String GROUP = "billing";
@@ -121,7 +121,7 @@ class GroupsServiceTest {
         return image.get(0);
     }
 
-    /** Makes the topic as asked, once, and shows it. */
+    /** Records each CreateTopics request, and publishes metadata with the offsets topic. */
     private final class Controller extends ControllerServiceGrpc.ControllerServiceImplBase {
         private final List<NewTopic> made = new ArrayList<>();
 
@@ -182,7 +182,7 @@ class GroupsServiceTest {
     // ---- coordinators --------------------------------------------------------------------------------------------
 
     @Test
-    void theFirstQuestionsMakeTheTopicOnce() {
+    void concurrentCoordinatorLookupsCreateTheOffsetsTopicOnce() {
         withoutOffsetsTopic();
         ListenableFuture<FindCoordinatorsResponse> one = find(GROUP);
         ListenableFuture<FindCoordinatorsResponse> other = find("shipping");
@@ -197,7 +197,7 @@ class GroupsServiceTest {
     }
 
     @Test
-    void aGroupNeedsAName() {
+    void emptyGroupIdIsRejected() {
         offsetsLedBy(1, 5);
         ListenableFuture<FindCoordinatorsResponse> found = find("");
         settle();
@@ -205,7 +205,7 @@ class GroupsServiceTest {
     }
 
     @Test
-    void otherBrokersGroupsAreRefusedWithAHint() {
+    void notCoordinatorErrorNamesTheCoordinator() {
         offsetsLedBy(2, 6);
         FlotillaError commit = error(commit("", 0, 7));
         assertThat(commit.code()).isEqualTo(ErrorCode.NOT_COORDINATOR);
@@ -221,7 +221,7 @@ class GroupsServiceTest {
     // ---- members -------------------------------------------------------------------------------------------------
 
     @Test
-    void aMemberIsWelcomedGetsItsPartitionsAndLeaves() {
+    void memberJoinsReceivesItsAssignmentAndLeaves() {
         offsetsLedBy(1, 5);
         StubStream<JoinRequest, JoinResponse> stream = joins("m1");
         assertThat(stream.next().getAssignment().getTopicsCount()).isZero();
@@ -241,7 +241,7 @@ class GroupsServiceTest {
     }
 
     @Test
-    void theFirstMessageIsAHello() {
+    void heartbeatBeforeJoinIsRejected() {
         offsetsLedBy(1, 5);
         StubStream<JoinRequest, JoinResponse> stream =
                 StubStream.open(GroupsServiceGrpc.newStub(broker.channel())::join);
@@ -251,7 +251,7 @@ class GroupsServiceTest {
     }
 
     @Test
-    void whoseStreamBreaksIsReplacedAfterItsGrace() {
+    void memberWithACancelledStreamIsRemovedAfterTheGracePeriod() {
         offsetsLedBy(1, 5);
         StubStream<JoinRequest, JoinResponse> first = joins("m1");
         StubStream<JoinRequest, JoinResponse> second = joins("m2");
@@ -267,7 +267,7 @@ class GroupsServiceTest {
     }
 
     @Test
-    void whoEndsItsSideIsGoneToo() {
+    void halfCloseCountsAsADisconnect() {
         offsetsLedBy(1, 5);
         StubStream<JoinRequest, JoinResponse> stream = joins("m1");
         stream.next();
@@ -281,7 +281,7 @@ class GroupsServiceTest {
     // ---- offsets and groups --------------------------------------------------------------------------------------
 
     @Test
-    void offsetsComeBackWithNameAndId() {
+    void fetchedOffsetsHaveTopicNameAndId() {
         offsetsLedBy(1, 5);
         assertThat(answer(commit("", 0, 7)).getResultsList()).allMatch(result -> !result.hasError());
 
@@ -296,7 +296,7 @@ class GroupsServiceTest {
     }
 
     @Test
-    void anyBrokerListsDescribesResetsAndDeletes() {
+    void adminRequestsAreForwardedToTheCoordinator() {
         offsetsLedBy(1, 5);
         answer(commit("", 0, 7));
 
@@ -327,7 +327,7 @@ class GroupsServiceTest {
         assertThat(describe().getState()).isEqualTo(GroupState.GROUP_STATE_DEAD);
     }
 
-    // ---- words ---------------------------------------------------------------------------------------------------
+    // ---- helpers -------------------------------------------------------------------------------------------------
 
     private ListenableFuture<FindCoordinatorsResponse> find(String group) {
         return groups.findCoordinators(
@@ -377,11 +377,11 @@ class GroupsServiceTest {
     }
 
     private static <A> A answer(ListenableFuture<A> call) {
-        assertThat(call.isDone()).as("answered").isTrue();
+        assertThat(call.isDone()).as("call completed").isTrue();
         try {
             return call.get();
         } catch (ExecutionException e) {
-            throw new AssertionError("refused", e);
+            throw new AssertionError("the call failed", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new AssertionError("interrupted", e);
@@ -396,6 +396,6 @@ class GroupsServiceTest {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        throw new AssertionError("not refused");
+        throw new AssertionError("the call succeeded");
     }
 }

@@ -27,7 +27,7 @@ import io.grpc.Status;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A member that does not read costs its coordinator a bounded number of messages. */
+/** The coordinator buffers a bounded number of responses for a member that does not read. */
 class JoinStreamTest {
     private static final Assignment NOTHING = new Assignment(1, List.of(), 3_000, 10_000, false);
 
@@ -51,7 +51,7 @@ class JoinStreamTest {
                     Authorizer.DISABLED));
 
     @Test
-    void whoReadsGetsEverything() {
+    void readingMemberReceivesAllAssignments() {
         for (int i = 0; i < 10 * JoinStream.WAITING_MAX; i++) {
             stream.assign(NOTHING);
         }
@@ -60,7 +60,7 @@ class JoinStreamTest {
     }
 
     @Test
-    void whoDoesNotReadIsCutOff() {
+    void streamIsClosedWhenTooManyResponsesAreUnread() {
         call.ready = false;
         for (int i = 0; i < JoinStream.WAITING_MAX; i++) {
             stream.assign(NOTHING);
@@ -72,7 +72,7 @@ class JoinStreamTest {
     }
 
     @Test
-    void whyAStreamEndsIsToldOnce() {
+    void onlyTheFirstErrorIsSent() {
         stream.end(FlotillaError.notApplied(ErrorCode.NOT_COORDINATOR, "another broker"));
         stream.end(FlotillaError.notApplied(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "loading"));
 
@@ -81,7 +81,7 @@ class JoinStreamTest {
     }
 
     @Test
-    void oneMessageIsTakenAtATime() {
+    void nextRequestIsReadOnlyAfterAResponse() {
         stream.onJoined(NOTHING);
         stream.onHeartbeatAccepted(1);
         stream.assign(NOTHING);
