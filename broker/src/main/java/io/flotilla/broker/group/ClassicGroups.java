@@ -220,7 +220,7 @@ final class ClassicGroups {
             if (requestId == ownRequestId) {
                 response = Optional.of(result);
             } else {
-                builder.push(new MemberNotification.Responded(requestId, result));
+                builder.addNotification(new MemberNotification.Responded(requestId, result));
             }
         }
 

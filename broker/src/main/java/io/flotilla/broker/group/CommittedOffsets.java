@@ -31,14 +31,14 @@ final class CommittedOffsets {
         List<OffsetResult> results = new ArrayList<>(commit.offsets().size());
         for (OffsetCommit.Entry sent : commit.offsets()) {
             OffsetCommit.Entry entry = commit.kafka() ? storable(sent, context) : sent;
-            Optional<FlotillaError> defect = validate(entry, context)
+            Optional<FlotillaError> error = validate(entry, context)
                     .or(() -> commit.kafka() ? Optional.empty() : negative(entry))
                     .or(() -> ownedByAnother(entry, commit, group, context));
-            defect = defect.or(() -> overQuota(commit.group(), List.of(entry), context));
-            if (defect.isEmpty()) {
+            error = error.or(() -> overQuota(commit.group(), List.of(entry), context));
+            if (error.isEmpty()) {
                 put(commit.group(), entry, context, builder, nowMs);
             }
-            results.add(new OffsetResult(entry.topic(), entry.partition(), defect));
+            results.add(new OffsetResult(entry.topic(), entry.partition(), error));
         }
         return results;
     }
@@ -61,12 +61,12 @@ final class CommittedOffsets {
                     entry.topic(), entry.partition(), validate(entry, context).or(() -> negative(entry))));
         }
         if (results.stream().anyMatch(result -> result.error().isPresent())) {
-            FlotillaError spared = GroupRequestValidation.error(
+            FlotillaError notAttempted = GroupRequestValidation.error(
                     INVALID_REQUEST, "no offset was set because another entry was rejected");
             return results.stream()
                     .map(result -> result.error().isPresent()
                             ? result
-                            : new OffsetResult(result.topic(), result.partition(), Optional.of(spared)))
+                            : new OffsetResult(result.topic(), result.partition(), Optional.of(notAttempted)))
                     .toList();
         }
         entries.forEach(entry -> put(group, entry, context, builder, nowMs));
@@ -143,11 +143,11 @@ final class CommittedOffsets {
     }
 
     /** Deletes the group's offsets for a deleted topic. */
-    static void forget(Group group, TopicId topic, DecisionBuilder builder) {
-        List<PartitionId> gone = List.copyOf(group.offsets()
+    static void deleteTopicOffsets(Group group, TopicId topic, DecisionBuilder builder) {
+        List<PartitionId> partitions = List.copyOf(group.offsets()
                 .subMap(new PartitionId(topic, 0), true, new PartitionId(topic, Integer.MAX_VALUE), true)
                 .keySet());
-        gone.forEach(partition -> builder.add(new StateChange.Offset(group.name(), partition, null)));
+        partitions.forEach(partition -> builder.add(new StateChange.Offset(group.name(), partition, null)));
     }
 
     private static List<FetchedOffset> named(Group group, Collection<PartitionId> partitions, GroupContext context) {

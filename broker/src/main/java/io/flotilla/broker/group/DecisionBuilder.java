@@ -11,7 +11,7 @@ import java.util.TreeMap;
 final class DecisionBuilder {
     private final Groups groups;
     private final List<GroupRecord> records = new ArrayList<>();
-    private final List<MemberNotification> pushes = new ArrayList<>();
+    private final List<MemberNotification> notifications = new ArrayList<>();
     /** The groups that lost offsets or all their state, with the number of offsets. */
     private final Map<String, Integer> deletedOffsets = new TreeMap<>();
 
@@ -29,8 +29,8 @@ final class DecisionBuilder {
         }
     }
 
-    void push(MemberNotification push) {
-        pushes.add(push);
+    void addNotification(MemberNotification notification) {
+        notifications.add(notification);
     }
 
     /** The number of records added so far. */
@@ -38,11 +38,11 @@ final class DecisionBuilder {
         return records.size();
     }
 
-    <R> Decision<R> build(R answer) {
+    <R> Decision<R> build(R value) {
         List<Decision.Deletion> deletions = new ArrayList<>();
         deletedOffsets.forEach(
                 (group, count) -> deletions.add(new Decision.Deletion(group, count, groups.named(group) == null)));
-        return new Decision<>(records, new Decision.Accepted<>(answer), pushes, deletions);
+        return new Decision<>(records, new Decision.Accepted<>(value), notifications, deletions);
     }
 
     Decision<Nothing> done() {
@@ -54,7 +54,7 @@ final class DecisionBuilder {
     }
 
     /** A decision without records. */
-    static <R> Decision<R> readOnly(R answer) {
-        return new Decision<>(List.of(), new Decision.Accepted<>(answer), List.of(), List.of());
+    static <R> Decision<R> readOnly(R value) {
+        return new Decision<>(List.of(), new Decision.Accepted<>(value), List.of(), List.of());
     }
 }

@@ -121,18 +121,18 @@ final class Descriptions {
 
     private static Member describe(Group group, String memberId, StoredMember member, GroupContext context) {
         Session session = context.sessions().of(group.name(), memberId);
-        StoredMember.MemberConfig terms = member.config();
+        StoredMember.MemberConfig config = member.config();
         return new Member(
                 memberId,
-                terms.instanceId(),
-                terms.rack(),
-                terms.clientId(),
+                config.instanceId(),
+                config.rack(),
+                config.clientId(),
                 session == null ? "" : session.host(),
                 member.epoch(),
-                terms.subscription(),
+                config.subscription(),
                 context.topics().names(member.held()),
                 context.topics().names(group.target(memberId)),
                 session != null && session.isLive(),
-                terms.classic());
+                config.classic());
     }
 }

@@ -28,7 +28,7 @@ final class Group {
     private final SortedMap<String, PartitionSet> targets = new TreeMap<>();
     private final NavigableMap<PartitionId, StoredOffset> offsets = new TreeMap<>();
     /** The members that own each partition, including those still revoking it. More than one only during replay. */
-    private final SortedMap<PartitionId, SortedSet<String>> holders = new TreeMap<>();
+    private final SortedMap<PartitionId, SortedSet<String>> owners = new TreeMap<>();
 
     Group(String name) {
         this.name = name;
@@ -160,13 +160,13 @@ final class Group {
     }
 
     boolean isOwned(PartitionId partition) {
-        return holders.containsKey(partition);
+        return owners.containsKey(partition);
     }
 
     /** Whether a member other than this one owns the partition. */
     boolean isOwnedByAnother(PartitionId partition, String memberId) {
-        SortedSet<String> of = holders.get(partition);
-        return of != null && !(of.size() == 1 && of.contains(memberId));
+        SortedSet<String> ids = owners.get(partition);
+        return ids != null && !(ids.size() == 1 && ids.contains(memberId));
     }
 
     /** Whether every member owns exactly its target. */
@@ -204,37 +204,37 @@ final class Group {
     }
 
     void apply(StateChange change) {
-        if (change instanceof StateChange.Header now) {
-            header = now.value();
-        } else if (change instanceof StateChange.Member now) {
-            apply(now);
-        } else if (change instanceof StateChange.Target now) {
-            put(targets, now.memberId(), now.value());
-        } else if (change instanceof StateChange.Offset now) {
-            put(offsets, now.partition(), now.value());
-        } else if (change instanceof StateChange.Classic now) {
-            storedGeneration = now.value();
+        if (change instanceof StateChange.Header update) {
+            header = update.value();
+        } else if (change instanceof StateChange.Member update) {
+            apply(update);
+        } else if (change instanceof StateChange.Target update) {
+            put(targets, update.memberId(), update.value());
+        } else if (change instanceof StateChange.Offset update) {
+            put(offsets, update.partition(), update.value());
+        } else if (change instanceof StateChange.Classic update) {
+            storedGeneration = update.value();
             classic = storedGeneration == null ? null : classic;
         }
     }
 
-    private void apply(StateChange.Member now) {
-        StoredMember before = members.get(now.memberId());
+    private void apply(StateChange.Member update) {
+        StoredMember before = members.get(update.memberId());
         if (before != null) {
-            before.held().all().forEach(partition -> release(partition, now.memberId()));
+            before.held().all().forEach(partition -> release(partition, update.memberId()));
         }
-        put(members, now.memberId(), now.value());
-        if (now.value() != null) {
-            for (PartitionId partition : now.value().held().all()) {
-                holders.computeIfAbsent(partition, none -> new TreeSet<>()).add(now.memberId());
+        put(members, update.memberId(), update.value());
+        if (update.value() != null) {
+            for (PartitionId partition : update.value().held().all()) {
+                owners.computeIfAbsent(partition, none -> new TreeSet<>()).add(update.memberId());
             }
         }
     }
 
     private void release(PartitionId partition, String memberId) {
-        holders.computeIfPresent(partition, (same, of) -> {
-            of.remove(memberId);
-            return of.isEmpty() ? null : of;
+        owners.computeIfPresent(partition, (key, ids) -> {
+            ids.remove(memberId);
+            return ids.isEmpty() ? null : ids;
         });
     }
 

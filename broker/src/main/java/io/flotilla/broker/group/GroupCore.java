@@ -99,9 +99,9 @@ public final class GroupCore {
         if (!topics.sameAs(before)) {
             List<TopicId> deleted = before.deletedIn(topics);
             for (Group group : List.copyOf(context.groups().all())) {
-                deleted.forEach(topic -> CommittedOffsets.forget(group, topic, builder));
+                deleted.forEach(topic -> CommittedOffsets.deleteTopicOffsets(group, topic, builder));
                 NewPartitionOffsets.onTopicsChanged(group, before, context, builder, now);
-                GroupRefresh.renewTargets(group, context, builder, now);
+                GroupRefresh.maybeScheduleAssignment(group, context, builder, now);
             }
         }
         return builder.done();
@@ -116,11 +116,11 @@ public final class GroupCore {
      * delay if waiting helps), UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, or an error of {@link ClassicUpgrade}.
      */
     public Decision<Assignment> join(JoinParams join, EventTime now) {
-        Optional<FlotillaError> refusal = GroupRequestValidation.join(join, context)
+        Optional<FlotillaError> error = GroupRequestValidation.join(join, context)
                 .or(() -> MemberValidation.validateJoin(join, context, now.nanos()))
                 .or(() -> Admission.join(join, context));
-        if (refusal.isPresent()) {
-            return DecisionBuilder.reject(refusal.get());
+        if (error.isPresent()) {
+            return DecisionBuilder.reject(error.get());
         }
         DecisionBuilder builder = new DecisionBuilder(context.groups());
         return builder.build(new Membership(context, builder, now).handleJoin(join));
@@ -136,17 +136,17 @@ public final class GroupCore {
         if (session == null) {
             return rejectUnknownMember(heartbeat.stream());
         }
-        Optional<FlotillaError> refusal = heartbeat
+        Optional<FlotillaError> error = heartbeat
                 .subscription()
                 .flatMap(subscription -> GroupRequestValidation.subscription(subscription)
                         .or(() -> Admission.subscription(session.group(), session.memberId(), subscription, context)));
-        if (refusal.isPresent()) {
-            return DecisionBuilder.reject(refusal.get());
+        if (error.isPresent()) {
+            return DecisionBuilder.reject(error.get());
         }
-        int told = session.sentEpoch();
+        int sentEpoch = session.sentEpoch();
         DecisionBuilder builder = new DecisionBuilder(context.groups());
         new Membership(context, builder, now).heartbeat(heartbeat, session);
-        return builder.build(told);
+        return builder.build(sentEpoch);
     }
 
     /**
@@ -164,7 +164,7 @@ public final class GroupCore {
     }
 
     /**
-     * Handles a stream that ended without a leave. A dynamic member has {@link GroupSettings#RETURN_GRACE_MS} to
+     * Handles a stream that ended without a leave. A dynamic member has {@link GroupSettings#RECONNECT_GRACE_MS} to
      * reconnect, a static one the rest of its session timeout. Ignored unless it is the member's current stream. Writes
      * no records, but may move {@link #nextDeadlineNanos} earlier.
      */
@@ -264,13 +264,13 @@ public final class GroupCore {
      * INVALID_REQUEST, STALE_MEMBER_EPOCH (another member owns the partition) or POLICY_VIOLATION.
      */
     public Decision<List<OffsetResult>> commit(OffsetCommit commit, EventTime now) {
-        Optional<FlotillaError> refusal = GroupRequestValidation.group(commit.group(), commit.kafka())
+        Optional<FlotillaError> error = GroupRequestValidation.group(commit.group(), commit.kafka())
                 .or(() -> GroupRequestValidation.offsetCount(commit.offsets().size()))
                 .or(() ->
                         MemberValidation.validateCommit(commit, context.groups().named(commit.group()), now.nanos()))
                 .or(() -> usage().checkGroup(context.groups().named(commit.group())));
-        if (refusal.isPresent()) {
-            return DecisionBuilder.reject(refusal.get());
+        if (error.isPresent()) {
+            return DecisionBuilder.reject(error.get());
         }
         DecisionBuilder builder = new DecisionBuilder(context.groups());
         return builder.build(CommittedOffsets.commit(commit, context, builder, now.wallMs()));
@@ -283,9 +283,9 @@ public final class GroupCore {
      * @param wanted empty means all
      */
     public Decision<List<FetchedOffset>> fetchOffsets(String group, List<NamedPartitions> wanted) {
-        Optional<FlotillaError> refusal = GroupRequestValidation.group(group);
-        if (refusal.isPresent()) {
-            return DecisionBuilder.reject(refusal.get());
+        Optional<FlotillaError> error = GroupRequestValidation.group(group);
+        if (error.isPresent()) {
+            return DecisionBuilder.reject(error.get());
         }
         Group known = context.groups().named(group);
         return DecisionBuilder.readOnly(
@@ -359,15 +359,15 @@ public final class GroupCore {
      */
     public Decision<List<OffsetResult>> reset(String group, List<OffsetCommit.Entry> offsets, EventTime now) {
         Group known = context.groups().named(group);
-        Optional<FlotillaError> refusal =
+        Optional<FlotillaError> error =
                 GroupRequestValidation.group(group).or(() -> GroupRequestValidation.offsetCount(offsets.size()));
-        if (refusal.isEmpty() && known != null && known.memberCount() > 0) {
-            refusal = Optional.of(nonEmpty(known));
+        if (error.isEmpty() && known != null && known.memberCount() > 0) {
+            error = Optional.of(nonEmpty(known));
         }
-        refusal = refusal.or(() -> usage().checkGroup(known))
+        error = error.or(() -> usage().checkGroup(known))
                 .or(() -> CommittedOffsets.overQuota(group, offsets, context));
-        if (refusal.isPresent()) {
-            return DecisionBuilder.reject(refusal.get());
+        if (error.isPresent()) {
+            return DecisionBuilder.reject(error.get());
         }
         DecisionBuilder builder = new DecisionBuilder(context.groups());
         return builder.build(CommittedOffsets.reset(group, offsets, context, builder, now.wallMs()));

@@ -127,26 +127,26 @@ final class GroupRecordSerde {
     }
 
     private static GroupMemberValue message(StoredMember member) {
-        StoredMember.MemberConfig terms = member.config();
+        StoredMember.MemberConfig config = member.config();
         GroupMemberValue.Builder message = GroupMemberValue.newBuilder()
-                .setClientId(terms.clientId())
-                .addAllSubscribedTopics(terms.subscription().topics())
-                .setAssignor(terms.assignor())
-                .setSessionTimeoutMs(terms.sessionTimeoutMs())
-                .setRebalanceTimeoutMs(terms.rebalanceTimeoutMs())
-                .setClassic(terms.classic())
+                .setClientId(config.clientId())
+                .addAllSubscribedTopics(config.subscription().topics())
+                .setAssignor(config.assignor())
+                .setSessionTimeoutMs(config.sessionTimeoutMs())
+                .setRebalanceTimeoutMs(config.rebalanceTimeoutMs())
+                .setClassic(config.classic())
                 .setEpoch(member.epoch())
                 .setPreviousEpoch(member.previousEpoch())
                 .addAllAssigned(messages(member.assigned()))
                 .addAllRevoking(messages(member.revoking()));
-        terms.instanceId().ifPresent(message::setInstanceId);
-        terms.rack().ifPresent(message::setRack);
-        terms.subscription().regex().ifPresent(message::setSubscribedRegex);
+        config.instanceId().ifPresent(message::setInstanceId);
+        config.rack().ifPresent(message::setRack);
+        config.subscription().regex().ifPresent(message::setSubscribedRegex);
         return message.build();
     }
 
     private static StoredMember member(GroupMemberValue message) {
-        StoredMember.MemberConfig terms = new StoredMember.MemberConfig(
+        StoredMember.MemberConfig config = new StoredMember.MemberConfig(
                 message.hasInstanceId() ? Optional.of(message.getInstanceId()) : Optional.empty(),
                 message.hasRack() ? Optional.of(message.getRack()) : Optional.empty(),
                 message.getClientId(),
@@ -158,7 +158,7 @@ final class GroupRecordSerde {
                 message.getRebalanceTimeoutMs(),
                 message.getClassic());
         return new StoredMember(
-                terms,
+                config,
                 message.getEpoch(),
                 message.getPreviousEpoch(),
                 partitions(message.getAssignedList()),

@@ -24,19 +24,19 @@ final class GroupRefresh {
         group.offsets().keySet().forEach(partition -> committed.add(partition.topic()));
         committed.stream()
                 .filter(topic -> !context.topics().has(topic))
-                .forEach(topic -> CommittedOffsets.forget(group, topic, builder));
+                .forEach(topic -> CommittedOffsets.deleteTopicOffsets(group, topic, builder));
         NewPartitionOffsets.onLoad(group, context, builder, now);
         if (group.hasMembers() && group.epoch() != group.assignmentEpoch()) {
             context.sessions().targetsDueAt(group.name(), now.nanos());
         } else {
-            renewTargets(group, context, builder, now);
+            maybeScheduleAssignment(group, context, builder, now);
         }
     }
 
     /**
      * Bumps the group epoch and schedules a new target assignment if the current one does not match the subscriptions.
      */
-    static void renewTargets(Group group, GroupContext context, DecisionBuilder builder, EventTime now) {
+    static void maybeScheduleAssignment(Group group, GroupContext context, DecisionBuilder builder, EventTime now) {
         if (group.hasMembers()
                 && group.epoch() == group.assignmentEpoch()
                 && !TargetAssignments.cover(group, context)) {

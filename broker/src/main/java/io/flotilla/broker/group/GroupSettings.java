@@ -33,7 +33,7 @@ public record GroupSettings(
     public static final int KAFKA_SESSION_TIMEOUT_MS = 45_000;
 
     /** How long a dynamic member may take to reconnect after its stream breaks. */
-    public static final int RETURN_GRACE_MS = 2_000;
+    public static final int RECONNECT_GRACE_MS = 2_000;
     /** The default for how long a member may take to revoke partitions. */
     public static final int REBALANCE_TIMEOUT_MS = 300_000;
     /** A tick defers its remaining work after this many records. It always finishes the group that it has started. */
@@ -73,8 +73,8 @@ public record GroupSettings(
                 ClassicSettings.DEFAULTS);
     }
 
-    private static void require(boolean holds, String what) {
-        if (!holds) {
+    private static void require(boolean condition, String what) {
+        if (!condition) {
             throw new IllegalArgumentException("invalid group settings: " + what);
         }
     }

@@ -31,12 +31,12 @@ final class MemberValidation {
                     ? Optional.of(unknownMember(join.group(), join.memberId()))
                     : validateRejoin(join, member, context);
         }
-        String place = instanceOwner(join, group);
-        if (group != null && place != null) {
+        String owner = instanceOwner(join, group);
+        if (group != null && owner != null) {
             // A static classic member never sends LeaveGroup, so its successor fences it.
-            return Objects.requireNonNull(group.member(place)).config().classic()
+            return Objects.requireNonNull(group.member(owner)).config().classic()
                     ? Optional.empty()
-                    : validateInstanceReleased(join, place, context, nowNanos);
+                    : validateInstanceReleased(join, owner, context, nowNanos);
         }
         return group == null || member != null ? Optional.empty() : validateSize(group, context);
     }
@@ -115,10 +115,10 @@ final class MemberValidation {
                             + member.config().instanceId().orElse("(none)")
                             + "; to change it, join with member epoch 0"));
         }
-        boolean present = join.memberEpoch() == member.epoch();
-        boolean missedTheLast = join.memberEpoch() == member.previousEpoch()
+        boolean currentEpoch = join.memberEpoch() == member.epoch();
+        boolean missedLastBump = join.memberEpoch() == member.previousEpoch()
                 && member.held().containsAll(context.topics().existing(join.owned()));
-        return present || missedTheLast
+        return currentEpoch || missedLastBump
                 ? Optional.empty()
                 : Optional.of(GroupRequestValidation.error(
                         FENCED_MEMBER_EPOCH,
@@ -136,16 +136,16 @@ final class MemberValidation {
         if (session == null) {
             return Optional.empty();
         }
-        long graceMs = session.wasHeard()
+        long graceMs = session.wasContacted()
                 ? 0
-                : GroupSettings.RETURN_GRACE_MS - TimeUnit.NANOSECONDS.toMillis(nowNanos - session.startNanos());
+                : GroupSettings.RECONNECT_GRACE_MS - TimeUnit.NANOSECONDS.toMillis(nowNanos - session.startNanos());
         if (!session.isLive() && graceMs <= 0) {
             return Optional.empty();
         }
-        FlotillaError refusal = GroupRequestValidation.error(
+        FlotillaError error = GroupRequestValidation.error(
                 UNRELEASED_INSTANCE_ID,
                 "instance id " + join.instanceId().orElse("") + " is in use by member " + owner
                         + ", which is still active");
-        return Optional.of(session.isLive() ? refusal : refusal.withRetryAfterMs(graceMs));
+        return Optional.of(session.isLive() ? error : error.withRetryAfterMs(graceMs));
     }
 }

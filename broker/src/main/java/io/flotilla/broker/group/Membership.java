@@ -27,7 +27,7 @@ final class Membership {
         return handleJoin(join, StoredMember.MemberConfig.of(join, context.settings()));
     }
 
-    Assignment handleJoin(JoinParams join, StoredMember.MemberConfig terms) {
+    Assignment handleJoin(JoinParams join, StoredMember.MemberConfig config) {
         String group = join.group();
         String memberId = join.memberId();
         Group before = context.groups().named(group);
@@ -35,29 +35,29 @@ final class Membership {
             new ClassicUpgrade(before, context).run(builder, now);
         }
         StoredMember known = before == null ? null : before.member(memberId);
-        String place = join.memberEpoch() > 0 ? null : MemberValidation.instanceOwner(join, before);
-        if (before != null && place != null && known == null) {
-            replaceStaticMember(before, place, memberId, terms);
+        String owner = join.memberEpoch() > 0 ? null : MemberValidation.instanceOwner(join, before);
+        if (before != null && owner != null && known == null) {
+            replaceStaticMember(before, owner, memberId, config);
         } else if (before != null && known != null) {
-            if (place != null) {
-                remove(before, place, replaced(place));
+            if (owner != null) {
+                remove(before, owner, replaced(owner));
             }
-            rejoin(before, memberId, known, terms);
+            rejoin(before, memberId, known, config);
         } else {
-            join(group, before, memberId, terms);
+            join(group, before, memberId, config);
         }
-        return connect(join, memberId, terms);
+        return connect(join, memberId, config);
     }
 
     void heartbeat(Heartbeat heartbeat, Session session) {
         Group group = group(session);
         StoredMember member = member(group, session);
         session.expireAt(deadlineAfter(member.config().sessionTimeoutMs()));
-        Optional<StoredMember.MemberConfig> terms = heartbeat
+        Optional<StoredMember.MemberConfig> config = heartbeat
                 .subscription()
                 .filter(subscription -> !subscription.equals(member.config().subscription()))
                 .map(member.config()::withSubscription);
-        terms.ifPresent(changed -> rejoin(group, session.memberId(), member, changed));
+        config.ifPresent(changed -> rejoin(group, session.memberId(), member, changed));
         heartbeat
                 .owned()
                 .ifPresent(owned ->
@@ -95,7 +95,7 @@ final class Membership {
         StoredMember member = member(group(session), session);
         session.disconnect();
         if (!member.isStatic()) {
-            session.expireAt(Math.min(session.expiryNanos(), deadlineAfter(GroupSettings.RETURN_GRACE_MS)));
+            session.expireAt(Math.min(session.expiryNanos(), deadlineAfter(GroupSettings.RECONNECT_GRACE_MS)));
         }
         context.sessions().schedule(session);
     }
@@ -113,24 +113,24 @@ final class Membership {
         Group group = group(session);
         StoredMember member = member(group, session);
         if (session.expiryNanos() <= now.nanos()) {
-            String silence = session.isLive()
+            String reason = session.isLive()
                     ? "sent no heartbeat for " + member.config().sessionTimeoutMs() + " ms"
                     : "disconnected and did not reconnect";
-            remove(group, session.memberId(), removed(session, silence));
+            remove(group, session.memberId(), removed(session, reason));
         } else if (session.revocationDeadlineNanos() <= now.nanos()) {
-            String slowness =
+            String reason =
                     "did not revoke its partitions within " + member.config().rebalanceTimeoutMs() + " ms";
-            remove(group, session.memberId(), removed(session, slowness));
+            remove(group, session.memberId(), removed(session, reason));
         } else {
             context.sessions().schedule(session);
         }
     }
 
-    private Assignment connect(JoinParams join, String memberId, StoredMember.MemberConfig terms) {
+    private Assignment connect(JoinParams join, String memberId, StoredMember.MemberConfig config) {
         Group group = Objects.requireNonNull(context.groups().named(join.group()));
         Session known = context.sessions().of(join.group(), memberId);
         if (known != null && known.isConnected()) {
-            builder.push(new MemberNotification.Ended(known.connection(), replaced(memberId)));
+            builder.addNotification(new MemberNotification.Ended(known.connection(), replaced(memberId)));
         }
         Session session = known == null ? context.sessions().begin(join.group(), memberId, now.nanos()) : known;
         StoredMember member = member(group, session);
@@ -138,7 +138,7 @@ final class Membership {
                 ? PartitionSet.EMPTY
                 : context.topics().existing(join.owned()).and(member.held());
         session.connect(join.peer(), owned);
-        session.expireAt(deadlineAfter(terms.sessionTimeoutMs()));
+        session.expireAt(deadlineAfter(config.sessionTimeoutMs()));
         context.sessions().schedule(session);
         Reconciliation.run(builder, group, context, now.nanos());
         StoredMember reconciled = member(group, session);
@@ -147,41 +147,41 @@ final class Membership {
         return Reconciliation.assignment(reconciled, pending, context);
     }
 
-    private void join(String name, @Nullable Group before, String memberId, StoredMember.MemberConfig terms) {
+    private void join(String name, @Nullable Group before, String memberId, StoredMember.MemberConfig config) {
         StoredHeader header = before == null ? null : before.header();
         boolean first = before == null || !before.hasMembers();
-        StoredHeader next = (header == null ? StoredHeader.begun(now.wallMs()) : header).nextEpoch();
+        StoredHeader next = (header == null ? StoredHeader.created(now.wallMs()) : header).nextEpoch();
         builder.add(new StateChange.Header(name, next));
         if (before != null && before.storedGeneration() != null) {
             builder.add(new StateChange.Classic(name, null));
         }
-        builder.add(new StateChange.Member(name, memberId, StoredMember.joining(terms, next.epoch())));
+        builder.add(new StateChange.Member(name, memberId, StoredMember.joining(config, next.epoch())));
         targetsDue(name, first ? context.settings().initialRebalanceDelayMs() : 0);
     }
 
-    private void rejoin(Group group, String memberId, StoredMember member, StoredMember.MemberConfig terms) {
-        if (terms.equals(member.config())) {
+    private void rejoin(Group group, String memberId, StoredMember member, StoredMember.MemberConfig config) {
+        if (config.equals(member.config())) {
             return;
         }
-        maybeBumpGroupEpoch(group, member.config(), terms);
-        builder.add(new StateChange.Member(group.name(), memberId, member.with(terms)));
+        maybeBumpGroupEpoch(group, member.config(), config);
+        builder.add(new StateChange.Member(group.name(), memberId, member.with(config)));
     }
 
     /**
      * The previous member is deleted first, so a prefix of these records may leave a partition without an owner, but
      * never with two.
      */
-    private void replaceStaticMember(Group group, String owner, String memberId, StoredMember.MemberConfig terms) {
+    private void replaceStaticMember(Group group, String owner, String memberId, StoredMember.MemberConfig config) {
         StoredMember member = Objects.requireNonNull(group.member(owner));
         PartitionSet target = group.target(owner);
-        maybeBumpGroupEpoch(group, member.config(), terms);
+        maybeBumpGroupEpoch(group, member.config(), config);
         removeTarget(group, owner);
         builder.add(new StateChange.Member(group.name(), owner, null));
         context.sessions().end(group.name(), owner);
         builder.add(new StateChange.Member(
                 group.name(),
                 memberId,
-                StoredMember.joining(terms, group.epoch()).holding(member.assigned(), PartitionSet.EMPTY)));
+                StoredMember.joining(config, group.epoch()).holding(member.assigned(), PartitionSet.EMPTY)));
         if (!target.isEmpty()) {
             builder.add(new StateChange.Target(group.name(), memberId, target));
         }
@@ -203,7 +203,7 @@ final class Membership {
         builder.add(new StateChange.Member(group.name(), memberId, null));
         Session session = context.sessions().of(group.name(), memberId);
         if (session != null && session.isConnected()) {
-            builder.push(new MemberNotification.Ended(session.connection(), reason));
+            builder.addNotification(new MemberNotification.Ended(session.connection(), reason));
         }
         context.sessions().end(group.name(), memberId);
         if (last) {

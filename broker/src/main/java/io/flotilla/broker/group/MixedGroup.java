@@ -101,7 +101,7 @@ record MixedGroup(Group group, GroupContext context, EventTime now) {
         }
         Map<String, List<Integer>> assigned = new TreeMap<>();
         context.topics()
-                .names(onHeard(sync.member().memberId()).assigned())
+                .names(renewSession(sync.member().memberId()).assigned())
                 .forEach(topic -> assigned.put(topic.topic(), topic.partitions()));
         return DecisionBuilder.readOnly(Optional.of(new ClassicResponse.Synced(
                 ConsumerProtocol.TYPE, sync.protocol().orElse(""), ConsumerProtocol.assignment(assigned))));
@@ -113,7 +113,7 @@ record MixedGroup(Group group, GroupContext context, EventTime now) {
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
-        StoredMember member = onHeard(sender.memberId());
+        StoredMember member = renewSession(sender.memberId());
         Session session = session(sender.memberId());
         PartitionSet target = group.target(sender.memberId());
         boolean mustRevoke = !member.revoking().isEmpty() || !target.containsAll(member.assigned());
@@ -148,7 +148,7 @@ record MixedGroup(Group group, GroupContext context, EventTime now) {
         return builder.build(errors);
     }
 
-    private StoredMember onHeard(String memberId) {
+    private StoredMember renewSession(String memberId) {
         StoredMember member = member(memberId);
         Session session = session(memberId);
         session.onPolled(session.host());

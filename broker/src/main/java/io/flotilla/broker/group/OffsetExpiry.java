@@ -16,7 +16,7 @@ final class OffsetExpiry {
 
     private long nextNanos = Session.NEVER;
     /** The last group checked by the scan in progress; null between scans. */
-    private @Nullable String lookedAt;
+    private @Nullable String lastScanned;
 
     /** Schedules the next scan, one check interval from now. */
     void start(GroupSettings settings, long nowNanos) {
@@ -31,16 +31,16 @@ final class OffsetExpiry {
         if (now.nanos() < nextNanos) {
             return;
         }
-        for (Group group : List.copyOf(context.groups().after(lookedAt))) {
+        for (Group group : List.copyOf(context.groups().after(lastScanned))) {
             if (builder.size() >= GroupSettings.RECORDS_PER_TICK_MAX) {
                 return;
             }
             if (!group.isActive()) {
                 expire(group, now.expiryMs() - context.settings().offsetsRetentionMs(), builder);
             }
-            lookedAt = group.name();
+            lastScanned = group.name();
         }
-        lookedAt = null;
+        lastScanned = null;
         start(context.settings(), now.nanos());
     }
 
@@ -68,9 +68,9 @@ final class OffsetExpiry {
                 expired.add(partition);
             }
         });
-        boolean bare = expired.size() == group.offsets().size();
+        boolean allExpired = expired.size() == group.offsets().size();
         expired.forEach(partition -> builder.add(new StateChange.Offset(group.name(), partition, null)));
-        if (bare) {
+        if (allExpired) {
             group.tombstones().forEach(builder::add);
         }
     }

@@ -51,10 +51,10 @@ record PartitionSet(SortedSet<PartitionId> all) {
         return where(others::contains);
     }
 
-    PartitionSet where(Predicate<PartitionId> holds) {
+    PartitionSet where(Predicate<PartitionId> condition) {
         SortedSet<PartitionId> rest = new TreeSet<>();
         for (PartitionId partition : all) {
-            if (holds.test(partition)) {
+            if (condition.test(partition)) {
                 rest.add(partition);
             }
         }

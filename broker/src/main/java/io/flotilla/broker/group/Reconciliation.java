@@ -70,12 +70,12 @@ final class Reconciliation {
         PartitionSet assigned = member.assigned().where(this::exists);
         PartitionSet surplus = assigned.minus(target);
         PartitionSet confirmed = session.hasLeft() ? PartitionSet.EMPTY : surplus.and(session.owned());
-        PartitionSet untold = session.hasSentAssignment() ? PartitionSet.EMPTY : surplus.minus(session.owned());
+        PartitionSet notOwned = session.hasSentAssignment() ? PartitionSet.EMPTY : surplus.minus(session.owned());
         PartitionSet revoking = member.revoking()
                 .where(partition -> exists(partition) && session.owned().contains(partition))
                 .plus(confirmed);
-        PartitionSet left = session.hasLeft() ? surplus : confirmed.plus(untold);
-        put(memberId, member, member.holding(assigned.minus(left), revoking));
+        PartitionSet unassigned = session.hasLeft() ? surplus : confirmed.plus(notOwned);
+        put(memberId, member, member.holding(assigned.minus(unassigned), revoking));
     }
 
     private void assign(String memberId) {
@@ -107,7 +107,7 @@ final class Reconciliation {
                 && session.hasSentAssignment()
                 && !session.isAssignmentSent(member, pending)) {
             session.onAssignmentSent(member, pending);
-            builder.push(new MemberNotification.Assigned(session.connection(), assignment(member, pending, context)));
+            builder.addNotification(new MemberNotification.Assigned(session.connection(), assignment(member, pending, context)));
         }
     }
 

@@ -16,8 +16,8 @@ final class Session {
     private final long startNanos;
     private long connection = NO_CONNECTION;
     private String host = "";
-    private boolean heard;
-    private boolean gone;
+    private boolean contacted;
+    private boolean left;
     private boolean polls;
     /** The member is removed at this time unless it sends a heartbeat. */
     private long expiryNanos;
@@ -69,14 +69,14 @@ final class Session {
         }
         connection = POLL;
         host = peerHost;
-        heard = true;
+        contacted = true;
         onAssignmentSent(member, false);
     }
 
     /** Records a request from a classic member that cannot change its assignment. */
     void onPolled(String peerHost) {
         host = peerHost;
-        heard = true;
+        contacted = true;
         polls = true;
     }
 
@@ -99,13 +99,13 @@ final class Session {
     }
 
     /** Whether the member has contacted this coordinator since it loaded the group. */
-    boolean wasHeard() {
-        return heard;
+    boolean wasContacted() {
+        return contacted;
     }
 
     /** Whether this static member has left. It owns nothing, but its assignment is kept until the session expires. */
     boolean hasLeft() {
-        return gone;
+        return left;
     }
 
     PartitionSet owned() {
@@ -151,8 +151,8 @@ final class Session {
         host = peer.host();
         owned = nowOwned;
         sentAssignment = null;
-        heard = true;
-        gone = false;
+        contacted = true;
+        left = false;
     }
 
     /** Keeps the revocation deadline, so that a member cannot extend it by reconnecting. */
@@ -164,7 +164,7 @@ final class Session {
 
     void markLeft() {
         disconnect();
-        gone = true;
+        left = true;
         owned = PartitionSet.EMPTY;
         onRevoked();
     }

@@ -9,7 +9,7 @@ package io.flotilla.broker.group;
  * @param emptySinceMs when the last member left, or the group was created, in milliseconds since the Unix epoch
  */
 record StoredHeader(int epoch, int assignmentEpoch, String assignor, long emptySinceMs) {
-    static StoredHeader begun(long nowMs) {
+    static StoredHeader created(long nowMs) {
         return new StoredHeader(0, 0, "", nowMs);
     }
 

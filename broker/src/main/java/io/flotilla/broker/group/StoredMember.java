@@ -66,8 +66,8 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
         }
     }
 
-    static StoredMember joining(MemberConfig terms, int epoch) {
-        return new StoredMember(terms, epoch, 0, PartitionSet.EMPTY, PartitionSet.EMPTY);
+    static StoredMember joining(MemberConfig config, int epoch) {
+        return new StoredMember(config, epoch, 0, PartitionSet.EMPTY, PartitionSet.EMPTY);
     }
 
     boolean isStatic() {

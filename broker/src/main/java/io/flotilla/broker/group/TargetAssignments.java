@@ -22,7 +22,7 @@ final class TargetAssignments {
     /** Recomputes the target assignment of a non-empty group. The header record comes last and marks it as complete. */
     static void compute(DecisionBuilder builder, Group group, GroupContext context) {
         AssignmentRequest request = request(group, context);
-        Assignor assignor = chosen(group, context);
+        Assignor assignor = selectAssignor(group, context);
         Map<String, Map<TopicId, SortedSet<Integer>>> assigned = assignor.assign(request);
         SortedMap<String, PartitionSet> targets = new TreeMap<>();
         SortedSet<PartitionId> given = new TreeSet<>();
@@ -106,7 +106,7 @@ final class TargetAssignments {
     }
 
     /** The assignor that most members request. A tie goes to the one that is configured first. */
-    private static Assignor chosen(Group group, GroupContext context) {
+    private static Assignor selectAssignor(Group group, GroupContext context) {
         Assignor best = context.assignors().get(0);
         long bestVotes = 0;
         for (Assignor assignor : context.assignors()) {

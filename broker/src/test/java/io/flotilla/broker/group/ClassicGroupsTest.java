@@ -24,7 +24,7 @@ class ClassicGroupsTest {
     private static final int SESSION_MS = 10_000;
     private static final int REBALANCE_MS = 30_000;
 
-    private final Story story = Story.begun();
+    private final GroupFixture group = GroupFixture.create();
     private long requests = 1_000;
 
     @Test
@@ -37,7 +37,7 @@ class ClassicGroupsTest {
         assertThat(joined(b).generation().members()).isEmpty();
 
         long follower = sync("b", 2);
-        assertThat(story.responses).doesNotContainKey(follower);
+        assertThat(group.responses).doesNotContainKey(follower);
         sync("a", 2, "a", "b");
 
         assertThat(assignment(follower)).isEqualTo("for b");
@@ -49,7 +49,7 @@ class ClassicGroupsTest {
         join("b", "", null, "range");
         join("a", "a", null, "range");
 
-        story.failOver();
+        group.failOver();
 
         assertThat(error(sync("b", 2))).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
         assertThat(error(sync("a", 2, "a", "b"))).isEqualTo(ErrorCode.ILLEGAL_GENERATION);
@@ -61,12 +61,12 @@ class ClassicGroupsTest {
         stable("a");
         long b = join("b", "", null, "range");
         for (int ms = 5_000; ms < REBALANCE_MS; ms += 5_000) {
-            story.after(5_000);
+            group.after(5_000);
             heartbeat("a", 1);
         }
-        assertThat(story.responses).doesNotContainKey(b);
+        assertThat(group.responses).doesNotContainKey(b);
 
-        story.after(5_000);
+        group.after(5_000);
 
         assertThat(joined(b).generation().leader()).isEqualTo("b");
         assertThat(heartbeat("a", 1)).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
@@ -79,7 +79,7 @@ class ClassicGroupsTest {
         join("a", "a", null, "range");
         long follower = sync("b", 2);
 
-        story.after(SESSION_MS);
+        group.after(SESSION_MS);
 
         assertThat(error(follower)).isEqualTo(ErrorCode.REBALANCE_IN_PROGRESS);
     }
@@ -90,12 +90,12 @@ class ClassicGroupsTest {
         sync("old", 1, "old");
 
         Joined restarted = joined(join("new", "", "pod-0", "range"));
-        story.failOver();
+        group.failOver();
 
         assertThat(restarted.skipAssignment()).isTrue();
         assertThat(assignment(sync("new", 1))).isEqualTo("for old");
         var old = new MemberIdentity("old", Optional.of("pod-0"));
-        assertThat(Story.refusal(story.core().heartbeatClassic(Story.GROUP, old, 1, story.now()))
+        assertThat(GroupFixture.rejection(group.core().heartbeatClassic(GroupFixture.GROUP, old, 1, group.now()))
                         .code())
                 .isEqualTo(ErrorCode.FENCED_INSTANCE_ID);
     }
@@ -107,7 +107,7 @@ class ClassicGroupsTest {
         join("b", "", null, "range");
         assertThat(joined(join("new", "", "pod-0", "range")).generation().id()).isEqualTo(2);
 
-        story.failOver();
+        group.failOver();
 
         assertThat(staticHeartbeat("new", 2)).isEqualTo(ErrorCode.ILLEGAL_GENERATION);
         assertThat(staticHeartbeat("old", 1)).isEqualTo(ErrorCode.FENCED_INSTANCE_ID);
@@ -121,13 +121,13 @@ class ClassicGroupsTest {
         join("old", "", "pod-0", "range");
         join("a", "a", null, "range");
         sync("a", 2, "a", "old");
-        story.take(story.core()
-                .leaveClassic(Story.GROUP, List.of(new MemberIdentity("", Optional.of("pod-0"))), story.now()));
+        group.apply(group.core()
+                .leaveClassic(GroupFixture.GROUP, List.of(new MemberIdentity("", Optional.of("pod-0"))), group.now()));
         long again = join("new", "", "pod-0", "range");
         join("a", "a", null, "range");
         assertThat(joined(again).generation().id()).isEqualTo(3);
 
-        story.failOver();
+        group.failOver();
 
         assertThat(staticHeartbeat("new", 3)).isEqualTo(ErrorCode.ILLEGAL_GENERATION);
     }
@@ -146,52 +146,52 @@ class ClassicGroupsTest {
     void onlyMembersOfTheCurrentGenerationCommit() {
         stable("a");
         join("b", "", null, "range");
-        story.commits("a", 1, Story.offset("orders", 0, 5));
+        group.commits("a", 1, GroupFixture.offset("orders", 0, 5));
         join("a", "a", null, "range");
 
         assertThat(Stream.of(commit("a", 1), commit("a", 2), commit("", -1)))
                 .containsExactly(
                         ErrorCode.ILLEGAL_GENERATION, ErrorCode.REBALANCE_IN_PROGRESS, ErrorCode.UNKNOWN_MEMBER_ID);
-        assertThat(story.committed("orders", 0)).isEqualTo(5);
+        assertThat(group.committed("orders", 0)).isEqualTo(5);
     }
 
     @Test
     void aGroupWithoutConsumerSubscriptionsChangesProtocolOnlyWhileEmptyAndKeepsItsOffsets() {
         stable("a");
-        story.commits("a", 1, Story.offset("orders", 0, 5));
-        assertThat(Story.refusal(story.core().join(story.hello("n", 0, "orders"), story.now()))
+        group.commits("a", 1, GroupFixture.offset("orders", 0, 5));
+        assertThat(GroupFixture.rejection(group.core().join(group.joinParams("n", 0, "orders"), group.now()))
                         .code())
                 .isEqualTo(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
 
-        story.after(SESSION_MS).joins("n", "orders");
+        group.after(SESSION_MS).joins("n", "orders");
 
         assertThat(error(join("b", "", null, "range"))).isEqualTo(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
-        assertThat(story.failOver().described().classic()).isEmpty();
-        assertThat(story.committed("orders", 0)).isEqualTo(5);
+        assertThat(group.failOver().described().classic()).isEmpty();
+        assertThat(group.committed("orders", 0)).isEqualTo(5);
     }
 
     @Test
     void anEmptyGroupExpiresAndReturnsItsQuota() {
         GroupQuota quota = GroupQuota.of(10, 3_000, 1_000);
-        story.failOverTo(quota);
+        group.failOverTo(quota);
         stable("a");
         assertThat(error(join("b", "", null, "range"))).isEqualTo(ErrorCode.POLICY_VIOLATION);
 
-        story.after(TimeUnit.DAYS.toMillis(8));
+        group.after(TimeUnit.DAYS.toMillis(8));
 
-        assertThat(story.core().snapshot()).isEmpty();
+        assertThat(group.core().snapshot()).isEmpty();
         assertThat(List.of(quota.groups().used(), quota.memberBytes().used())).containsOnly(0L);
     }
 
     @Test
     void pendingMemberIdDoesNotPreventGroupDeletion() {
         GroupQuota quota = GroupQuota.unlimited();
-        story.failOverTo(quota);
+        group.failOverTo(quota);
         join("pending", "", null, "range");
 
-        story.take(story.core().delete(Story.GROUP));
+        group.apply(group.core().delete(GroupFixture.GROUP));
 
-        assertThat(story.core().snapshot()).isEmpty();
+        assertThat(group.core().snapshot()).isEmpty();
         assertThat(quota.memberBytes().used()).isZero();
         assertThat(error(join("", "pending", null, "range"))).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
     }
@@ -213,7 +213,7 @@ class ClassicGroupsTest {
                         .toList(),
                 ByteString.EMPTY);
         var join = new ClassicJoin("consumer", member, newId, newId.equals("pending"), true);
-        return sent(story.core().joinClassic(Story.GROUP, join, ++requests, story.now()));
+        return sent(group.core().joinClassic(GroupFixture.GROUP, join, ++requests, group.now()));
     }
 
     private long sync(String id, int generation, String... assignees) {
@@ -221,44 +221,44 @@ class ClassicGroupsTest {
         Stream.of(assignees).forEach(each -> assignments.put(each, ByteString.copyFromUtf8("for " + each)));
         var sync = new ClassicSync(
                 new MemberIdentity(id, Optional.empty()), generation, Optional.empty(), Optional.empty(), assignments);
-        return sent(story.core().syncClassic(Story.GROUP, sync, ++requests, story.now()));
+        return sent(group.core().syncClassic(GroupFixture.GROUP, sync, ++requests, group.now()));
     }
 
     private long sent(Decision<Optional<ClassicResponse>> decision) {
-        if (story.take(decision).result() instanceof Decision.Accepted<Optional<ClassicResponse>> accepted) {
-            accepted.value().ifPresent(response -> story.responses.put(requests, response));
+        if (group.apply(decision).result() instanceof Decision.Accepted<Optional<ClassicResponse>> accepted) {
+            accepted.value().ifPresent(response -> group.responses.put(requests, response));
         } else {
-            story.responses.put(requests, new Failed(Story.refusal(decision)));
+            group.responses.put(requests, new Failed(GroupFixture.rejection(decision)));
         }
         return requests;
     }
 
     private ErrorCode heartbeat(String id, int generation) {
         var member = new MemberIdentity(id, Optional.empty());
-        return Story.refusal(story.core().heartbeatClassic(Story.GROUP, member, generation, story.now()))
+        return GroupFixture.rejection(group.core().heartbeatClassic(GroupFixture.GROUP, member, generation, group.now()))
                 .code();
     }
 
     private ErrorCode staticHeartbeat(String id, int generation) {
         var member = new MemberIdentity(id, Optional.of("pod-0"));
-        return Story.refusal(story.core().heartbeatClassic(Story.GROUP, member, generation, story.now()))
+        return GroupFixture.rejection(group.core().heartbeatClassic(GroupFixture.GROUP, member, generation, group.now()))
                 .code();
     }
 
     private ErrorCode commit(String id, int generation) {
-        return Story.refusal(story.commits(id, generation, Story.offset("orders", 0, 9)))
+        return GroupFixture.rejection(group.commits(id, generation, GroupFixture.offset("orders", 0, 9)))
                 .code();
     }
 
     private Joined joined(long request) {
-        return (Joined) story.responses.get(request);
+        return (Joined) group.responses.get(request);
     }
 
     private String assignment(long request) {
-        return ((Synced) story.responses.get(request)).assignment().toStringUtf8();
+        return ((Synced) group.responses.get(request)).assignment().toStringUtf8();
     }
 
     private ErrorCode error(long request) {
-        return ((Failed) story.responses.get(request)).error().code();
+        return ((Failed) group.responses.get(request)).error().code();
     }
 }

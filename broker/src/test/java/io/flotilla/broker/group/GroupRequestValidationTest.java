@@ -1,9 +1,9 @@
 package io.flotilla.broker.group;
 
-import static io.flotilla.broker.group.Story.begun;
-import static io.flotilla.broker.group.Story.matching;
-import static io.flotilla.broker.group.Story.names;
-import static io.flotilla.broker.group.Story.refusal;
+import static io.flotilla.broker.group.GroupFixture.create;
+import static io.flotilla.broker.group.GroupFixture.matching;
+import static io.flotilla.broker.group.GroupFixture.names;
+import static io.flotilla.broker.group.GroupFixture.rejection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.error.ErrorCode;
@@ -15,28 +15,28 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class GroupRequestValidationTest {
-    private final Story story = begun();
+    private final GroupFixture group = create();
 
     @Test
     void groupIdMustHave1To1024Bytes() {
-        assertThat(hello("", "a", names("orders"), "", 0).code()).isEqualTo(ErrorCode.INVALID_GROUP_ID);
-        assertThat(hello("g".repeat(1_025), "a", names("orders"), "", 0).message())
+        assertThat(joinError("", "a", names("orders"), "", 0).code()).isEqualTo(ErrorCode.INVALID_GROUP_ID);
+        assertThat(joinError("g".repeat(1_025), "a", names("orders"), "", 0).message())
                 .contains("1025 bytes");
-        assertThat(refusal(story.core().fetchOffsets("ü".repeat(513), List.of()))
+        assertThat(rejection(group.core().fetchOffsets("ü".repeat(513), List.of()))
                         .code())
                 .isEqualTo(ErrorCode.INVALID_GROUP_ID);
     }
 
     @Test
     void memberIdMustHave1To32767Bytes() {
-        assertThat(hello("g", "", names("orders"), "", 0).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
-        assertThat(hello("g", "m".repeat(32_768), names("orders"), "", 0).message())
+        assertThat(joinError("g", "", names("orders"), "", 0).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(joinError("g", "m".repeat(32_768), names("orders"), "", 0).message())
                 .contains("32768 bytes");
     }
 
     @Test
     void invalidRegexErrorQuotesThePatternAndTheSyntaxError() {
-        FlotillaError error = hello("g", "a", matching("orders(-"), "", 0);
+        FlotillaError error = joinError("g", "a", matching("orders(-"), "", 0);
         assertThat(error.code()).isEqualTo(ErrorCode.INVALID_REGULAR_EXPRESSION);
         assertThat(error.message()).contains("'orders(-'").contains("missing closing )");
     }
@@ -44,16 +44,16 @@ class GroupRequestValidationTest {
     @Test
     void regexThatWouldExhaustTheHeapIsRejected() {
         String bomb = "((((a{1000}){1000}){1000}){1000})";
-        assertThat(hello("g", "a", matching(bomb), "", 0).message())
+        assertThat(joinError("g", "a", matching(bomb), "", 0).message())
                 .contains(bomb)
                 .contains("10000 elements");
-        assertThat(hello("g", "a", matching("(?:[]a]{99,}\\pL{2}){999}"), "", 0).code())
+        assertThat(joinError("g", "a", matching("(?:[]a]{99,}\\pL{2}){999}"), "", 0).code())
                 .isEqualTo(ErrorCode.INVALID_REGULAR_EXPRESSION);
-        assertThat(hello("g", "a", matching("a".repeat(8_193)), "", 0).message())
+        assertThat(joinError("g", "a", matching("a".repeat(8_193)), "", 0).message())
                 .contains("8193 bytes");
-        story.wants("m", story.joins("m", "orders"), matching("[a-z0-9]{8}(-[[:alnum:]]{4}){3}-\\w{12}|ord{1,2}ers{1}"))
+        group.subscribes("m", group.joins("m", "orders"), matching("[a-z0-9]{8}(-[[:alnum:]]{4}){3}-\\w{12}|ord{1,2}ers{1}"))
                 .settle();
-        assertThat(story.described().members().get(0).target()).hasSize(1);
+        assertThat(group.described().members().get(0).target()).hasSize(1);
     }
 
     @Test
@@ -63,13 +63,13 @@ class GroupRequestValidationTest {
                 "^".repeat(8_000),
                 "\\B{1000}".repeat(8),
                 "(".repeat(4_000) + ")".repeat(4_000))) {
-            assertThat(hello("g", "a", matching(regex), "", 0).message()).contains("10000 elements");
+            assertThat(joinError("g", "a", matching(regex), "", 0).message()).contains("10000 elements");
         }
 
-        long stream = story.joins("m", "bills");
+        long stream = group.joins("m", "bills");
         for (String regex : List.of("^".repeat(1_990), "()".repeat(660), "(a|".repeat(400) + ")*".repeat(400))) {
-            story.wants("m", stream, matching(regex + "|orders")).settle();
-            assertThat(story.described().members().get(0).target())
+            group.subscribes("m", stream, matching(regex + "|orders")).settle();
+            assertThat(group.described().members().get(0).target())
                     .extracting(TopicPartitions::topic)
                     .containsExactly("orders");
         }
@@ -80,24 +80,24 @@ class GroupRequestValidationTest {
         String[] topics =
                 IntStream.range(0, 5_000).mapToObj(i -> i + "t".repeat(240)).toArray(String[]::new);
 
-        assertThat(hello("g", "a", names(topics), "", 0).message()).contains("at most 1048576");
+        assertThat(joinError("g", "a", names(topics), "", 0).message()).contains("at most 1048576");
     }
 
     @Test
     void emptySubscriptionOrInvalidTopicNameIsRejected() {
-        assertThat(hello("g", "a", names(), "", 0).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
-        assertThat(hello("g", "a", names("or/ders"), "", 0).code()).isEqualTo(ErrorCode.INVALID_TOPIC_EXCEPTION);
+        assertThat(joinError("g", "a", names(), "", 0).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(joinError("g", "a", names("or/ders"), "", 0).code()).isEqualTo(ErrorCode.INVALID_TOPIC_EXCEPTION);
     }
 
     @Test
     void sessionTimeoutOutsideTheBrokersRangeIsRejected() {
-        assertThat(hello("g", "a", names("orders"), "", 5_999).code()).isEqualTo(ErrorCode.INVALID_SESSION_TIMEOUT);
-        assertThat(hello("g", "a", names("orders"), "", 60_001).message()).contains("6000 to 60000 ms");
+        assertThat(joinError("g", "a", names("orders"), "", 5_999).code()).isEqualTo(ErrorCode.INVALID_SESSION_TIMEOUT);
+        assertThat(joinError("g", "a", names("orders"), "", 60_001).message()).contains("6000 to 60000 ms");
     }
 
     @Test
     void unknownAssignorErrorListsTheSupportedAssignors() {
-        FlotillaError error = hello("g", "a", names("orders"), "best", 0);
+        FlotillaError error = joinError("g", "a", names("orders"), "best", 0);
         assertThat(error.code()).isEqualTo(ErrorCode.UNSUPPORTED_ASSIGNOR);
         assertThat(error.message()).contains("uniform, range");
     }
@@ -105,20 +105,20 @@ class GroupRequestValidationTest {
     @Test
     void fullGroupRejectsNewMembersButAcceptsRejoins() {
         for (int member = 0; member < 5; member++) {
-            story.joins("m" + member, "orders");
+            group.joins("m" + member, "orders");
         }
-        assertThat(refusal(story.core().join(story.hello("m5", 0, "orders"), story.now()))
+        assertThat(rejection(group.core().join(group.joinParams("m5", 0, "orders"), group.now()))
                         .code())
                 .isEqualTo(ErrorCode.GROUP_MAX_SIZE_REACHED);
-        story.joins("m4", "orders");
+        group.joins("m4", "orders");
     }
 
-    private FlotillaError hello(
-            String group, String member, Subscription subscription, String assignor, int sessionTimeoutMs) {
-        var decision = story.core()
+    private FlotillaError joinError(
+            String groupId, String member, Subscription subscription, String assignor, int sessionTimeoutMs) {
+        var decision = group.core()
                 .join(
                         new JoinParams(
-                                group,
+                                groupId,
                                 member,
                                 0,
                                 Optional.empty(),
@@ -129,9 +129,9 @@ class GroupRequestValidationTest {
                                 0,
                                 List.of(),
                                 new JoinParams.Peer(1, "", "")),
-                        story.now());
+                        group.now());
         assertThat(decision.records()).isEmpty();
-        assertThat(refusal(decision).outcome()).isEqualTo(Outcome.NOT_APPLIED);
-        return refusal(decision);
+        assertThat(rejection(decision).outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        return rejection(decision);
     }
 }

@@ -11,18 +11,18 @@ import org.junit.jupiter.api.Test;
 
 /** The group coordinator with many commits, groups and members. */
 class GroupScaleTest {
-    private final Story story = Story.begun();
+    private final GroupFixture group = GroupFixture.create();
 
     @Test
     void aMillionCommitsAreReplayed() {
-        story.topics.create("big", 1_000);
-        story.topicsChanged();
+        group.topics.create("big", 1_000);
+        group.topicsChanged();
         List<GroupRecord> records = new ArrayList<>();
         for (int partition = 0; partition < 1_000; partition++) {
-            records.addAll(story.commits("", 0, Story.offset("big", partition, partition))
+            records.addAll(group.commits("", 0, GroupFixture.offset("big", partition, partition))
                     .records());
         }
-        GroupCore core = new GroupCore(GroupSettings.defaults(), Story.assignors());
+        GroupCore core = new GroupCore(GroupSettings.defaults(), GroupFixture.assignors());
         for (int round = 0; round < 1_000; round++) {
             records.forEach(core::replay);
         }
@@ -31,34 +31,34 @@ class GroupScaleTest {
 
     @Test
     void threeHundredGroupsOfTenMembersStayStable() {
-        story.topics.create("wide", 20);
-        story.topicsChanged();
+        group.topics.create("wide", 20);
+        group.topicsChanged();
         List<MemberStreamId> streams = new ArrayList<>();
-        for (int group = 0; group < 300; group++) {
+        for (int groupId = 0; groupId < 300; groupId++) {
             for (int member = 0; member < 10; member++) {
-                streams.add(join("group" + group, "member" + member, streams.size()));
+                streams.add(join("group" + groupId, "member" + member, streams.size()));
             }
         }
-        story.settle();
+        group.settle();
         for (int round = 0; round < 10; round++) {
             for (MemberStreamId stream : streams) {
-                story.take(
-                        story.core().heartbeat(new Heartbeat(stream, Optional.empty(), Optional.empty()), story.now()));
+                group.apply(
+                        group.core().heartbeat(new Heartbeat(stream, Optional.empty(), Optional.empty()), group.now()));
             }
-            story.after(3_000);
+            group.after(3_000);
         }
         assertThat(((Accepted<List<ListedGroup>>)
-                                story.core().list(Set.of(GroupState.STABLE)).result())
+                                group.core().list(Set.of(GroupState.STABLE)).result())
                         .value())
                 .hasSize(300);
     }
 
-    private MemberStreamId join(String group, String member, long connection) {
-        JoinParams some = story.hello(member, 0, "wide");
-        story.take(story.core()
+    private MemberStreamId join(String groupId, String member, long connection) {
+        JoinParams some = group.joinParams(member, 0, "wide");
+        group.apply(group.core()
                 .join(
                         new JoinParams(
-                                group,
+                                groupId,
                                 member,
                                 0,
                                 some.instanceId(),
@@ -69,7 +69,7 @@ class GroupScaleTest {
                                 0,
                                 List.of(),
                                 new JoinParams.Peer(connection, "", "")),
-                        story.now()));
-        return new MemberStreamId(group, member, connection);
+                        group.now()));
+        return new MemberStreamId(groupId, member, connection);
     }
 }

@@ -29,25 +29,25 @@ class MixedGroupTest {
     private static final List<Integer> NONE = List.of();
     private static final List<Integer> BOTH = List.of(0, 1);
 
-    private final Story story = Story.begun();
+    private final GroupFixture group = GroupFixture.create();
     private final Map<String, Integer> generations = new TreeMap<>();
     private long requests = 1_000;
 
     @Test
     void anEagerMemberKeepsItsPartitionsUntilItRejoins() {
         classicGroup("a", NONE, assignment(BOTH));
-        long stream = story.joins("n", "bills");
-        story.settle();
+        long stream = group.joins("n", "bills");
+        group.settle();
 
         assertThat(heartbeat("a")).contains(ErrorCode.REBALANCE_IN_PROGRESS);
-        story.commitsAsKafka("a", 1, Story.offset("bills", 1, 7));
-        assertThat(story.committed("bills", 1)).isEqualTo(7);
-        assertThat(story.holds(stream)).isEmpty();
+        group.commitsAsKafka("a", 1, GroupFixture.offset("bills", 1, 7));
+        assertThat(group.committed("bills", 1)).isEqualTo(7);
+        assertThat(group.assigned(stream)).isEmpty();
 
         assertThat(rejoin("a", NONE)).containsExactly(0);
-        assertThat(story.holds(stream)).isEqualTo("bills[1]");
+        assertThat(group.assigned(stream)).isEqualTo("bills[1]");
         assertThat(heartbeat("a")).isEmpty();
-        assertThat(Story.refusal(story.commitsAsKafka("a", 1, Story.offset("bills", 1, 6)))
+        assertThat(GroupFixture.rejection(group.commitsAsKafka("a", 1, GroupFixture.offset("bills", 1, 6)))
                         .code())
                 .isEqualTo(ErrorCode.ILLEGAL_GENERATION);
     }
@@ -55,38 +55,38 @@ class MixedGroupTest {
     @Test
     void aCooperativeMemberReleasesAPartitionWithItsSecondJoinEvenAcrossAFailover() {
         classicGroup("a", NONE, assignment(BOTH));
-        int epoch = story.epoch(story.joins("n", "bills"));
-        story.settle();
+        int epoch = group.epoch(group.joins("n", "bills"));
+        group.settle();
         assertThat(rejoin("a", BOTH)).containsExactly(0);
 
-        long stream = story.failOver().says(story.hello("n", epoch, "bills"));
+        long stream = group.failOver().joinsWith(group.joinParams("n", epoch, "bills"));
 
-        assertThat(story.holds(stream)).isEmpty();
+        assertThat(group.assigned(stream)).isEmpty();
         assertThat(heartbeat("a")).contains(ErrorCode.REBALANCE_IN_PROGRESS);
         assertThat(rejoin("a", List.of(0))).containsExactly(0);
-        assertThat(story.holds(stream)).isEqualTo("bills[1]");
+        assertThat(group.assigned(stream)).isEqualTo("bills[1]");
     }
 
     @Test
     void partitionBeingRevokedDuringTheUpgradeIsNotReassignedEarly() {
         classicGroup("a", BOTH, assignment(List.of(0)));
-        long stream = story.joins("n", "bills");
+        long stream = group.joins("n", "bills");
 
-        assertThat(story.settle().holds(stream)).isEmpty();
+        assertThat(group.settle().assigned(stream)).isEmpty();
         rejoin("a", List.of(0));
-        assertThat(story.holds(stream)).isEqualTo("bills[1]");
+        assertThat(group.assigned(stream)).isEqualTo("bills[1]");
     }
 
     @Test
     void aNewClassicMemberIsAskedToRejoinOnceItsPartitionIsFree() {
-        long stream = story.joins("n", "bills");
-        story.settle().reports("n", stream);
+        long stream = group.joins("n", "bills");
+        group.settle().reports("n", stream);
         assertThat(accepted(join("", "a", NONE))).isEqualTo(new ClassicResponse.MemberIdRequired("a"));
         assertThat(rejoin("a", NONE)).isEmpty();
-        story.settle();
+        group.settle();
         assertThat(heartbeat("a")).isEmpty();
 
-        story.reports("n", stream);
+        group.reports("n", stream);
 
         assertThat(heartbeat("a")).contains(ErrorCode.REBALANCE_IN_PROGRESS);
         assertThat(rejoin("a", NONE)).hasSize(1);
@@ -95,39 +95,39 @@ class MixedGroupTest {
     @Test
     void aMemberThatHeartbeatsButDoesNotRejoinIsRemovedAndCannotReturnWithItsPartitions() {
         classicGroup("a", NONE, assignment(BOTH));
-        long stream = story.joins("n", "bills");
-        story.settle();
+        long stream = group.joins("n", "bills");
+        group.settle();
         for (int ms = 0; ms < REBALANCE_MS; ms += 5_000) {
             assertThat(heartbeat("a")).contains(ErrorCode.REBALANCE_IN_PROGRESS);
-            story.beats("n", stream).after(5_000);
+            group.heartbeats("n", stream).after(5_000);
         }
 
-        assertThat(story.holds(stream)).isEqualTo("bills[0, 1]");
-        assertThat(Story.refusal(join("a", "", BOTH)).code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+        assertThat(group.assigned(stream)).isEqualTo("bills[0, 1]");
+        assertThat(GroupFixture.rejection(join("a", "", BOTH)).code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
     }
 
     @Test
     void aSilentClassicMemberExpires() {
         classicGroup("a", NONE, assignment(BOTH));
-        long stream = story.joins("n", "bills");
+        long stream = group.joins("n", "bills");
 
-        story.after(SESSION_MS - 1).beats("n", stream);
-        assertThat(story.holds(stream)).isEmpty();
-        assertThat(story.after(1).holds(stream)).isEqualTo("bills[0, 1]");
+        group.after(SESSION_MS - 1).heartbeats("n", stream);
+        assertThat(group.assigned(stream)).isEmpty();
+        assertThat(group.after(1).assigned(stream)).isEqualTo("bills[0, 1]");
     }
 
     @Test
     void aStaticMemberKeepsItsPartitionsWhenItRestartsWithTheOtherProtocol() {
         classicGroup("pod-old", NONE, assignment(BOTH));
 
-        long stream = story.says(Story.asInstance(story.hello("n", 0, "bills"), "pod"));
-        assertThat(story.settle().holds(stream)).isEqualTo("bills[0, 1]");
+        long stream = group.joinsWith(GroupFixture.asInstance(group.joinParams("n", 0, "bills"), "pod"));
+        assertThat(group.settle().assigned(stream)).isEqualTo("bills[0, 1]");
         assertThat(heartbeat("pod-old")).contains(ErrorCode.FENCED_INSTANCE_ID);
-        assertThat(Story.refusal(join("", "pod-back", NONE)).code()).isEqualTo(ErrorCode.UNRELEASED_INSTANCE_ID);
+        assertThat(GroupFixture.rejection(join("", "pod-back", NONE)).code()).isEqualTo(ErrorCode.UNRELEASED_INSTANCE_ID);
 
-        story.leaves("n", stream, false);
+        group.leaves("n", stream, false);
         join("", "pod-back", NONE);
-        story.failOver();
+        group.failOver();
         assertThat(sync("pod-back", Map.of())).isEqualTo(BOTH);
     }
 
@@ -136,7 +136,7 @@ class MixedGroupTest {
         join("", "a", NONE);
         join("a", "", NONE);
 
-        assertThat(refusedUpgrade().code()).isEqualTo(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+        assertThat(rejectedUpgrade().code()).isEqualTo(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
     }
 
     @Test
@@ -144,7 +144,7 @@ class MixedGroupTest {
         ByteString plain = assignment(BOTH);
         classicGroup("a", NONE, plain.substring(0, plain.size() - Integer.BYTES).concat(hex("00000001ff")));
 
-        assertThat(refusedUpgrade().message()).contains("cannot take over from its assignor 'range'");
+        assertThat(rejectedUpgrade().message()).contains("cannot apply over from its assignor 'range'");
     }
 
     @Test
@@ -155,37 +155,37 @@ class MixedGroupTest {
         join("pod-a", "", NONE);
         sync("pod-a", Map.of("pod-a", assignment(BOTH), "b", assignment(BOTH)));
 
-        assertThat(refusedUpgrade().code()).isEqualTo(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+        assertThat(rejectedUpgrade().code()).isEqualTo(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     }
 
     @Test
     void protocolsDoNotMixWhileOlderBrokersMayLoadTheGroup() {
-        story.topics.atFeatureLevel(FeatureRange.KAFKA_PARITY - 1);
-        story.topicsChanged();
+        group.topics.atFeatureLevel(FeatureRange.KAFKA_PARITY - 1);
+        group.topicsChanged();
         classicGroup("a", NONE, assignment(BOTH));
-        assertThat(refusedUpgrade().message()).contains("needs feature level 8");
+        assertThat(rejectedUpgrade().message()).contains("needs feature level 8");
 
-        story.after(SESSION_MS).joins("n", "bills");
+        group.after(SESSION_MS).joins("n", "bills");
 
-        assertThat(Story.refusal(join("", "b", NONE)).message()).contains("needs feature level 8");
+        assertThat(GroupFixture.rejection(join("", "b", NONE)).message()).contains("needs feature level 8");
     }
 
     @Test
     void theClassicMemberKeepsItsPartitionsAfterAnyPrefixOfTheUpgrade() {
         GroupQuota quota = GroupQuota.unlimited();
         classicGroup("a", NONE, assignment(BOTH));
-        int before = story.log.size();
-        story.joins("n", "bills");
-        List<GroupRecord> all = List.copyOf(story.log);
+        int before = group.log.size();
+        group.joins("n", "bills");
+        List<GroupRecord> all = List.copyOf(group.log);
 
         for (int size = before; size <= all.size(); size++) {
-            story.log.clear();
-            story.log.addAll(all.subList(0, size));
-            story.failOver().failOverTo(quota);
+            group.log.clear();
+            group.log.addAll(all.subList(0, size));
+            group.failOver().failOverTo(quota);
 
             assertThat(sync("a", Map.of())).as("after %d records", size).isEqualTo(BOTH);
-            story.after(SESSION_MS);
-            assertThat(story.state()).isEqualTo(GroupState.EMPTY);
+            group.after(SESSION_MS);
+            assertThat(group.state()).isEqualTo(GroupState.EMPTY);
             assertThat(quota.memberBytes().used()).isZero();
         }
     }
@@ -208,10 +208,10 @@ class MixedGroupTest {
         sync(id, Map.of(id, assignment));
     }
 
-    private FlotillaError refusedUpgrade() {
-        Decision<Assignment> decision = story.core().join(story.hello("n", 0, "bills"), story.now());
+    private FlotillaError rejectedUpgrade() {
+        Decision<Assignment> decision = group.core().join(group.joinParams("n", 0, "bills"), group.now());
         assertThat(decision.records()).isEmpty();
-        return Story.refusal(decision);
+        return GroupFixture.rejection(decision);
     }
 
     private List<Integer> rejoin(String id, List<Integer> owned) {
@@ -230,7 +230,7 @@ class MixedGroupTest {
                 List.of(new ClassicMember.Protocol("range", subscription(owned))),
                 ByteString.EMPTY);
         var join = new ClassicJoin(ConsumerProtocol.TYPE, member, newId, true, true);
-        var decision = story.take(story.core().joinClassic(Story.GROUP, join, ++requests, story.now()));
+        var decision = group.apply(group.core().joinClassic(GroupFixture.GROUP, join, ++requests, group.now()));
         if (decision.result() instanceof Decision.Accepted<Optional<ClassicResponse>> accepted
                 && accepted.value().orElse(null) instanceof Joined joined) {
             generations.put(joined.memberId(), joined.generation().id());
@@ -241,13 +241,13 @@ class MixedGroupTest {
     private List<Integer> sync(String id, Map<String, ByteString> assignments) {
         var sync = new ClassicSync(identity(id), generations.get(id), Optional.empty(), Optional.empty(), assignments);
         var synced =
-                (Synced) accepted(story.take(story.core().syncClassic(Story.GROUP, sync, ++requests, story.now())));
+                (Synced) accepted(group.apply(group.core().syncClassic(GroupFixture.GROUP, sync, ++requests, group.now())));
         return ConsumerProtocol.partitions(synced.assignment()).orElseThrow().getOrDefault("bills", NONE);
     }
 
     private Optional<ErrorCode> heartbeat(String id) {
-        return story.core()
-                                .heartbeatClassic(Story.GROUP, identity(id), generations.get(id), story.now())
+        return group.core()
+                                .heartbeatClassic(GroupFixture.GROUP, identity(id), generations.get(id), group.now())
                                 .result()
                         instanceof Decision.Rejected<?> rejected
                 ? Optional.of(rejected.error().code())

@@ -16,76 +16,76 @@ import java.util.TreeSet;
 
 /** The invariants of groups (docs/design/groups.md), and the condition for convergence once faults stop. */
 final class ModelChecks {
-    private record Place(String group, PartitionId partition) implements Comparable<Place> {
+    private record OffsetKey(String group, PartitionId partition) implements Comparable<OffsetKey> {
         @Override
-        public int compareTo(Place other) {
+        public int compareTo(OffsetKey other) {
             int groups = group.compareTo(other.group);
             return groups != 0 ? groups : partition.compareTo(other.partition);
         }
     }
 
-    private final ModelWorld world;
-    private final Map<Place, Long> acknowledged = new TreeMap<>();
+    private final ModelCluster cluster;
+    private final Map<OffsetKey, Long> acknowledged = new TreeMap<>();
     /** By group: offsets up to this value may have been deleted with the group. */
-    private final Map<String, Long> erased = new TreeMap<>();
+    private final Map<String, Long> deletedUpTo = new TreeMap<>();
 
     private final Map<String, Integer> epochs = new TreeMap<>();
-    private final Map<ModelMember, Integer> told = new IdentityHashMap<>();
+    private final Map<ModelMember, Integer> sentEpochs = new IdentityHashMap<>();
     /** The committing member's epoch at the coordinator, just before the commit. */
     private int epochBefore;
 
     private int runs;
     int commitsAccepted;
-    int commitsRefused;
+    int commitsRejected;
     int settledGroups;
 
-    ModelChecks(ModelWorld world) {
-        this.world = world;
+    ModelChecks(ModelCluster cluster) {
+        this.cluster = cluster;
     }
 
     void run() {
-        Map<String, GroupDescription> described = world.described();
+        Map<String, GroupDescription> described = cluster.described();
         described.values().forEach(group -> {
-            nothingIsHeldTwice(group);
-            targetsCoverEverythingOnce(group);
-            epochsRise(group);
+            checkOneOwnerPerPartition(group);
+            checkTargetsCoverSubscriptions(group);
+            checkEpochsNeverDecrease(group);
             settledGroups += group.state() == GroupState.STABLE ? 1 : 0;
         });
-        whatIsReallyHeldIsKnown(described);
-        whatWasAcknowledgedIsThere();
+        checkOwnedPartitionsAreAssigned(described);
+        checkAcknowledgedOffsetsAreStored();
         if (++runs % 40 == 0) {
-            assertThat(Story.state(world.core.snapshot())).as("live state").isEqualTo(world.shell.replayed());
+            assertThat(GroupFixture.state(cluster.core.snapshot())).as("live state").isEqualTo(cluster.runtime.replayed());
         }
     }
 
     /** Whether every non-empty group is stable, and its clients own exactly the subscribed partitions. */
     boolean settled() {
-        Map<String, GroupDescription> described = world.described();
+        Map<String, GroupDescription> described = cluster.described();
         for (GroupDescription group : described.values()) {
             if (!group.members().isEmpty() && group.state() != GroupState.STABLE) {
                 return false;
             }
             SortedSet<PartitionId> held = new TreeSet<>();
-            world.living().stream()
+            cluster.running().stream()
                     .filter(member -> member.group.equals(group.group()))
                     .forEach(member -> held.addAll(member.owned));
-            if (!held.equals(wanted(group))) {
+            if (!held.equals(subscribed(group))) {
                 return false;
             }
         }
-        return world.living().stream().allMatch(member -> member.epoch > 0);
+        return cluster.running().stream().allMatch(member -> member.epoch > 0);
     }
 
-    void told(ModelMember member, Assignment assignment) {
-        int before = member.epoch == 0 && member.inbox.isEmpty() ? 0 : told.getOrDefault(member, 0);
+    void onAssignment(ModelMember member, Assignment assignment) {
+        int before = member.epoch == 0 && member.inbox.isEmpty() ? 0 : sentEpochs.getOrDefault(member, 0);
         assertThat(assignment.memberEpoch())
                 .as("epoch sent to %s", member.id)
                 .isGreaterThanOrEqualTo(Math.max(1, before));
-        told.put(member, assignment.memberEpoch());
+        sentEpochs.put(member, assignment.memberEpoch());
     }
 
     void committing(OffsetCommit commit) {
-        GroupDescription group = world.described().get(commit.group());
+        GroupDescription group = cluster.described().get(commit.group());
         epochBefore = group == null
                 ? -1
                 : group.members().stream()
@@ -97,24 +97,24 @@ final class ModelChecks {
 
     /** Checks that a commit with the wrong member epoch stored nothing. */
     void decided(OffsetCommit commit) {
-        boolean there = offsets(commit.group()).values().stream().anyMatch(offset -> offset == world.lastOffset);
+        boolean stored = offsets(commit.group()).values().stream().anyMatch(offset -> offset == cluster.lastOffset);
         if (commit.memberEpoch() != epochBefore) {
-            assertThat(there).as("a commit with the wrong epoch was stored").isFalse();
-            commitsRefused++;
+            assertThat(stored).as("a commit with the wrong epoch was stored").isFalse();
+            commitsRejected++;
         }
     }
 
-    void committed(OffsetCommit commit, Result<List<OffsetResult>> answer) {
-        if (answer instanceof Rejected) {
+    void committed(OffsetCommit commit, Result<List<OffsetResult>> result) {
+        if (result instanceof Rejected) {
             return;
         }
-        List<OffsetResult> results = ((Accepted<List<OffsetResult>>) answer).value();
+        List<OffsetResult> results = ((Accepted<List<OffsetResult>>) result).value();
         for (int index = 0; index < results.size(); index++) {
             OffsetCommit.Entry entry = commit.offsets().get(index);
             long offset = entry.offset().getAsLong();
-            if (results.get(index).error().isEmpty() && offset > erased.getOrDefault(commit.group(), 0L)) {
+            if (results.get(index).error().isEmpty() && offset > deletedUpTo.getOrDefault(commit.group(), 0L)) {
                 acknowledged.merge(
-                        new Place(
+                        new OffsetKey(
                                 commit.group(),
                                 new PartitionId(entry.topic().id().orElseThrow(), entry.partition())),
                         offset,
@@ -124,9 +124,9 @@ final class ModelChecks {
         }
     }
 
-    void erased(String group) {
-        erased.put(group, world.lastOffset);
-        acknowledged.keySet().removeIf(place -> place.group().equals(group));
+    void onDeleted(String group) {
+        deletedUpTo.put(group, cluster.lastOffset);
+        acknowledged.keySet().removeIf(key -> key.group().equals(group));
         epochs.keySet().removeIf(member -> member.startsWith(group + " "));
     }
 
@@ -135,7 +135,7 @@ final class ModelChecks {
         epochs.clear();
     }
 
-    private void nothingIsHeldTwice(GroupDescription group) {
+    private void checkOneOwnerPerPartition(GroupDescription group) {
         SortedSet<PartitionId> seen = new TreeSet<>();
         for (GroupDescription.Member member : group.members()) {
             for (PartitionId partition : partitions(member.assigned())) {
@@ -146,7 +146,7 @@ final class ModelChecks {
         }
     }
 
-    private void targetsCoverEverythingOnce(GroupDescription group) {
+    private void checkTargetsCoverSubscriptions(GroupDescription group) {
         if (group.members().isEmpty() || group.state() == GroupState.ASSIGNING) {
             return;
         }
@@ -158,10 +158,10 @@ final class ModelChecks {
                         .isTrue();
             }
         }
-        assertThat(targets).as("targets of %s", group.group()).isEqualTo(wanted(group));
+        assertThat(targets).as("targets of %s", group.group()).isEqualTo(subscribed(group));
     }
 
-    private void epochsRise(GroupDescription group) {
+    private void checkEpochsNeverDecrease(GroupDescription group) {
         for (GroupDescription.Member member : group.members()) {
             String key = group.group() + " " + member.memberId();
             assertThat(member.memberEpoch()).as(key).isGreaterThanOrEqualTo(epochs.getOrDefault(key, 1));
@@ -170,8 +170,8 @@ final class ModelChecks {
     }
 
     /** Every partition that a client owns is assigned to it at the coordinator, so no other member can get it. */
-    private void whatIsReallyHeldIsKnown(Map<String, GroupDescription> described) {
-        for (ModelMember client : world.members) {
+    private void checkOwnedPartitionsAreAssigned(Map<String, GroupDescription> described) {
+        for (ModelMember client : cluster.members) {
             GroupDescription group = described.get(client.group);
             if (group == null || client.owned.isEmpty()) {
                 continue;
@@ -184,47 +184,47 @@ final class ModelChecks {
         }
     }
 
-    private void whatWasAcknowledgedIsThere() {
+    private void checkAcknowledgedOffsetsAreStored() {
         acknowledged
                 .keySet()
-                .removeIf(place -> !world.topics.view().has(place.partition().topic()));
-        Map<String, Map<PartitionId, Long>> there = new TreeMap<>();
-        ModelWorld.GROUPS.forEach(group -> there.put(group, offsets(group)));
+                .removeIf(key -> !cluster.topics.view().has(key.partition().topic()));
+        Map<String, Map<PartitionId, Long>> stored = new TreeMap<>();
+        ModelCluster.GROUPS.forEach(group -> stored.put(group, offsets(group)));
         acknowledged.forEach(
-                (place, offset) -> assertThat(there.get(place.group()).getOrDefault(place.partition(), -1L))
-                        .as("the offset of %s", place)
+                (key, offset) -> assertThat(stored.get(key.group()).getOrDefault(key.partition(), -1L))
+                        .as("the offset of %s", key)
                         .isGreaterThanOrEqualTo(offset));
     }
 
     private Map<PartitionId, Long> offsets(String group) {
         Map<PartitionId, Long> offsets = new TreeMap<>();
         ((Accepted<List<FetchedOffset>>)
-                        world.core.fetchOffsets(group, List.of()).result())
+                        cluster.core.fetchOffsets(group, List.of()).result())
                 .value()
                 .forEach(fetched -> offsets.put(new PartitionId(fetched.id(), fetched.partition()), fetched.offset()));
         return offsets;
     }
 
-    private SortedSet<PartitionId> wanted(GroupDescription group) {
-        SortedSet<PartitionId> wanted = new TreeSet<>();
+    private SortedSet<PartitionId> subscribed(GroupDescription group) {
+        SortedSet<PartitionId> subscribed = new TreeSet<>();
         for (GroupDescription.Member member : group.members()) {
-            for (String name : world.topics.names()) {
+            for (String name : cluster.topics.names()) {
                 Subscription subscription = member.subscription();
                 if (subscription.topics().contains(name)
                         || subscription.regex().filter(name::matches).isPresent()) {
-                    TopicImage topic = world.topics.named(name).orElseThrow();
+                    TopicImage topic = cluster.topics.named(name).orElseThrow();
                     for (int number = 0; number < topic.partitions().size(); number++) {
-                        wanted.add(new PartitionId(topic.id(), number));
+                        subscribed.add(new PartitionId(topic.id(), number));
                     }
                 }
             }
         }
-        return wanted;
+        return subscribed;
     }
 
     private SortedSet<PartitionId> existing(SortedSet<PartitionId> partitions) {
         SortedSet<PartitionId> existing = new TreeSet<>(partitions);
-        existing.removeIf(partition -> !world.topics.view().has(partition.topic()));
+        existing.removeIf(partition -> !cluster.topics.view().has(partition.topic()));
         return existing;
     }
 

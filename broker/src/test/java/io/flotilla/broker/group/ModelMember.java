@@ -22,7 +22,7 @@ final class ModelMember {
 
     boolean frozen;
     /** It has left permanently, or its process has died. */
-    boolean over;
+    boolean stopped;
     /** The partitions that the client owns, which may differ from the coordinator's view. */
     final SortedSet<PartitionId> owned = new TreeSet<>();
     /** In flight from the coordinator. */
@@ -30,7 +30,7 @@ final class ModelMember {
     /** In flight to the coordinator. */
     final Deque<Heartbeat> outbox = new ArrayDeque<>();
     /** The assignment that it is reconciling; null if there is none. */
-    Assignment underWay;
+    Assignment reconciling;
 
     ModelMember(String group, String id, Optional<String> instance, Subscription subscription) {
         this.group = group;
@@ -47,10 +47,10 @@ final class ModelMember {
         connection = -1;
         inbox.clear();
         outbox.clear();
-        underWay = null;
+        reconciling = null;
     }
 
-    void loseEverything() {
+    void loseMembership() {
         loseStream();
         epoch = 0;
         owned.clear();
@@ -58,14 +58,14 @@ final class ModelMember {
 
     /** Receives an assignment, or revokes or acquires partitions and reports that. Returns false if it is idle. */
     boolean step(ClusterTopics topics) {
-        if (underWay != null) {
-            SortedSet<PartitionId> assigned = partitions(underWay);
+        if (reconciling != null) {
+            SortedSet<PartitionId> assigned = partitions(reconciling);
             if (owned.retainAll(assigned)) {
                 report(topics);
                 return true;
             }
             boolean more = owned.addAll(assigned);
-            underWay = null;
+            reconciling = null;
             if (more) {
                 report(topics);
             }
@@ -74,8 +74,8 @@ final class ModelMember {
         if (inbox.isEmpty()) {
             return false;
         }
-        underWay = inbox.remove();
-        epoch = underWay.memberEpoch();
+        reconciling = inbox.remove();
+        epoch = reconciling.memberEpoch();
         return true;
     }
 

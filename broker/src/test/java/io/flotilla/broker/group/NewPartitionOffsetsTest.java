@@ -1,6 +1,6 @@
 package io.flotilla.broker.group;
 
-import static io.flotilla.broker.group.Story.offset;
+import static io.flotilla.broker.group.GroupFixture.offset;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -9,25 +9,25 @@ import org.junit.jupiter.api.Test;
 
 /** The topic "orders" starts with three partitions; -1 stands for no committed offset. */
 class NewPartitionOffsetsTest {
-    private final Story story = Story.begun();
+    private final GroupFixture group = GroupFixture.create();
 
     private long joined() {
-        long connection = story.joins("a", "orders");
-        story.settle().reports("a", connection);
+        long connection = group.joins("a", "orders");
+        group.settle().reports("a", connection);
         return connection;
     }
 
     private List<Long> committed(String topic, int partitions) {
         return IntStream.range(0, partitions)
-                .mapToObj(partition -> story.committed(topic, partition))
+                .mapToObj(partition -> group.committed(topic, partition))
                 .toList();
     }
 
     @Test
     void addedPartitionsStartAtZeroEvenIfMemberAndCoordinatorAreReplaced() {
         long a = joined();
-        story.topics.extend("orders", 5).extend("bills", 3);
-        story.topicsChanged().leaves("a", a, false).failOver();
+        group.topics.extend("orders", 5).extend("bills", 3);
+        group.topicsChanged().leaves("a", a, false).failOver();
 
         assertThat(committed("orders", 5)).containsExactly(-1L, -1L, -1L, 0L, 0L);
         assertThat(committed("bills", 3)).containsOnly(-1L);
@@ -36,9 +36,9 @@ class NewPartitionOffsetsTest {
     @Test
     void aPartitionAddedDuringARebalanceStartsAtZero() {
         joined();
-        story.joins("b", "orders");
-        story.topics.extend("orders", 4);
-        story.topicsChanged();
+        group.joins("b", "orders");
+        group.topics.extend("orders", 4);
+        group.topicsChanged();
 
         assertThat(committed("orders", 4)).containsExactly(-1L, -1L, -1L, 0L);
     }
@@ -46,16 +46,16 @@ class NewPartitionOffsetsTest {
     @Test
     void aPartitionAddedDuringAFailoverStartsAtZero() {
         joined();
-        story.topics.extend("orders", 4);
-        story.failOver();
+        group.topics.extend("orders", 4);
+        group.failOver();
 
         assertThat(committed("orders", 4)).containsExactly(-1L, -1L, -1L, 0L);
     }
 
     @Test
     void failoverBeforeTheFirstAssignmentCommitsNoOffsets() {
-        story.joins("a", "orders");
-        story.failOver().settle();
+        group.joins("a", "orders");
+        group.failOver().settle();
 
         assertThat(committed("orders", 3)).containsOnly(-1L);
     }
@@ -63,18 +63,18 @@ class NewPartitionOffsetsTest {
     @Test
     void aPartitionAddedWhileTheOnlyMemberRestartsStartsAtZero() {
         long a = joined();
-        story.commits("a", story.epoch(a), offset("orders", 0, 7));
-        story.leaves("a", a, false).topics.extend("orders", 4);
-        story.topicsChanged();
+        group.commits("a", group.epoch(a), offset("orders", 0, 7));
+        group.leaves("a", a, false).topics.extend("orders", 4);
+        group.topicsChanged();
 
         assertThat(committed("orders", 4)).containsExactly(7L, -1L, -1L, 0L);
     }
 
     @Test
     void groupThatNeverHadAMemberGetsNoOffsetsForNewPartitions() {
-        story.commits("", 0, offset("orders", 0, 7));
-        story.topics.extend("orders", 4);
-        story.topicsChanged();
+        group.commits("", 0, offset("orders", 0, 7));
+        group.topics.extend("orders", 4);
+        group.topicsChanged();
 
         assertThat(committed("orders", 4)).containsExactly(7L, -1L, -1L, -1L);
     }
@@ -82,10 +82,10 @@ class NewPartitionOffsetsTest {
     @Test
     void topicsCreatedOrRecreatedUnderASubscriptionStartAtZero() {
         long a = joined();
-        story.commits("a", story.epoch(a), offset("orders", 0, 7));
-        story.wants("a", a, Story.matching("orders.*")).settle();
-        story.topics.delete("orders").create("orders", 2).create("orders-eu", 1);
-        story.topicsChanged();
+        group.commits("a", group.epoch(a), offset("orders", 0, 7));
+        group.subscribes("a", a, GroupFixture.matching("orders.*")).settle();
+        group.topics.delete("orders").create("orders", 2).create("orders-eu", 1);
+        group.topicsChanged();
 
         assertThat(committed("orders", 2)).containsOnly(0L);
         assertThat(committed("orders-eu", 1)).containsOnly(0L);

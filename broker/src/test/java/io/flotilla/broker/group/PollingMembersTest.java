@@ -9,13 +9,13 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class PollingMembersTest {
-    private final Story story = Story.begun();
+    private final GroupFixture group = GroupFixture.create();
 
     @Test
     void aPartitionMovesOnlyAfterItsOwnerReportsThatItRevokedIt() {
         int epoch = ownsBills("a");
         int other = accepted(poll("b", 0, null)).memberEpoch();
-        story.settle();
+        group.settle();
 
         List<Integer> kept = partitions(poll("a", epoch, null));
         assertThat(kept).hasSize(1);
@@ -29,10 +29,10 @@ class PollingMembersTest {
     void heartbeatWithoutOwnedPartitionsIsNotARevocationAfterFailover() {
         int epoch = ownsBills("a");
         int other = accepted(poll("b", 0, null)).memberEpoch();
-        story.settle();
+        group.settle();
         poll("a", epoch, null);
 
-        story.failOver();
+        group.failOver();
         poll("a", epoch, null);
 
         assertThat(partitions(poll("b", other, null))).isEmpty();
@@ -42,23 +42,23 @@ class PollingMembersTest {
     void commitWithTheLastReceivedEpochSucceedsAfterAnotherMemberJoins() {
         int epoch = ownsBills("a");
 
-        story.joins("native", "orders");
-        story.settle().commitsAsKafka("a", epoch, Story.offset("bills", 0, 7));
+        group.joins("native", "orders");
+        group.settle().commitsAsKafka("a", epoch, GroupFixture.offset("bills", 0, 7));
 
-        assertThat(story.committed("bills", 0)).isEqualTo(7);
+        assertThat(group.committed("bills", 0)).isEqualTo(7);
     }
 
     @Test
     void aLostResponseIsRepeatedAndDoesNotFailACommit() {
         int epoch = ownsBills("a");
-        story.joins("native", "orders");
-        story.settle();
+        group.joins("native", "orders");
+        group.settle();
 
         Assignment lost = accepted(poll("a", epoch, null));
 
-        story.commitsAsKafka("a", epoch, Story.offset("bills", 0, 7));
+        group.commitsAsKafka("a", epoch, GroupFixture.offset("bills", 0, 7));
 
-        assertThat(story.committed("bills", 0)).isEqualTo(7);
+        assertThat(group.committed("bills", 0)).isEqualTo(7);
         assertThat(lost.memberEpoch()).isGreaterThan(epoch);
         assertThat(accepted(poll("a", epoch, List.of(0, 1)))).isEqualTo(lost);
     }
@@ -67,48 +67,48 @@ class PollingMembersTest {
     void aCommitOfThePreviousEpochDoesNotOverwriteTheNextOwnersOffset() {
         int epoch = ownsBills("a");
         int other = accepted(poll("b", 0, null)).memberEpoch();
-        story.settle();
+        group.settle();
         int next =
                 accepted(poll("a", epoch, partitions(poll("a", epoch, null)))).memberEpoch();
         int moved = partitions(poll("b", other, null)).get(0);
 
-        story.failOver()
-                .commitsAsKafka("a", epoch, Story.offset("bills", moved, 7), Story.offset("bills", 1 - moved, 7));
-        assertThat(story.committed("bills", moved)).isEqualTo(-1);
-        assertThat(story.committed("bills", 1 - moved)).isEqualTo(7);
+        group.failOver()
+                .commitsAsKafka("a", epoch, GroupFixture.offset("bills", moved, 7), GroupFixture.offset("bills", 1 - moved, 7));
+        assertThat(group.committed("bills", moved)).isEqualTo(-1);
+        assertThat(group.committed("bills", 1 - moved)).isEqualTo(7);
 
-        story.commitsAsKafka("a", next, Story.offset("bills", moved, 8));
-        assertThat(story.committed("bills", moved)).as("as in Kafka").isEqualTo(8);
+        group.commitsAsKafka("a", next, GroupFixture.offset("bills", moved, 8));
+        assertThat(group.committed("bills", moved)).as("as in Kafka").isEqualTo(8);
     }
 
     @Test
     void anAdminClientRemovesANativeMemberAndItsStreamEnds() {
-        long stream = story.joins("native", "orders");
+        long stream = group.joins("native", "orders");
 
-        story.take(story.core()
-                .leaveClassic(Story.GROUP, List.of(new MemberIdentity("native", Optional.empty())), story.now()));
+        group.apply(group.core()
+                .leaveClassic(GroupFixture.GROUP, List.of(new MemberIdentity("native", Optional.empty())), group.now()));
 
-        assertThat(story.ended.get(stream).code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
-        assertThat(story.failOver().state()).isEqualTo(GroupState.EMPTY);
+        assertThat(group.ended.get(stream).code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+        assertThat(group.failOver().state()).isEqualTo(GroupState.EMPTY);
     }
 
     @Test
     void longIdsCountAgainstTheQuota() {
         GroupQuota quota = GroupQuota.of(10, 20_000, 1_000);
-        story.failOverTo(quota);
+        group.failOverTo(quota);
 
-        assertThat(Story.refusal(poll("m".repeat(5_000), 0, null)).code()).isEqualTo(ErrorCode.POLICY_VIOLATION);
+        assertThat(GroupFixture.rejection(poll("m".repeat(5_000), 0, null)).code()).isEqualTo(ErrorCode.POLICY_VIOLATION);
         accepted(poll("m".repeat(2_000), 0, null));
         assertThat(quota.memberBytes().used()).isGreaterThan(12_000);
 
-        story.after(GroupSettings.KAFKA_SESSION_TIMEOUT_MS);
+        group.after(GroupSettings.KAFKA_SESSION_TIMEOUT_MS);
         assertThat(quota.memberBytes().used()).isZero();
     }
 
     @Test
     void anInstanceIdIsReleasedOnlyByLeavingAndKeepsItsPartitions() {
         ownsBills("static-1");
-        assertThat(Story.refusal(poll("static-2", 0, null)).code()).isEqualTo(ErrorCode.UNRELEASED_INSTANCE_ID);
+        assertThat(GroupFixture.rejection(poll("static-2", 0, null)).code()).isEqualTo(ErrorCode.UNRELEASED_INSTANCE_ID);
 
         poll("static-1", ConsumerHeartbeat.LEAVE_TEMPORARILY, null);
 
@@ -119,13 +119,13 @@ class PollingMembersTest {
     void aMemberExpiresAfterItsSessionTimeoutAndNoEarlier() {
         ownsBills("a");
 
-        assertThat(story.after(44_999).state()).isEqualTo(GroupState.STABLE);
-        assertThat(story.after(1).state()).isEqualTo(GroupState.EMPTY);
+        assertThat(group.after(44_999).state()).isEqualTo(GroupState.STABLE);
+        assertThat(group.after(1).state()).isEqualTo(GroupState.EMPTY);
     }
 
     private int ownsBills(String member) {
         int epoch = accepted(poll(member, 0, null)).memberEpoch();
-        story.settle();
+        group.settle();
         return accepted(poll(member, epoch, partitions(poll(member, epoch, null))))
                 .memberEpoch();
     }
@@ -133,15 +133,15 @@ class PollingMembersTest {
     private Decision<Assignment> poll(String member, int epoch, List<Integer> owned) {
         Optional<String> instance = Optional.of("pod").filter(id -> member.startsWith("static"));
         var heartbeat = new ConsumerHeartbeat(
-                Story.GROUP,
+                GroupFixture.GROUP,
                 member,
                 epoch,
                 new ConsumerHeartbeat.Options(instance, Optional.empty(), "", 0, "client", "host"),
                 Optional.of(List.of("bills")).filter(topics -> epoch == 0),
                 Optional.empty(),
                 Optional.ofNullable(owned)
-                        .map(list -> List.of(Story.partitions("bills", list.toArray(Integer[]::new)))));
-        return story.take(story.core().poll(heartbeat, story.now()));
+                        .map(list -> List.of(GroupFixture.partitions("bills", list.toArray(Integer[]::new)))));
+        return group.apply(group.core().poll(heartbeat, group.now()));
     }
 
     private static Assignment accepted(Decision<Assignment> decision) {

@@ -47,35 +47,35 @@ import java.util.function.Predicate;
 public final class GroupApi {
 
     private final AtomicLong connectionIds = new AtomicLong();
-    private final GroupCoordinatorService shards;
-    private final GroupRequestRouter queries;
+    private final GroupCoordinatorService coordinator;
+    private final GroupRequestRouter router;
     private final OffsetsTopicCreator topic;
-    private final OffsetsPartitions places;
+    private final OffsetsPartitions offsetsPartitions;
     private final BrokerEndpoints endpoints;
     private final GroupAuthorizer authorizer;
 
     public GroupApi(
-            GroupCoordinatorService shards,
-            GroupRequestRouter queries,
+            GroupCoordinatorService coordinator,
+            GroupRequestRouter router,
             OffsetsTopicCreator topic,
-            OffsetsPartitions places,
+            OffsetsPartitions offsetsPartitions,
             BrokerEndpoints endpoints,
             Authorizer authorizer) {
         this.authorizer = new GroupAuthorizer(authorizer);
-        this.shards = shards;
-        this.queries = queries;
+        this.coordinator = coordinator;
+        this.router = router;
         this.topic = topic;
-        this.places = places;
+        this.offsetsPartitions = offsetsPartitions;
         this.endpoints = endpoints;
     }
 
     public KafkaGroupApi kafka() {
-        return new KafkaGroupApi(shards, connectionIds::incrementAndGet, places::featureLevel, authorizer);
+        return new KafkaGroupApi(coordinator, connectionIds::incrementAndGet, offsetsPartitions::featureLevel, authorizer);
     }
 
     public MemberConnection connect(CallContext caller) {
         return new MemberConnection(
-                shards,
+                coordinator,
                 new JoinParams.Peer(connectionIds.incrementAndGet(), caller.clientId(), caller.host()),
                 authorizer.acls());
     }
@@ -109,7 +109,7 @@ public final class GroupApi {
 
     public CompletionStage<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request, CallContext caller) {
         return authorizer
-                .commit(GroupMessages.commit(request), caller, shards)
+                .commit(GroupMessages.commit(request), caller, coordinator)
                 .thenApply(all -> CommitOffsetsResponse.newBuilder()
                         .addAllResults(all.stream().map(GroupMessages::result).toList())
                         .build());
@@ -128,7 +128,7 @@ public final class GroupApi {
             return CompletableFuture.failedFuture(denied.get().exception());
         }
         return CallbackFuture.<List<FetchedOffset>>of(
-                        reply -> shards.fetchOffsets(request.getGroup(), wanted, request.getRenew(), reply))
+                        reply -> coordinator.fetchOffsets(request.getGroup(), wanted, request.getRenew(), reply))
                 .thenApply(all -> FetchOffsetsResponse.newBuilder()
                         .addAllOffsets(all.stream()
                                 .filter(offset -> authorizer.acls().mayDescribeTopic(caller, offset.topic()))
@@ -138,7 +138,7 @@ public final class GroupApi {
     }
 
     public CompletionStage<ListGroupsResponse> listGroups(ListGroupsRequest request, CallContext caller) {
-        return queries.list(request, caller).thenApply(all -> {
+        return router.list(request, caller).thenApply(all -> {
             Predicate<String> listable = authorizer.listable(caller);
             return all.toBuilder()
                     .clearGroups()
@@ -154,7 +154,7 @@ public final class GroupApi {
         var groups = new AuthorizedItems<>(request.getGroupsList(), group -> authorizer.check(caller, DESCRIBE, group));
         return groups.run(
                         DescribeGroupsResponse.getDefaultInstance(),
-                        allowed -> queries.describe(
+                        allowed -> router.describe(
                                 request.toBuilder()
                                         .clearGroups()
                                         .addAllGroups(allowed)
@@ -176,7 +176,7 @@ public final class GroupApi {
                     var reduced = DeleteGroupsRequest.newBuilder()
                             .addAllGroups(allowed)
                             .build();
-                    return authorizer.acls().audit().change(caller, reduced, queries.delete(reduced, caller));
+                    return authorizer.acls().audit().change(caller, reduced, router.delete(reduced, caller));
                 })
                 .thenApply(deleted -> DeleteGroupsResponse.newBuilder()
                         .addAllResults(groups.merge(deleted.getResultsList(), LocalGroupHandler::result))
@@ -203,7 +203,7 @@ public final class GroupApi {
                         .change(
                                 caller,
                                 request,
-                                topic.ensureExists().thenCompose(image -> queries.reset(request, caller)));
+                                topic.ensureExists().thenCompose(image -> router.reset(request, caller)));
     }
 
     private GroupCoordinator coordinator(String group, boolean mayBeEmpty) {
@@ -213,11 +213,11 @@ public final class GroupApi {
         if (invalid.isPresent()) {
             return found.setError(Errors.toMessage(invalid.get())).build();
         }
-        return places.locate(group)
-                .filter(place -> place.state().hasLeader())
-                .map(place -> found.setBrokerId(place.state().leader())
-                        .setEndpoint(endpoints.clientEndpoint(place.state().leader())))
-                .orElseGet(() -> found.setError(Errors.toMessage(places.notCoordinator(group))))
+        return offsetsPartitions.locate(group)
+                .filter(location -> location.state().hasLeader())
+                .map(location -> found.setBrokerId(location.state().leader())
+                        .setEndpoint(endpoints.clientEndpoint(location.state().leader())))
+                .orElseGet(() -> found.setError(Errors.toMessage(offsetsPartitions.notCoordinator(group))))
                 .build();
     }
 }

@@ -51,13 +51,13 @@ record GroupAuthorizer(Authorizer acls) {
 
     /** Needs READ on the group, and on each offset's topic. */
     CompletableFuture<List<OffsetResult>> commit(
-            OffsetCommit commit, CallContext caller, GroupCoordinatorService shards) {
+            OffsetCommit commit, CallContext caller, GroupCoordinatorService coordinator) {
         return ifAllowed(caller, READ, commit.group(), () -> {
             var offsets = new AuthorizedItems<>(commit.offsets(), offset -> check(caller, READ, offset.topic()));
             return offsets.run(
                             List.<OffsetResult>of(),
                             allowed -> CallbackFuture.<List<OffsetResult>>of(
-                                    reply -> shards.commit(commit.withOffsets(allowed), reply)))
+                                    reply -> coordinator.commit(commit.withOffsets(allowed), reply)))
                     .thenApply(results -> offsets.merge(
                             results,
                             (offset, error) ->

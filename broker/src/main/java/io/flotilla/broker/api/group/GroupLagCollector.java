@@ -15,11 +15,11 @@ import java.util.stream.Collectors;
 
 /** Measures, on demand, the lag of the groups that this broker coordinates. Thread-safe. */
 public final class GroupLagCollector {
-    private final GroupCoordinatorService shards;
+    private final GroupCoordinatorService coordinator;
     private final PartitionLagClient leaders;
 
-    public GroupLagCollector(GroupCoordinatorService shards, PartitionLagClient leaders) {
-        this.shards = shards;
+    public GroupLagCollector(GroupCoordinatorService coordinator, PartitionLagClient leaders) {
+        this.coordinator = coordinator;
         this.leaders = leaders;
     }
 
@@ -32,12 +32,12 @@ public final class GroupLagCollector {
      */
     public CompletableFuture<List<GroupLag>> measure() {
         CallbackFuture<List<GroupOffsets>> committed = new CallbackFuture<>();
-        shards.offsets(committed);
+        coordinator.offsets(committed);
         return committed
                 .future()
                 .thenCompose(groups -> leaders.of(groups.stream()
                                 .flatMap(group -> group.offsets().stream())
-                                .map(GroupLagCollector::place)
+                                .map(GroupLagCollector::partitionOffset)
                                 .toList())
                         .thenApply(found -> lags(groups, found)));
     }
@@ -47,11 +47,11 @@ public final class GroupLagCollector {
         List<GroupLag> lags = new ArrayList<>();
         for (GroupOffsets group : groups) {
             Set<String> unmeasured = group.offsets().stream()
-                    .filter(offset -> !found.containsKey(place(offset)) && leaders.partitionExists(place(offset)))
+                    .filter(offset -> !found.containsKey(partitionOffset(offset)) && leaders.partitionExists(partitionOffset(offset)))
                     .map(FetchedOffset::topic)
                     .collect(Collectors.toSet());
             for (FetchedOffset offset : group.offsets()) {
-                PartitionLag lag = found.get(place(offset));
+                PartitionLag lag = found.get(partitionOffset(offset));
                 if (lag != null && !unmeasured.contains(offset.topic())) {
                     lags.add(new GroupLag(
                             group.group(), offset.topic(), offset.partition(), lag.getRecords(), lag.getAgeMs()));
@@ -61,7 +61,7 @@ public final class GroupLagCollector {
         return lags;
     }
 
-    private static PartitionLagClient.PartitionOffset place(FetchedOffset offset) {
+    private static PartitionLagClient.PartitionOffset partitionOffset(FetchedOffset offset) {
         return new PartitionLagClient.PartitionOffset(
                 new PartitionId(offset.id(), offset.partition()), offset.offset());
     }

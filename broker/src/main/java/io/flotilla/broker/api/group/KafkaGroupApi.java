@@ -45,18 +45,18 @@ import java.util.stream.Stream;
  * fail with a FlotillaException. Thread-safe; never blocks.
  */
 public final class KafkaGroupApi {
-    private final GroupCoordinatorService shards;
+    private final GroupCoordinatorService coordinator;
     private final LongSupplier requestIds;
     private final IntSupplier featureLevel;
     private final GroupAuthorizer authorizer;
 
     KafkaGroupApi(
-            GroupCoordinatorService shards,
+            GroupCoordinatorService coordinator,
             LongSupplier requestIds,
             IntSupplier featureLevel,
             GroupAuthorizer authorizer) {
         this.authorizer = authorizer;
-        this.shards = shards;
+        this.coordinator = coordinator;
         this.requestIds = requestIds;
         this.featureLevel = featureLevel;
     }
@@ -77,7 +77,7 @@ public final class KafkaGroupApi {
                 READ,
                 group,
                 () -> CallbackFuture.<ClassicResponse>of(reply ->
-                        shards.submitParked(group, id, (core, now) -> core.joinClassic(group, join, id, now), reply)));
+                        coordinator.submitParked(group, id, (core, now) -> core.joinClassic(group, join, id, now), reply)));
     }
 
     /** Completes when the leader's assignment is committed. */
@@ -88,7 +88,7 @@ public final class KafkaGroupApi {
                 READ,
                 group,
                 () -> CallbackFuture.<ClassicResponse>of(reply ->
-                        shards.submitParked(group, id, (core, now) -> core.syncClassic(group, sync, id, now), reply)));
+                        coordinator.submitParked(group, id, (core, now) -> core.syncClassic(group, sync, id, now), reply)));
     }
 
     public CompletableFuture<Nothing> heartbeat(
@@ -97,7 +97,7 @@ public final class KafkaGroupApi {
                 caller,
                 READ,
                 group,
-                () -> CallbackFuture.<Nothing>of(reply -> shards.submitHeartbeat(
+                () -> CallbackFuture.<Nothing>of(reply -> coordinator.submitHeartbeat(
                         group, (core, now) -> core.heartbeatClassic(group, member, generation, now), reply)));
     }
 
@@ -118,7 +118,7 @@ public final class KafkaGroupApi {
     }
 
     public CompletableFuture<List<OffsetResult>> commit(OffsetCommit commit, CallContext caller) {
-        return authorizer.commit(commit, caller, shards);
+        return authorizer.commit(commit, caller, coordinator);
     }
 
     /**
@@ -170,7 +170,7 @@ public final class KafkaGroupApi {
                         caller,
                         DESCRIBE,
                         group,
-                        () -> CallbackFuture.<GroupDescription>of(reply -> shards.describe(group, reply)))
+                        () -> CallbackFuture.<GroupDescription>of(reply -> coordinator.describe(group, reply)))
                 .thenApply(found -> {
                     if (found.classic().isEmpty()
                             && found.members().stream()
@@ -192,13 +192,13 @@ public final class KafkaGroupApi {
                 caller,
                 DELETE,
                 group,
-                () -> audited(caller, request, CallbackFuture.<Nothing>of(reply -> shards.delete(group, reply))));
+                () -> audited(caller, request, CallbackFuture.<Nothing>of(reply -> coordinator.delete(group, reply))));
     }
 
     /** The groups that this broker coordinates. */
     public CompletableFuture<GroupListing> list(CallContext caller) {
         Predicate<String> listable = authorizer.listable(caller);
-        return CallbackFuture.<GroupListing>of(reply -> shards.list(Set.of(), reply))
+        return CallbackFuture.<GroupListing>of(reply -> coordinator.list(Set.of(), reply))
                 .thenApply(all -> new GroupListing(
                         all.groups().stream()
                                 .filter(group -> listable.test(group.group()))
@@ -212,6 +212,6 @@ public final class KafkaGroupApi {
     }
 
     private <R> CompletableFuture<R> submit(String group, BiFunction<GroupCore, EventTime, Decision<R>> request) {
-        return CallbackFuture.of(reply -> shards.submit(group, request, reply));
+        return CallbackFuture.of(reply -> coordinator.submit(group, request, reply));
     }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One group member's connection to its coordinator. Takes one request at a time; any thread may end it. */
 public final class MemberConnection {
-    private final GroupCoordinatorService shards;
+    private final GroupCoordinatorService coordinator;
     private final JoinParams.Peer peer;
     private final GroupAuthorizer authorizer;
 
@@ -27,9 +27,9 @@ public final class MemberConnection {
     /** Set by the first request. */
     private volatile @Nullable MemberStreamId member;
 
-    public MemberConnection(GroupCoordinatorService shards, JoinParams.Peer peer, Authorizer authorizer) {
+    public MemberConnection(GroupCoordinatorService coordinator, JoinParams.Peer peer, Authorizer authorizer) {
         this.authorizer = new GroupAuthorizer(authorizer);
-        this.shards = shards;
+        this.coordinator = coordinator;
         this.peer = peer;
     }
 
@@ -43,8 +43,8 @@ public final class MemberConnection {
             switch (request.getKindCase()) {
                 case HELLO -> join(request.getHello(), stream);
                 case HEARTBEAT ->
-                    shards.heartbeat(GroupMessages.heartbeat(request.getHeartbeat(), requireJoined()), stream);
-                case LEAVE -> shards.leave(requireJoined(), request.getLeave().getGiveUpStaticPlace(), stream);
+                    coordinator.heartbeat(GroupMessages.heartbeat(request.getHeartbeat(), requireJoined()), stream);
+                case LEAVE -> coordinator.leave(requireJoined(), request.getLeave().getGiveUpStaticPlace(), stream);
                 case KIND_NOT_SET -> throw GroupMessages.invalid("the message is empty: set hello, heartbeat or leave");
             }
         } catch (FlotillaException e) {
@@ -104,9 +104,9 @@ public final class MemberConnection {
         if (member != null) {
             throw GroupMessages.invalid("duplicate hello on this stream; open a new stream to join again");
         }
-        JoinParams hello = GroupMessages.joinParams(message, peer);
-        member = new MemberStreamId(hello.group(), hello.memberId(), peer.connection());
-        shards.join(hello, stream);
+        JoinParams join = GroupMessages.joinParams(message, peer);
+        member = new MemberStreamId(join.group(), join.memberId(), peer.connection());
+        coordinator.join(join, stream);
     }
 
     private MemberStreamId requireJoined() {
@@ -121,7 +121,7 @@ public final class MemberConnection {
     public void disconnect() {
         MemberStreamId known = member;
         if (ended.compareAndSet(false, true) && known != null) {
-            shards.disconnected(known);
+            coordinator.disconnected(known);
         }
     }
 

@@ -43,20 +43,20 @@ public final class PartitionLagClient {
     }
 
     /** Whether the partition exists, with or without a leader. */
-    boolean partitionExists(PartitionOffset place) {
-        return image.get().topics().partition(place.partition()).isPresent();
+    boolean partitionExists(PartitionOffset offset) {
+        return image.get().topics().partition(offset.partition()).isPresent();
     }
 
     /** Never fails: partitions without a responsive leader are omitted. */
-    public CompletableFuture<Map<PartitionOffset, PartitionLag>> of(Collection<PartitionOffset> places) {
+    public CompletableFuture<Map<PartitionOffset, PartitionLag>> of(Collection<PartitionOffset> offsets) {
         MetadataImage now = image.get();
         Map<Integer, List<PartitionOffset>> byLeader = new TreeMap<>();
-        for (PartitionOffset place : new TreeSet<>(places)) {
+        for (PartitionOffset offset : new TreeSet<>(offsets)) {
             now.topics()
-                    .partition(place.partition())
+                    .partition(offset.partition())
                     .filter(PartitionState::hasLeader)
                     .ifPresent(state -> byLeader.computeIfAbsent(state.leader(), any -> new ArrayList<>())
-                            .add(place));
+                            .add(offset));
         }
         List<CompletableFuture<Map<PartitionOffset, PartitionLag>>> calls = new ArrayList<>();
         byLeader.forEach((leader, all) -> {
@@ -74,26 +74,26 @@ public final class PartitionLagClient {
         });
     }
 
-    private CompletableFuture<MeasureLagResponse> send(int leader, List<PartitionOffset> places, MetadataImage now) {
+    private CompletableFuture<MeasureLagResponse> send(int leader, List<PartitionOffset> offsets, MetadataImage now) {
         MeasureLagRequest.Builder request = MeasureLagRequest.newBuilder().setClusterId(now.clusterId());
-        places.forEach(place -> request.addQueries(LagQuery.newBuilder()
-                .setTopicId(Ids.bytes(place.partition().topic()))
-                .setPartition(place.partition().partition())
-                .setOffset(place.offset())));
+        offsets.forEach(offset -> request.addQueries(LagQuery.newBuilder()
+                .setTopicId(Ids.bytes(offset.partition().topic()))
+                .setPartition(offset.partition().partition())
+                .setOffset(offset.offset())));
         return peers.measureLag(new PeerClient.Target(leader, now, TIMEOUT_MS), request.build());
     }
 
-    private static Map<PartitionOffset, PartitionLag> lags(List<PartitionOffset> places, List<LagResult> results) {
+    private static Map<PartitionOffset, PartitionLag> lags(List<PartitionOffset> offsets, List<LagResult> results) {
         Map<PartitionOffset, PartitionLag> found = new TreeMap<>();
-        for (int i = 0; i < Math.min(places.size(), results.size()); i++) {
+        for (int i = 0; i < Math.min(offsets.size(), results.size()); i++) {
             LagResult result = results.get(i);
             if (!result.hasError()) {
                 long end = result.getLogEndOffset();
                 found.put(
-                        places.get(i),
+                        offsets.get(i),
                         PartitionLag.newBuilder()
                                 .setLogEndOffset(end)
-                                .setRecords(Math.max(0, end - places.get(i).offset()))
+                                .setRecords(Math.max(0, end - offsets.get(i).offset()))
                                 .setAgeMs(result.getAgeMs())
                                 .build());
             }

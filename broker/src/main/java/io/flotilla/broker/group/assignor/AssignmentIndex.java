@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
  */
 final class AssignmentIndex {
     /** The owner of an unassigned partition. */
-    static final int NOBODY = -1;
+    static final int NO_OWNER = -1;
 
     private static final int[] NO_RACKS = {};
 
@@ -53,12 +53,12 @@ final class AssignmentIndex {
         topicOf = new int[partitions];
         racksOf = new int[partitions][];
         before = new int[partitions];
-        Arrays.fill(before, NOBODY);
+        Arrays.fill(before, NO_OWNER);
         for (int topic = 0; topic < topics.size(); topic++) {
             Arrays.fill(topicOf, firstPartitions[topic], firstPartitions[topic + 1], topic);
             placeReplicas(topic, specs.get(topic), racks);
         }
-        members.forEach(this::remember);
+        members.forEach(this::keepPrevious);
     }
 
     List<Member> members() {
@@ -108,7 +108,7 @@ final class AssignmentIndex {
         return cohort.isSubscribedTo(topics.get(topicOf[partition]));
     }
 
-    /** The partition's previous owner, if that may keep it; otherwise {@link #NOBODY}. */
+    /** The partition's previous owner, if that may keep it; otherwise {@link #NO_OWNER}. */
     int before(int partition) {
         return before[partition];
     }
@@ -164,18 +164,18 @@ final class AssignmentIndex {
     private record CohortKey(int rack, SortedSet<TopicId> subscribed) {}
 
     private void join(AssignmentRequest request, SortedMap<String, Integer> racks) {
-        Map<CohortKey, Cohort> alike = new LinkedHashMap<>();
+        Map<CohortKey, Cohort> byKey = new LinkedHashMap<>();
         request.members().forEach((id, member) -> {
             int rack = member.rack() == null ? Cohort.NO_RACK : racks.getOrDefault(member.rack(), Cohort.NO_RACK);
-            Cohort cohort = alike.computeIfAbsent(
+            Cohort cohort = byKey.computeIfAbsent(
                     new CohortKey(rack, member.subscribed()),
-                    likeness -> new Cohort(alike.size(), rack, member.subscribed()));
+                    key -> new Cohort(byKey.size(), rack, member.subscribed()));
             Member joining = new Member(members.size(), id, member, cohort);
             members.add(joining);
             cohort.join(joining);
         });
-        alike.forEach((likeness, cohort) -> cohorts.add(cohort));
-        alike.forEach((likeness, cohort) -> subscribe(cohort, likeness.subscribed()));
+        byKey.forEach((key, cohort) -> cohorts.add(cohort));
+        byKey.forEach((key, cohort) -> subscribe(cohort, key.subscribed()));
     }
 
     private void subscribe(Cohort cohort, SortedSet<TopicId> subscribed) {
@@ -214,7 +214,7 @@ final class AssignmentIndex {
     /**
      * A member may keep a previous partition if it still exists, is still subscribed, and no earlier member claims it.
      */
-    private void remember(Member member) {
+    private void keepPrevious(Member member) {
         member.spec().target().forEach((id, partitions) -> {
             Integer topic = topicNumbers.get(id);
             if (topic == null || !member.spec().subscribed().contains(id)) {
@@ -222,7 +222,7 @@ final class AssignmentIndex {
             }
             int end = firstPartitions[topic + 1] - firstPartitions[topic];
             for (int partition : partitions) {
-                if (partition >= 0 && partition < end && before[firstPartitions[topic] + partition] == NOBODY) {
+                if (partition >= 0 && partition < end && before[firstPartitions[topic] + partition] == NO_OWNER) {
                     before[firstPartitions[topic] + partition] = member.number();
                     member.cohort().keep(member, topic);
                 }

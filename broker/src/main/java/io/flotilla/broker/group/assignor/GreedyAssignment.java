@@ -11,16 +11,16 @@ import java.util.stream.IntStream;
 final class GreedyAssignment {
     private GreedyAssignment() {}
 
-    static void apply(AssignmentIndex roster) {
-        List<Integer> topics = IntStream.range(0, roster.topicCount())
+    static void apply(AssignmentIndex index) {
+        List<Integer> topics = IntStream.range(0, index.topicCount())
                 .boxed()
-                .sorted(Comparator.comparingInt(topic -> members(roster.subscribers(topic))))
+                .sorted(Comparator.comparingInt(topic -> members(index.subscribers(topic))))
                 .toList();
         for (int topic : topics) {
-            roster.partitionsOf(topic)
-                    .filter(partition -> roster.before(partition) == AssignmentIndex.NOBODY)
+            index.partitionsOf(topic)
+                    .filter(partition -> index.before(partition) == AssignmentIndex.NO_OWNER)
                     .forEach(partition -> {
-                        Cohort cohort = lightest(roster, roster.subscribers(topic), partition);
+                        Cohort cohort = lightest(index, index.subscribers(topic), partition);
                         cohort.take(cohort.lightest(), topic);
                     });
         }
@@ -30,18 +30,18 @@ final class GreedyAssignment {
         return cohorts.stream().mapToInt(Cohort::size).sum();
     }
 
-    private static Cohort lightest(AssignmentIndex roster, List<Cohort> cohorts, int partition) {
+    private static Cohort lightest(AssignmentIndex index, List<Cohort> cohorts, int partition) {
         Cohort best = cohorts.get(0);
         for (Cohort cohort : cohorts) {
-            if (isBetter(roster, cohort, best, partition)) {
+            if (isBetter(index, cohort, best, partition)) {
                 best = cohort;
             }
         }
         return best;
     }
 
-    private static boolean isBetter(AssignmentIndex roster, Cohort cohort, Cohort best, int partition) {
+    private static boolean isBetter(AssignmentIndex index, Cohort cohort, Cohort best, int partition) {
         int more = cohort.lightest().load() - best.lightest().load();
-        return more < 0 || (more == 0 && roster.isLocal(cohort, partition) && !roster.isLocal(best, partition));
+        return more < 0 || (more == 0 && index.isLocal(cohort, partition) && !index.isLocal(best, partition));
     }
 }

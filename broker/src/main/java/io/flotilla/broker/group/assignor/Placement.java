@@ -16,102 +16,102 @@ import java.util.stream.IntStream;
  * member below its count. Single use.
  */
 final class Placement {
-    private final AssignmentIndex roster;
+    private final AssignmentIndex index;
     private final int[] owners;
 
-    private Placement(AssignmentIndex roster) {
-        this.roster = roster;
-        this.owners = new int[roster.partitionCount()];
-        Arrays.fill(owners, AssignmentIndex.NOBODY);
+    private Placement(AssignmentIndex index) {
+        this.index = index;
+        this.owners = new int[index.partitionCount()];
+        Arrays.fill(owners, AssignmentIndex.NO_OWNER);
     }
 
     /** Returns the owning member's index for each partition. */
-    static int[] of(AssignmentIndex roster) {
-        Placement placement = new Placement(roster);
-        IntStream.range(0, roster.topicCount()).forEach(placement::place);
+    static int[] of(AssignmentIndex index) {
+        Placement placement = new Placement(index);
+        IntStream.range(0, index.topicCount()).forEach(placement::place);
         return placement.owners;
     }
 
     /** The number of partitions of the topic that a member still needs. */
-    private static final class Room {
+    private static final class Vacancy {
         private final Member member;
-        private int seats;
+        private int needed;
 
-        Room(Member member, int seats) {
+        Vacancy(Member member, int needed) {
             this.member = member;
-            this.seats = seats;
+            this.needed = needed;
         }
     }
 
     private void place(int topic) {
-        NavigableMap<Integer, List<Integer>> had = had(topic);
-        had.forEach((number, partitions) -> keep(roster.member(number), topic, partitions));
-        List<Room> rooms = rooms(topic, had);
-        NavigableMap<Integer, Deque<Room>> byRack = new TreeMap<>();
-        for (Room room : rooms) {
-            byRack.computeIfAbsent(room.member.cohort().rack(), none -> new ArrayDeque<>())
-                    .add(room);
+        NavigableMap<Integer, List<Integer>> previous = previous(topic);
+        previous.forEach((number, partitions) -> keep(index.member(number), topic, partitions));
+        List<Vacancy> vacancies = vacancies(topic, previous);
+        NavigableMap<Integer, Deque<Vacancy>> byRack = new TreeMap<>();
+        for (Vacancy vacancy : vacancies) {
+            byRack.computeIfAbsent(vacancy.member.cohort().rack(), none -> new ArrayDeque<>())
+                    .add(vacancy);
         }
-        roster.partitionsOf(topic).filter(this::isFree).forEach(partition -> assignInRack(partition, byRack));
-        Deque<Room> left = new ArrayDeque<>(rooms);
-        roster.partitionsOf(topic).filter(this::isFree).forEach(partition -> assignTo(partition, left));
+        index.partitionsOf(topic).filter(this::isFree).forEach(partition -> assignInRack(partition, byRack));
+        Deque<Vacancy> left = new ArrayDeque<>(vacancies);
+        index.partitionsOf(topic).filter(this::isFree).forEach(partition -> assignTo(partition, left));
     }
 
     private boolean isFree(int partition) {
-        return owners[partition] == AssignmentIndex.NOBODY;
+        return owners[partition] == AssignmentIndex.NO_OWNER;
     }
 
-    private NavigableMap<Integer, List<Integer>> had(int topic) {
-        NavigableMap<Integer, List<Integer>> had = new TreeMap<>();
-        roster.partitionsOf(topic)
-                .filter(partition -> roster.before(partition) != AssignmentIndex.NOBODY)
-                .forEach(partition -> had.computeIfAbsent(roster.before(partition), none -> new ArrayList<>())
+    private NavigableMap<Integer, List<Integer>> previous(int topic) {
+        NavigableMap<Integer, List<Integer>> previous = new TreeMap<>();
+        index.partitionsOf(topic)
+                .filter(partition -> index.before(partition) != AssignmentIndex.NO_OWNER)
+                .forEach(partition -> previous.computeIfAbsent(index.before(partition), none -> new ArrayList<>())
                         .add(partition));
-        return had;
+        return previous;
     }
 
-    private void keep(Member member, int topic, List<Integer> had) {
-        Comparator<Integer> localFirst = Comparator.comparing(partition -> !roster.isLocal(member.cohort(), partition));
-        had.stream()
+    private void keep(Member member, int topic, List<Integer> previous) {
+        Comparator<Integer> localFirst = Comparator.comparing(partition -> !index.isLocal(member.cohort(), partition));
+        previous.stream()
                 .sorted(localFirst)
                 .limit(member.held(topic))
                 .forEach(partition -> owners[partition] = member.number());
     }
 
-    private List<Room> rooms(int topic, NavigableMap<Integer, List<Integer>> had) {
-        List<Room> rooms = new ArrayList<>();
-        for (Cohort cohort : roster.subscribers(topic)) {
+    private List<Vacancy> vacancies(int topic, NavigableMap<Integer, List<Integer>> previous) {
+        List<Vacancy> vacancies = new ArrayList<>();
+        for (Cohort cohort : index.subscribers(topic)) {
             for (Member member : cohort.members()) {
-                int before = had.getOrDefault(member.number(), List.of()).size();
+                int before = previous.getOrDefault(member.number(), List.of()).size();
                 if (member.held(topic) > before) {
-                    rooms.add(new Room(member, member.held(topic) - before));
+                    vacancies.add(new Vacancy(member, member.held(topic) - before));
                 }
             }
         }
-        rooms.sort(Comparator.comparingInt(room -> room.member.number()));
-        return rooms;
+        vacancies.sort(Comparator.comparingInt(vacancy -> vacancy.member.number()));
+        return vacancies;
     }
 
-    private void assignInRack(int partition, NavigableMap<Integer, Deque<Room>> byRack) {
-        for (int rack : roster.racksOf(partition)) {
-            Deque<Room> rooms = byRack.get(rack);
-            if (rooms != null && assignTo(partition, rooms)) {
+    private void assignInRack(int partition, NavigableMap<Integer, Deque<Vacancy>> byRack) {
+        for (int rack : index.racksOf(partition)) {
+            Deque<Vacancy> vacancies = byRack.get(rack);
+            if (vacancies != null && assignTo(partition, vacancies)) {
                 return;
             }
         }
     }
 
     /** Assigns the partition to the first member that still needs one; returns false if there is none. */
-    private boolean assignTo(int partition, Deque<Room> rooms) {
-        while (!rooms.isEmpty() && rooms.getFirst().seats == 0) {
-            rooms.removeFirst();
+    private boolean assignTo(int partition, Deque<Vacancy> vacancies) {
+        while (!vacancies.isEmpty() && vacancies.getFirst().needed == 0) {
+            vacancies.removeFirst();
         }
-        if (rooms.isEmpty()) {
+        if (vacancies.isEmpty()) {
             return false;
         }
-        Room room = rooms.getFirst();
-        room.seats--;
-        owners[partition] = room.member.number();
+        Vacancy vacancy = vacancies.getFirst();
+        vacancy.needed--;
+        owners[partition] = vacancy.member.number();
         return true;
     }
 }

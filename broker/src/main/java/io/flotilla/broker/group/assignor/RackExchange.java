@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * moves. If all subscriptions are equal, no other exchange makes more partitions local. Single use.
  */
 final class RackExchange {
-    private final AssignmentIndex roster;
+    private final AssignmentIndex index;
     private final int[] owners;
     /** By cohort: the partitions that moved to it and are local. */
     private final List<NavigableSet<Integer>> local = new ArrayList<>();
@@ -26,26 +26,26 @@ final class RackExchange {
     /** By cohort: whether searches skip it, because no augmenting path passes through it. */
     private final boolean[] exhausted;
 
-    private RackExchange(AssignmentIndex roster, int[] owners) {
-        this.roster = roster;
+    private RackExchange(AssignmentIndex index, int[] owners) {
+        this.index = index;
         this.owners = owners;
-        this.exhausted = new boolean[roster.cohorts().size()];
-        roster.cohorts().forEach(cohort -> {
+        this.exhausted = new boolean[index.cohorts().size()];
+        index.cohorts().forEach(cohort -> {
             local.add(new TreeSet<>());
             remote.add(new TreeSet<>());
         });
     }
 
     /** Improves the owners in place. */
-    static void apply(AssignmentIndex roster, int[] owners) {
-        RackExchange exchange = new RackExchange(roster, owners);
+    static void apply(AssignmentIndex index, int[] owners) {
+        RackExchange exchange = new RackExchange(index, owners);
         List<Integer> moved = IntStream.range(0, owners.length)
-                .filter(partition -> owners[partition] != roster.before(partition))
+                .filter(partition -> owners[partition] != index.before(partition))
                 .boxed()
                 .toList();
         moved.forEach(exchange::enter);
         moved.stream()
-                .filter(partition -> !roster.isLocal(exchange.home(partition), partition))
+                .filter(partition -> !index.isLocal(exchange.home(partition), partition))
                 .sorted(Comparator.comparingInt(
                                 (Integer partition) -> exchange.owner(partition).load())
                         .reversed())
@@ -54,11 +54,11 @@ final class RackExchange {
     }
 
     /** One step of a path: a partition moves to {@code cohort} and displaces one of that cohort's partitions. */
-    private record Step(Cohort cohort, int comer, @Nullable Step before) {}
+    private record Step(Cohort cohort, int partition, @Nullable Step before) {}
 
     private void improve(int partition) {
         Cohort home = home(partition);
-        if (roster.isLocal(home, partition)) {
+        if (index.isLocal(home, partition)) {
             return; // an earlier exchange made it local
         }
         boolean[] reached = new boolean[exhausted.length];
@@ -69,7 +69,7 @@ final class RackExchange {
                 shift(chain(step), owner(partition));
                 return;
             }
-            Integer last = remoteThatSuits(step.cohort(), home);
+            Integer last = nonLocalSubscribedBy(step.cohort(), home);
             if (last != null) {
                 Deque<Integer> chain = chain(step);
                 chain.addLast(last);
@@ -89,7 +89,7 @@ final class RackExchange {
     /** The steps to the unvisited cohorts in which the partition would be local. */
     private List<Step> steps(int partition, @Nullable Step before, boolean[] reached) {
         List<Step> steps = new ArrayList<>();
-        for (Cohort cohort : roster.localSubscribers(partition)) {
+        for (Cohort cohort : index.localSubscribers(partition)) {
             if (!reached[cohort.number()] && !exhausted[cohort.number()]) {
                 reached[cohort.number()] = true;
                 steps.add(new Step(cohort, partition, before));
@@ -98,9 +98,9 @@ final class RackExchange {
         return steps;
     }
 
-    private @Nullable Integer remoteThatSuits(Cohort cohort, Cohort home) {
+    private @Nullable Integer nonLocalSubscribedBy(Cohort cohort, Cohort home) {
         return remote.get(cohort.number()).stream()
-                .filter(partition -> roster.isSubscribed(home, partition))
+                .filter(partition -> index.isSubscribed(home, partition))
                 .findFirst()
                 .orElse(null);
     }
@@ -119,47 +119,47 @@ final class RackExchange {
     private static Deque<Integer> chain(Step last) {
         Deque<Integer> chain = new ArrayDeque<>();
         for (Step step = last; step != null; step = step.before()) {
-            chain.addFirst(step.comer());
+            chain.addFirst(step.partition());
         }
         return chain;
     }
 
     /** Moves each partition to the owner of the next, and the last to {@code end}. */
     private void shift(Deque<Integer> chain, Member end) {
-        List<Integer> comers = List.copyOf(chain);
-        List<Member> places = new ArrayList<>();
-        comers.stream().skip(1).map(this::owner).forEach(places::add);
-        places.add(end);
-        for (int index = 0; index < comers.size(); index++) {
-            hand(comers.get(index), places.get(index));
+        List<Integer> partitions = List.copyOf(chain);
+        List<Member> newOwners = new ArrayList<>();
+        partitions.stream().skip(1).map(this::owner).forEach(newOwners::add);
+        newOwners.add(end);
+        for (int i = 0; i < partitions.size(); i++) {
+            move(partitions.get(i), newOwners.get(i));
         }
     }
 
-    private void hand(int partition, Member taker) {
-        int topic = roster.topicOf(partition);
-        Member giver = owner(partition);
+    private void move(int partition, Member target) {
+        int topic = index.topicOf(partition);
+        Member source = owner(partition);
         leave(partition);
-        giver.cohort().give(giver, topic);
-        taker.cohort().take(taker, topic);
-        owners[partition] = taker.number();
+        source.cohort().give(source, topic);
+        target.cohort().take(target, topic);
+        owners[partition] = target.number();
         enter(partition);
     }
 
     private void enter(int partition) {
-        placesOf(partition).add(partition);
+        movedSetOf(partition).add(partition);
     }
 
     private void leave(int partition) {
-        placesOf(partition).remove(partition);
+        movedSetOf(partition).remove(partition);
     }
 
-    private NavigableSet<Integer> placesOf(int partition) {
+    private NavigableSet<Integer> movedSetOf(int partition) {
         Cohort home = home(partition);
-        return (roster.isLocal(home, partition) ? local : remote).get(home.number());
+        return (index.isLocal(home, partition) ? local : remote).get(home.number());
     }
 
     private Member owner(int partition) {
-        return roster.member(owners[partition]);
+        return index.member(owners[partition]);
     }
 
     private Cohort home(int partition) {

@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
  */
 public final class RangeAssignor implements Assignor {
     /** Represents a whole set of co-partitioned topics. */
-    private static final TopicId ANY_OF_THEM = new TopicId(new UUID(0, 0));
+    private static final TopicId COPARTITIONED = new TopicId(new UUID(0, 0));
 
     @Override
     public String name() {
@@ -36,11 +36,11 @@ public final class RangeAssignor implements Assignor {
 
     @Override
     public Map<String, Map<TopicId, SortedSet<Integer>>> assign(AssignmentRequest request) {
-        List<Place> places = places(request);
+        List<Subscriber> ordered = ordered(request);
         Map<String, Map<TopicId, SortedSet<Integer>>> assignment = new LinkedHashMap<>();
         request.members().keySet().forEach(member -> assignment.put(member, new TreeMap<>()));
-        alike(places, request.topics())
-                .forEach((likeness, topics) -> distribute(places, likeness, topics.values())
+        copartitioned(ordered, request.topics())
+                .forEach((key, topics) -> distribute(ordered, key, topics.values())
                         .forEach((member, numbers) -> topics.keySet()
                                 .forEach(topic -> assignment
                                         .computeIfAbsent(member, none -> new TreeMap<>())
@@ -48,7 +48,7 @@ public final class RangeAssignor implements Assignor {
         return assignment;
     }
 
-    private record Place(String member, MemberSpec spec) {
+    private record Subscriber(String member, MemberSpec spec) {
         /** Empty unless the member is static. */
         String instance() {
             return spec.instanceId() == null ? "" : spec.instanceId();
@@ -56,13 +56,13 @@ public final class RangeAssignor implements Assignor {
     }
 
     /** Static members come first and are ordered by instance id, so that a restart does not change their ranges. */
-    private static List<Place> places(AssignmentRequest request) {
+    private static List<Subscriber> ordered(AssignmentRequest request) {
         return request.members().entrySet().stream()
-                .map(member -> new Place(member.getKey(), member.getValue()))
-                .sorted(Comparator.<Place, Boolean>comparing(
-                                place -> place.instance().isEmpty())
-                        .thenComparing(Place::instance)
-                        .thenComparing(Place::member))
+                .map(member -> new Subscriber(member.getKey(), member.getValue()))
+                .sorted(Comparator.<Subscriber, Boolean>comparing(
+                                member -> member.instance().isEmpty())
+                        .thenComparing(Subscriber::instance)
+                        .thenComparing(Subscriber::member))
                 .toList();
     }
 
@@ -73,46 +73,46 @@ public final class RangeAssignor implements Assignor {
      */
     private record CopartitionKey(List<Integer> subscribers, int partitions) {}
 
-    private static Map<CopartitionKey, SortedMap<TopicId, TopicSpec>> alike(
-            List<Place> places, SortedMap<TopicId, TopicSpec> topics) {
+    private static Map<CopartitionKey, SortedMap<TopicId, TopicSpec>> copartitioned(
+            List<Subscriber> ordered, SortedMap<TopicId, TopicSpec> topics) {
         Map<TopicId, List<Integer>> subscribers = new TreeMap<>();
-        for (int place = 0; place < places.size(); place++) {
-            for (TopicId topic : places.get(place).spec().subscribed()) {
-                subscribers.computeIfAbsent(topic, none -> new ArrayList<>()).add(place);
+        for (int position = 0; position < ordered.size(); position++) {
+            for (TopicId topic : ordered.get(position).spec().subscribed()) {
+                subscribers.computeIfAbsent(topic, none -> new ArrayList<>()).add(position);
             }
         }
-        Map<CopartitionKey, SortedMap<TopicId, TopicSpec>> alike = new LinkedHashMap<>();
+        Map<CopartitionKey, SortedMap<TopicId, TopicSpec>> copartitioned = new LinkedHashMap<>();
         topics.forEach((topic, spec) -> {
-            CopartitionKey likeness = new CopartitionKey(subscribers.getOrDefault(topic, List.of()), spec.partitions());
-            if (!likeness.subscribers().isEmpty()) {
-                alike.computeIfAbsent(likeness, none -> new TreeMap<>()).put(topic, spec);
+            CopartitionKey key = new CopartitionKey(subscribers.getOrDefault(topic, List.of()), spec.partitions());
+            if (!key.subscribers().isEmpty()) {
+                copartitioned.computeIfAbsent(key, none -> new TreeMap<>()).put(topic, spec);
             }
         });
-        return alike;
+        return copartitioned;
     }
 
     /** The partition numbers that each member gets in all of the topics. Members without partitions are omitted. */
     private static Map<String, SortedSet<Integer>> distribute(
-            List<Place> places, CopartitionKey likeness, Collection<TopicSpec> topics) {
+            List<Subscriber> ordered, CopartitionKey key, Collection<TopicSpec> topics) {
         // Each member's index is its id here, which preserves the order.
         SortedMap<String, MemberSpec> members = new TreeMap<>(Comparator.comparingInt(Integer::parseInt));
-        SortedSet<TopicId> subscribed = new TreeSet<>(List.of(ANY_OF_THEM));
-        for (int place : likeness.subscribers()) {
-            String rack = places.get(place).spec().rack();
-            members.put(Integer.toString(place), new MemberSpec(null, rack, subscribed, new TreeMap<>()));
+        SortedSet<TopicId> subscribed = new TreeSet<>(List.of(COPARTITIONED));
+        for (int position : key.subscribers()) {
+            String rack = ordered.get(position).spec().rack();
+            members.put(Integer.toString(position), new MemberSpec(null, rack, subscribed, new TreeMap<>()));
         }
         SortedMap<TopicId, TopicSpec> topic = new TreeMap<>();
-        topic.put(ANY_OF_THEM, common(List.copyOf(topics)));
-        AssignmentIndex roster = new AssignmentIndex(new AssignmentRequest(members, topic));
-        int[] owners = ranges(roster);
-        RackExchange.apply(roster, owners);
-        Map<String, SortedSet<Integer>> dealt = new LinkedHashMap<>();
-        roster.assignment(owners)
-                .forEach((place, topicsOfIt) -> topicsOfIt
+        topic.put(COPARTITIONED, common(List.copyOf(topics)));
+        AssignmentIndex index = new AssignmentIndex(new AssignmentRequest(members, topic));
+        int[] owners = ranges(index);
+        RackExchange.apply(index, owners);
+        Map<String, SortedSet<Integer>> byMember = new LinkedHashMap<>();
+        index.assignment(owners)
+                .forEach((position, assigned) -> assigned
                         .values()
                         .forEach(numbers ->
-                                dealt.put(places.get(Integer.parseInt(place)).member(), numbers)));
-        return dealt;
+                                byMember.put(ordered.get(Integer.parseInt(position)).member(), numbers)));
+        return byMember;
     }
 
     /** A topic whose racks, for each partition, are those that all of the topics have in common. */
@@ -132,15 +132,15 @@ public final class RangeAssignor implements Assignor {
         return partition < topic.racks().size() ? topic.racks().get(partition) : new TreeSet<>();
     }
 
-    private static int[] ranges(AssignmentIndex roster) {
-        int[] owners = new int[roster.partitionCount()];
-        int members = roster.members().size();
+    private static int[] ranges(AssignmentIndex index) {
+        int[] owners = new int[index.partitionCount()];
+        int members = index.members().size();
         int next = 0;
-        for (Member member : roster.members()) {
+        for (Member member : index.members()) {
             int length = owners.length / members + (member.number() < owners.length % members ? 1 : 0);
             for (int end = next + length; next < end; next++) {
                 owners[next] = member.number();
-                member.cohort().take(member, roster.topicOf(next));
+                member.cohort().take(member, index.topicOf(next));
             }
         }
         return owners;

@@ -20,11 +20,11 @@ public final class UniformAssignor implements Assignor {
 
     @Override
     public Map<String, Map<TopicId, SortedSet<Integer>>> assign(AssignmentRequest request) {
-        AssignmentIndex roster = new AssignmentIndex(request);
-        GreedyAssignment.apply(roster);
-        Balance.apply(roster);
-        int[] owners = Placement.of(roster);
-        RackExchange.apply(roster, owners);
-        return roster.assignment(owners);
+        AssignmentIndex index = new AssignmentIndex(request);
+        GreedyAssignment.apply(index);
+        LoadBalancing.apply(index);
+        int[] owners = Placement.of(index);
+        RackExchange.apply(index, owners);
+        return index.assignment(owners);
     }
 }

@@ -212,7 +212,7 @@ public final class ClassicGroup {
         if (state != ClassicState.PREPARING_REBALANCE) {
             for (MemberSession session : members.all()) {
                 session.completeSync(rebalancing(), effects);
-                session.owesSync = false;
+                session.awaitingSync = false;
             }
             deadlineNanos = effects.nowNanos() + members.rebalanceTimeoutNanos();
             if (state == ClassicState.EMPTY && initialDelayNanos > 0) {
@@ -259,7 +259,7 @@ public final class ClassicGroup {
         protocol = members.selectProtocol();
         storeStaticMemberIds(effects);
         for (MemberSession session : joined) {
-            session.owesSync = true;
+            session.awaitingSync = true;
             session.completeJoin(
                     new Joined(session.id(), generation(leader, session.id().equals(leader)), false), effects);
         }
@@ -298,7 +298,7 @@ public final class ClassicGroup {
         MemberSession sender = session(sync.member());
         sender.completeSync(rebalancing(), effects);
         sender.syncRequest = requestId;
-        sender.owesSync = false;
+        sender.awaitingSync = false;
         if (isAssignment(sync)) {
             for (MemberSession session : members.all()) {
                 members.update(session, session.member.with(session.id(), assignment(sync, session)));
@@ -360,7 +360,7 @@ public final class ClassicGroup {
     private Optional<FlotillaError> acceptUnless(
             ClassicState rebalance, MemberIdentity member, int memberGeneration, long nowNanos) {
         return validate(member, memberGeneration).or(() -> {
-            session(member).onHeard(nowNanos);
+            session(member).renew(nowNanos);
             return state == rebalance ? Optional.of(rebalancing().error()) : Optional.empty();
         });
     }
@@ -395,7 +395,7 @@ public final class ClassicGroup {
         int countBefore = members.count();
         boolean overdue = deadlineNanos <= nowNanos;
         members.expirePending(nowNanos);
-        removeIf(session -> session.expiryNanos() <= nowNanos || (overdue && session.owesSync), effects);
+        removeIf(session -> session.expiryNanos() <= nowNanos || (overdue && session.awaitingSync), effects);
         if (overdue && state == ClassicState.PREPARING_REBALANCE) {
             completeJoin(effects);
             return;

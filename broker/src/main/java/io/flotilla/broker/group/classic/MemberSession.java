@@ -15,13 +15,13 @@ final class MemberSession {
     long syncRequest = NO_REQUEST;
 
     /** Whether it has yet to send SyncGroup in this generation. */
-    boolean owesSync;
+    boolean awaitingSync;
 
-    private long heardNanos;
+    private long renewedNanos;
 
     MemberSession(ClassicMember member, long nowNanos) {
         this.member = member;
-        this.heardNanos = nowNanos;
+        this.renewedNanos = nowNanos;
     }
 
     String id() {
@@ -32,21 +32,21 @@ final class MemberSession {
         return joinRequest != NO_REQUEST;
     }
 
-    void onHeard(long nowNanos) {
-        heardNanos = nowNanos;
+    void renew(long nowNanos) {
+        renewedNanos = nowNanos;
     }
 
     long expiryNanos() {
         return hasJoined() || syncRequest != NO_REQUEST
                 ? Long.MAX_VALUE
-                : heardNanos + TimeUnit.MILLISECONDS.toNanos(member.sessionTimeoutMs());
+                : renewedNanos + TimeUnit.MILLISECONDS.toNanos(member.sessionTimeoutMs());
     }
 
     void completeJoin(ClassicResponse response, ClassicEffects effects) {
         if (hasJoined()) {
             effects.respond(joinRequest, response);
             joinRequest = NO_REQUEST;
-            onHeard(effects.nowNanos());
+            renew(effects.nowNanos());
         }
     }
 
@@ -54,7 +54,7 @@ final class MemberSession {
         if (syncRequest != NO_REQUEST) {
             effects.respond(syncRequest, response);
             syncRequest = NO_REQUEST;
-            onHeard(effects.nowNanos());
+            renew(effects.nowNanos());
         }
     }
 

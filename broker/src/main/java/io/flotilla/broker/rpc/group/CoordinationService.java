@@ -16,8 +16,8 @@ public final class CoordinationService extends CoordinationServiceGrpc.Coordinat
     private final LocalGroupHandler groups;
     private final ReplicaAdmission admission;
 
-    public CoordinationService(GroupCoordinatorService shards, ReplicaAdmission admission) {
-        this.groups = new LocalGroupHandler(shards);
+    public CoordinationService(GroupCoordinatorService coordinator, ReplicaAdmission admission) {
+        this.groups = new LocalGroupHandler(coordinator);
         this.admission = admission;
     }
 
@@ -34,16 +34,16 @@ public final class CoordinationService extends CoordinationServiceGrpc.Coordinat
         return switch (request.getQuestionCase()) {
             case LIST ->
                 groups.list(request.getList())
-                        .thenApply(answer -> response.setList(answer).build());
+                        .thenApply(result -> response.setList(result).build());
             case DESCRIBE ->
                 groups.describe(request.getDescribe())
-                        .thenApply(answer -> response.setDescribe(answer).build());
+                        .thenApply(result -> response.setDescribe(result).build());
             case DELETE ->
                 groups.delete(request.getDelete())
-                        .thenApply(answer -> response.setDelete(answer).build());
+                        .thenApply(result -> response.setDelete(result).build());
             case RESET ->
                 groups.reset(request.getReset())
-                        .thenApply(answer -> response.setReset(answer).build());
+                        .thenApply(result -> response.setReset(result).build());
             case QUESTION_NOT_SET -> throw GroupMessages.invalid("the request specifies no operation");
         };
     }

@@ -148,17 +148,17 @@ class GroupLagCollectorTest {
         assertThat(reply.future().join()).allMatch(result -> result.error().isEmpty());
     }
 
-    private <T> T answer(CompletableFuture<T> params) {
+    private <T> T await(CompletableFuture<T> future) {
         settle();
-        assertThat(params).isCompleted();
-        return params.join();
+        assertThat(future).isCompleted();
+        return future.join();
     }
 
     @Test
     void sendsOneRequestPerLeaderAndOmitsPartlyMeasuredTopics() {
         commit("returns", 3, 4);
 
-        assertThat(answer(lags.measure()))
+        assertThat(await(lags.measure()))
                 .as("billing is omitted because two of its partitions cannot be measured")
                 .containsExactly(
                         new GroupLag("returns", "orders", 0, 7, 1_000),
@@ -173,25 +173,25 @@ class GroupLagCollectorTest {
         stage.show(Cluster.change(
                 stage.applied().image(),
                 Cluster.topic(InternalTopics.CONSUMER_OFFSETS, new TopicId(new UUID(7, 7)), Cluster.led(2, 6, 6))));
-        assertThat(answer(lags.measure())).isEmpty();
+        assertThat(await(lags.measure())).isEmpty();
         assertThat(leaders.requested).isEmpty();
     }
 
     @Test
     void describeIncludesLagOnlyIfRequested() {
-        GroupRequestRouter queries = new GroupRequestRouter(
+        GroupRequestRouter router = new GroupRequestRouter(
                 new GrpcPeerClient(channels, loop), this::image, places, broker -> "client" + broker + ":9092");
         DescribeGroupsRequest request =
                 DescribeGroupsRequest.newBuilder().addGroups("billing").build();
         CallContext caller = CallContext.internal("test");
 
-        assertThat(answer(queries.describe(request, caller)).getGroups(0).getOffsetsList())
+        assertThat(await(router.describe(request, caller)).getGroups(0).getOffsetsList())
                 .hasSize(4)
                 .noneMatch(CommittedOffset::hasLag);
         assertThat(leaders.requested).isEmpty();
 
-        List<CommittedOffset> measured = answer(
-                        queries.describe(request.toBuilder().setWithLag(true).build(), caller))
+        List<CommittedOffset> measured = await(
+                        router.describe(request.toBuilder().setWithLag(true).build(), caller))
                 .getGroups(0)
                 .getOffsetsList();
         assertThat(measured).extracting(CommittedOffset::hasLag).containsExactly(true, true, false, false);

@@ -37,99 +37,99 @@ class AssignorPropertiesTest {
     @ParameterizedTest
     @MethodSource("assignors")
     void everyPartitionIsAssignedToExactlyOneSubscriber(Assignor assignor) {
-        everyLife(SeededGroup::ofManySubscriptions, assignor, (life, outcome) -> {
-            assertThat(outcome.assigned()).as(life).containsExactlyInAnyOrderElementsOf(outcome.wanted());
-            assertThat(outcome.asSubscribed()).as(life).isTrue();
-            assertThat(outcome.assignment().keySet())
-                    .as(life)
-                    .isEqualTo(outcome.request().members().keySet());
+        forEachGeneration(SeededGroup::ofManySubscriptions, assignor, (label, quality) -> {
+            assertThat(quality.assigned()).as(label).containsExactlyInAnyOrderElementsOf(quality.wanted());
+            assertThat(quality.asSubscribed()).as(label).isTrue();
+            assertThat(quality.assignment().keySet())
+                    .as(label)
+                    .isEqualTo(quality.request().members().keySet());
         });
     }
 
     @ParameterizedTest
     @MethodSource("assignors")
     void assignmentDoesNotDependOnInputOrder(Assignor assignor) {
-        everyLife(
+        forEachGeneration(
                 SeededGroup::ofManySubscriptions,
                 assignor,
-                (life, outcome) -> assertThat(assignor.assign(inOtherOrder(outcome.request())))
-                        .as(life)
-                        .isEqualTo(outcome.assignment()));
+                (label, quality) -> assertThat(assignor.assign(inOtherOrder(quality.request())))
+                        .as(label)
+                        .isEqualTo(quality.assignment()));
     }
 
     @Test
     void uniformLoadsDifferByAtMostOneForEqualSubscriptions() {
-        everyLife(
+        forEachGeneration(
                 SeededGroup::ofManySubscriptions,
                 UNIFORM,
-                (life, outcome) ->
-                        assertThat(outcome.spreads().values()).as(life).allMatch(spread -> spread <= 1));
+                (label, quality) ->
+                        assertThat(quality.spreads().values()).as(label).allMatch(spread -> spread <= 1));
     }
 
     @Test
     void uniformLoadsAreAsEqualAsSubscriptionsAllow() {
-        everyLife(
+        forEachGeneration(
                 SeededGroup::ofManySubscriptions,
                 UNIFORM,
-                (life, outcome) -> assertThat(outcome.overloaded()).as(life).isEmpty());
+                (label, quality) -> assertThat(quality.overloaded()).as(label).isEmpty());
     }
 
     @Test
     void uniformMovesTheMinimumNumberOfPartitions() {
-        everyLife(
+        forEachGeneration(
                 SeededGroup::ofOneSubscription,
                 UNIFORM,
-                (life, outcome) -> assertThat(outcome.kept()).as(life).isEqualTo(outcome.keptAtMost()));
+                (label, quality) -> assertThat(quality.kept()).as(label).isEqualTo(quality.keptAtMost()));
     }
 
     @Test
     void uniformKeepsTheAssignmentOfAnUnchangedGroup() {
-        everyLife(
+        forEachGeneration(
                 SeededGroup::ofManySubscriptions,
                 UNIFORM,
-                (life, outcome) ->
-                        assertThat(UNIFORM.assign(holding(outcome))).as(life).isEqualTo(outcome.assignment()));
+                (label, quality) ->
+                        assertThat(UNIFORM.assign(holding(quality))).as(label).isEqualTo(quality.assignment()));
     }
 
     @Test
     void uniformMaximizesRackLocalityOfMovedPartitions() {
-        everyLife(
+        forEachGeneration(
                 SeededGroup::ofOneSubscription,
                 UNIFORM,
-                (life, outcome) ->
-                        assertThat(outcome.movedToTheirRack()).as(life).isEqualTo(outcome.movedToTheirRackAtMost()));
+                (label, quality) ->
+                        assertThat(quality.movedToTheirRack()).as(label).isEqualTo(quality.movedToTheirRackAtMost()));
     }
 
     @Test
     void rangeMaximizesRackLocalityWithinATopic() {
-        everyLife(SeededGroup::ofOneSubscription, RANGE, (life, outcome) -> {
-            AssignmentRequest one = ofItsFirstTopic(outcome.request());
-            Outcome dealt = new Outcome(one, RANGE.assign(one));
-            assertThat(dealt.movedToTheirRack()).as(life).isEqualTo(dealt.movedToTheirRackAtMost());
+        forEachGeneration(SeededGroup::ofOneSubscription, RANGE, (label, quality) -> {
+            AssignmentRequest one = ofItsFirstTopic(quality.request());
+            AssignmentQuality assigned = new AssignmentQuality(one, RANGE.assign(one));
+            assertThat(assigned.movedToTheirRack()).as(label).isEqualTo(assigned.movedToTheirRackAtMost());
         });
     }
 
-    private static void everyLife(
-            LongFunction<SeededGroup> born, Assignor assignor, BiConsumer<String, Outcome> judge) {
+    private static void forEachGeneration(
+            LongFunction<SeededGroup> newGroup, Assignor assignor, BiConsumer<String, AssignmentQuality> check) {
         for (long seed = 0; seed < SEEDS; seed++) {
-            SeededGroup group = born.apply(seed);
+            SeededGroup group = newGroup.apply(seed);
             for (int generation = 0; generation < GENERATIONS; generation++) {
                 AssignmentRequest request = group.request();
-                Outcome outcome = new Outcome(request, assignor.assign(request));
-                judge.accept("seed " + seed + " generation " + generation, outcome);
-                group.adopt(outcome.assignment());
-                group.live();
+                AssignmentQuality quality = new AssignmentQuality(request, assignor.assign(request));
+                check.accept("seed " + seed + " generation " + generation, quality);
+                group.adopt(quality.assignment());
+                group.change();
             }
         }
     }
 
-    private static AssignmentRequest holding(Outcome outcome) {
+    private static AssignmentRequest holding(AssignmentQuality quality) {
         SortedMap<String, MemberSpec> members = new TreeMap<>();
-        outcome.request()
+        quality.request()
                 .members()
                 .forEach((id, member) ->
-                        members.put(id, with(member, outcome.assignment().get(id))));
-        return new AssignmentRequest(members, outcome.request().topics());
+                        members.put(id, with(member, quality.assignment().get(id))));
+        return new AssignmentRequest(members, quality.request().topics());
     }
 
     private static AssignmentRequest ofItsFirstTopic(AssignmentRequest request) {

@@ -53,7 +53,7 @@ final class SeededGroup {
     }
 
     /** Applies one to three random changes. */
-    void live() {
+    void change() {
         IntStream.rangeClosed(0, random.nextInt(3)).forEach(any -> {
             switch (random.nextInt(8)) {
                 case 0, 1, 2 -> join();

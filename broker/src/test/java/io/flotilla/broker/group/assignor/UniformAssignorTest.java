@@ -118,11 +118,11 @@ class UniformAssignorTest {
     void joinOfMember1001MovesNineOfTenThousandPartitions() {
         IntStream.range(0, 100).forEach(topic -> topic(topicId(topic), inThreeRacks(100)));
         IntStream.range(0, 1_000).forEach(member -> joinAll("member-" + member, "rack-" + member % 3));
-        Outcome first = new Outcome(request(), assign());
+        AssignmentQuality first = new AssignmentQuality(request(), assign());
         assertThat(first.spreads().values()).containsExactly(0);
         settle();
         joinAll("one-more", "rack-0");
-        Outcome second = new Outcome(request(), assign());
+        AssignmentQuality second = new AssignmentQuality(request(), assign());
         assertThat(second.load("one-more")).isEqualTo(9);
         assertThat(second.kept()).isEqualTo(9_991);
     }
@@ -134,7 +134,7 @@ class UniformAssignorTest {
         hold("a", Map.of(ORDERS, sorted(IntStream.range(0, 10_000).toArray())), ORDERS);
         IntStream.range(1, 1_000).forEach(member -> join("member-" + member, ORDERS));
 
-        assertThat(new Outcome(request(), assign()).spreads().values()).containsExactly(0);
+        assertThat(new AssignmentQuality(request(), assign()).spreads().values()).containsExactly(0);
     }
 
     @Test
@@ -149,8 +149,8 @@ class UniformAssignorTest {
                                 .mapToObj(UniformAssignorTest::topicId)
                                 .toArray(TopicId[]::new)));
 
-        Outcome outcome = new Outcome(request(), assign());
-        assertThat(outcome.assigned()).hasSize(10_000);
+        AssignmentQuality quality = new AssignmentQuality(request(), assign());
+        assertThat(quality.assigned()).hasSize(10_000);
     }
 
     private static TopicId topicId(int number) {

@@ -123,13 +123,13 @@ class GroupsServiceTest {
 
     /** Records each CreateTopics request, and publishes metadata with the offsets topic. */
     private final class Controller extends ControllerServiceGrpc.ControllerServiceImplBase {
-        private final List<NewTopic> made = new ArrayList<>();
+        private final List<NewTopic> created = new ArrayList<>();
 
         @Override
         public void createTopics(
                 ControllerServiceCreateTopicsRequest request,
                 StreamObserver<ControllerServiceCreateTopicsResponse> reply) {
-            made.addAll(request.getRequest().getTopicsList());
+            created.addAll(request.getRequest().getTopicsList());
             offsetsLedBy(1, 5);
             reply.onNext(ControllerServiceCreateTopicsResponse.newBuilder()
                     .setResponse(CreateTopicsResponse.newBuilder()
@@ -188,10 +188,10 @@ class GroupsServiceTest {
         ListenableFuture<FindCoordinatorsResponse> other = find("shipping");
         settle();
 
-        assertThat(answer(one).getCoordinators(0).getBrokerId()).isEqualTo(1);
-        assertThat(answer(other).getCoordinators(0).getEndpoint()).isEqualTo("client1:9092");
-        assertThat(controller.made).hasSize(1);
-        assertThat(controller.made.get(0).getConfigsMap())
+        assertThat(result(one).getCoordinators(0).getBrokerId()).isEqualTo(1);
+        assertThat(result(other).getCoordinators(0).getEndpoint()).isEqualTo("client1:9092");
+        assertThat(controller.created).hasSize(1);
+        assertThat(controller.created.get(0).getConfigsMap())
                 .containsEntry("durability", "synced")
                 .containsEntry("retention.ms", "-1");
     }
@@ -201,7 +201,7 @@ class GroupsServiceTest {
         offsetsLedBy(1, 5);
         ListenableFuture<FindCoordinatorsResponse> found = find("");
         settle();
-        assertThat(answer(found).getCoordinators(0).getError().getReason()).isEqualTo("INVALID_GROUP_ID");
+        assertThat(result(found).getCoordinators(0).getError().getReason()).isEqualTo("INVALID_GROUP_ID");
     }
 
     @Test
@@ -232,10 +232,10 @@ class GroupsServiceTest {
         assertThat(assigned.getAssignment().getTopics(0).getPartitionsList()).containsExactly(0, 1);
         int epoch = assigned.getAssignment().getMemberEpoch();
 
-        say(stream, heartbeat());
+        send(stream, heartbeat());
         assertThat(stream.next().getHeartbeat().getMemberEpoch()).isEqualTo(epoch);
 
-        say(stream, JoinRequest.newBuilder().setLeave(JoinLeave.getDefaultInstance()));
+        send(stream, JoinRequest.newBuilder().setLeave(JoinLeave.getDefaultInstance()));
         assertThat(stream.end().getCode()).isEqualTo(Status.Code.OK);
         assertThat(describe().getState()).isEqualTo(GroupState.GROUP_STATE_EMPTY);
     }
@@ -245,7 +245,7 @@ class GroupsServiceTest {
         offsetsLedBy(1, 5);
         StubStream<JoinRequest, JoinResponse> stream =
                 StubStream.open(GroupsServiceGrpc.newStub(broker.channel())::join);
-        say(stream, heartbeat());
+        send(stream, heartbeat());
         assertThat(stream.next().getError().getReason()).isEqualTo("INVALID_REQUEST");
         assertThat(stream.end().getCode()).isEqualTo(Status.Code.OK);
     }
@@ -283,12 +283,12 @@ class GroupsServiceTest {
     @Test
     void fetchedOffsetsHaveTopicNameAndId() {
         offsetsLedBy(1, 5);
-        assertThat(answer(commit("", 0, 7)).getResultsList()).allMatch(result -> !result.hasError());
+        assertThat(result(commit("", 0, 7)).getResultsList()).allMatch(result -> !result.hasError());
 
         var fetched = groups.fetchOffsets(
                 FetchOffsetsRequest.newBuilder().setGroup(GROUP).build());
         settle();
-        assertThat(answer(fetched).getOffsetsList()).singleElement().satisfies(offset -> {
+        assertThat(result(fetched).getOffsetsList()).singleElement().satisfies(offset -> {
             assertThat(offset.getTopic().getName()).isEqualTo("orders");
             assertThat(offset.getTopic().getId().size()).isEqualTo(16);
             assertThat(offset.getOffset()).isEqualTo(7);
@@ -298,11 +298,11 @@ class GroupsServiceTest {
     @Test
     void adminRequestsAreForwardedToTheCoordinator() {
         offsetsLedBy(1, 5);
-        answer(commit("", 0, 7));
+        result(commit("", 0, 7));
 
         var listed = groups.listGroups(ListGroupsRequest.getDefaultInstance());
         settle();
-        assertThat(answer(listed).getGroupsList())
+        assertThat(result(listed).getGroupsList())
                 .singleElement()
                 .satisfies(group -> assertThat(group.getGroup()).isEqualTo(GROUP));
         assertThat(describe().getCoordinatorId()).isEqualTo(1);
@@ -314,7 +314,7 @@ class GroupsServiceTest {
                         .setOffset(3))
                 .build());
         settle();
-        assertThat(answer(reset).getResultsList()).allMatch(result -> !result.hasError());
+        assertThat(result(reset).getResultsList()).allMatch(result -> !result.hasError());
         assertThat(describe().getOffsets(0).getOffset()).isEqualTo(3);
 
         var deleted = groups.deleteGroups(DeleteGroupsRequest.newBuilder()
@@ -322,8 +322,8 @@ class GroupsServiceTest {
                 .addGroups("nobody")
                 .build());
         settle();
-        assertThat(answer(deleted).getResults(0).hasError()).isFalse();
-        assertThat(answer(deleted).getResults(1).getError().getReason()).isEqualTo("GROUP_ID_NOT_FOUND");
+        assertThat(result(deleted).getResults(0).hasError()).isFalse();
+        assertThat(result(deleted).getResults(1).getError().getReason()).isEqualTo("GROUP_ID_NOT_FOUND");
         assertThat(describe().getState()).isEqualTo(GroupState.GROUP_STATE_DEAD);
     }
 
@@ -337,7 +337,7 @@ class GroupsServiceTest {
     private StubStream<JoinRequest, JoinResponse> joins(String member) {
         StubStream<JoinRequest, JoinResponse> stream =
                 StubStream.open(GroupsServiceGrpc.newStub(broker.channel())::join);
-        say(
+        send(
                 stream,
                 JoinRequest.newBuilder()
                         .setHello(JoinHello.newBuilder()
@@ -347,7 +347,7 @@ class GroupsServiceTest {
         return stream;
     }
 
-    private void say(StubStream<JoinRequest, JoinResponse> stream, JoinRequest.Builder request) {
+    private void send(StubStream<JoinRequest, JoinResponse> stream, JoinRequest.Builder request) {
         stream.send(request.build());
         settle();
     }
@@ -373,10 +373,10 @@ class GroupsServiceTest {
         var described = groups.describeGroups(
                 DescribeGroupsRequest.newBuilder().addGroups(GROUP).build());
         settle();
-        return answer(described).getGroups(0);
+        return result(described).getGroups(0);
     }
 
-    private static <A> A answer(ListenableFuture<A> call) {
+    private static <A> A result(ListenableFuture<A> call) {
         assertThat(call.isDone()).as("call completed").isTrue();
         try {
             return call.get();

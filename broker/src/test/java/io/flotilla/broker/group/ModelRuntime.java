@@ -15,24 +15,24 @@ import java.util.function.Consumer;
 /**
  * A simulated coordinator runtime: a log with a committed prefix, and responses that wait for their records to commit.
  */
-final class ModelShell {
-    private record Waiting(int end, Runnable show) {}
+final class ModelRuntime {
+    private record Waiting(int end, Runnable deliver) {}
 
     private final GroupSettings settings;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private List<GroupRecord> log = new ArrayList<>();
     private int committed;
 
-    ModelShell(GroupSettings settings) {
+    ModelRuntime(GroupSettings settings) {
         this.settings = settings;
     }
 
     /** Appends a decision's records. Its result and notifications are delivered once they are committed. */
-    <R> void take(Decision<R> decision, Consumer<Decision.Result<R>> answered, Consumer<MemberNotification> pushed) {
+    <R> void append(Decision<R> decision, Consumer<Decision.Result<R>> onResult, Consumer<MemberNotification> onNotification) {
         log.addAll(decision.records());
         waiting.add(new Waiting(log.size(), () -> {
-            answered.accept(decision.result());
-            decision.notifications().forEach(pushed);
+            onResult.accept(decision.result());
+            decision.notifications().forEach(onNotification);
         }));
     }
 
@@ -40,7 +40,7 @@ final class ModelShell {
     void commit(int records) {
         committed = Math.min(log.size(), committed + records);
         while (!waiting.isEmpty() && waiting.peek().end() <= committed) {
-            waiting.remove().show().run();
+            waiting.remove().deliver().run();
         }
     }
 
@@ -58,21 +58,21 @@ final class ModelShell {
             compact(random.nextInt(kept + 1));
         }
         committed = log.size();
-        GroupCore core = new GroupCore(settings, Story.assignors());
+        GroupCore core = new GroupCore(settings, GroupFixture.assignors());
         log.forEach(core::replay);
-        assertThat(Story.state(core.snapshot())).as("replay of a compacted log").isEqualTo(whole);
+        assertThat(GroupFixture.state(core.snapshot())).as("replay of a compacted log").isEqualTo(whole);
         if (random.nextBoolean()) {
             log.forEach(core::replay);
-            assertThat(Story.state(core.snapshot())).as("replayed twice").isEqualTo(whole);
+            assertThat(GroupFixture.state(core.snapshot())).as("replayed twice").isEqualTo(whole);
         }
         return core;
     }
 
     /** The state that a replay of the whole log gives. */
     List<String> replayed() {
-        GroupCore core = new GroupCore(settings, Story.assignors());
+        GroupCore core = new GroupCore(settings, GroupFixture.assignors());
         log.forEach(core::replay);
-        return Story.state(core.snapshot());
+        return GroupFixture.state(core.snapshot());
     }
 
     /** Keeps only the last record of each key below the offset. */

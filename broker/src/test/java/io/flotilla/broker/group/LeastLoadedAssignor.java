@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** A simple test assignor: members keep their partitions up to an equal share, and the rest go to the least loaded. */
-record LeastLoaded(String name) implements Assignor {
+record LeastLoadedAssignor(String name) implements Assignor {
     @Override
     public Map<String, Map<TopicId, SortedSet<Integer>>> assign(AssignmentRequest request) {
         SortedMap<String, Map<TopicId, SortedSet<Integer>>> targets = new TreeMap<>();

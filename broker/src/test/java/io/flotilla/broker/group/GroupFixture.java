@@ -16,13 +16,13 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /** Drives a {@link GroupCore} with an in-memory log and a manual clock. Records commit immediately. */
-final class Story {
+final class GroupFixture {
     static final String GROUP = "readers";
 
     final ClusterTopics topics = new ClusterTopics();
     final List<GroupRecord> log = new ArrayList<>();
     /** The last assignment sent on each connection. */
-    final Map<Long, Assignment> told = new TreeMap<>();
+    final Map<Long, Assignment> assignments = new TreeMap<>();
 
     final Map<Long, FlotillaError> ended = new TreeMap<>();
     /** The responses to parked classic requests. */
@@ -33,15 +33,15 @@ final class Story {
     private long nowMs = 1_000_000;
     private long connections;
 
-    Story(GroupSettings settings) {
+    GroupFixture(GroupSettings settings) {
         this.settings = settings;
         this.core = new GroupCore(settings, assignors());
-        take(core.loaded(topics.view(), now()));
+        apply(core.loaded(topics.view(), now()));
     }
 
     /** Three partitions of orders and two of bills, and no initial delay. */
-    static Story begun() {
-        return new Story(withoutDelay()).with("orders", 3).with("bills", 2);
+    static GroupFixture create() {
+        return new GroupFixture(withoutDelay()).with("orders", 3).with("bills", 2);
     }
 
     static GroupSettings withoutDelay() {
@@ -61,16 +61,16 @@ final class Story {
     }
 
     static List<Assignor> assignors() {
-        return List.of(new LeastLoaded("uniform"), new LeastLoaded("range"));
+        return List.of(new LeastLoadedAssignor("uniform"), new LeastLoadedAssignor("range"));
     }
 
-    Story with(String topic, int partitions) {
+    GroupFixture with(String topic, int partitions) {
         topics.create(topic, partitions);
         return topicsChanged();
     }
 
-    Story topicsChanged() {
-        take(core.topicsChanged(topics.view(), now()));
+    GroupFixture topicsChanged() {
+        apply(core.topicsChanged(topics.view(), now()));
         return this;
     }
 
@@ -83,47 +83,47 @@ final class Story {
     }
 
     /** Advances the clock, running each tick at its deadline. */
-    Story after(long ms) {
+    GroupFixture after(long ms) {
         long end = nowMs + ms;
         while (core.nextDeadlineNanos() <= TimeUnit.MILLISECONDS.toNanos(end)) {
             nowMs = Math.max(nowMs, TimeUnit.NANOSECONDS.toMillis(core.nextDeadlineNanos() + 999_999));
-            take(core.tick(now()));
+            apply(core.tick(now()));
         }
         nowMs = end;
         return this;
     }
 
     /** Runs the ticks that are due now. */
-    Story settle() {
+    GroupFixture settle() {
         return after(0);
     }
 
     /** Replaces the core with a new one that is loaded from the log. */
-    Story failOver() {
+    GroupFixture failOver() {
         return failOverTo(GroupQuota.unlimited());
     }
 
     /** As {@link #failOver}, to a broker with this quota. */
-    Story failOverTo(GroupQuota quota) {
+    GroupFixture failOverTo(GroupQuota quota) {
         core = new GroupCore(settings, assignors(), quota);
         log.forEach(core::replay);
-        take(core.loaded(topics.view(), now()));
+        apply(core.loaded(topics.view(), now()));
         return this;
     }
 
     /** Joins with epoch 0, and returns the connection id. */
     long joins(String member, String... topicNames) {
-        return says(hello(member, 0, topicNames));
+        return joinsWith(joinParams(member, 0, topicNames));
     }
 
     /** Sends a join, which must be accepted, and returns its connection id. */
-    long says(JoinParams join) {
-        Decision<Assignment> decision = take(core.join(join, now()));
-        told.put(join.peer().connection(), ((Accepted<Assignment>) decision.result()).value());
+    long joinsWith(JoinParams join) {
+        Decision<Assignment> decision = apply(core.join(join, now()));
+        assignments.put(join.peer().connection(), ((Accepted<Assignment>) decision.result()).value());
         return join.peer().connection();
     }
 
-    JoinParams hello(String member, int epoch, String... topicNames) {
+    JoinParams joinParams(String member, int epoch, String... topicNames) {
         return new JoinParams(
                 GROUP,
                 member,
@@ -181,60 +181,60 @@ final class Story {
     }
 
     /** Sends a heartbeat that reports the last assignment as owned. */
-    Story reports(String member, long connection) {
+    GroupFixture reports(String member, long connection) {
         return reports(
                 member,
                 connection,
-                told.get(connection).topics().stream()
+                assignments.get(connection).topics().stream()
                         .map(topic ->
                                 partitions(topic.topic(), topic.partitions().toArray(Integer[]::new)))
                         .toArray(NamedPartitions[]::new));
     }
 
-    Story reports(String member, long connection, NamedPartitions... owned) {
-        take(core.heartbeat(
+    GroupFixture reports(String member, long connection, NamedPartitions... owned) {
+        apply(core.heartbeat(
                 new Heartbeat(
                         new MemberStreamId(GROUP, member, connection), Optional.of(List.of(owned)), Optional.empty()),
                 now()));
         return this;
     }
 
-    Story beats(String member, long connection) {
-        take(core.heartbeat(
+    GroupFixture heartbeats(String member, long connection) {
+        apply(core.heartbeat(
                 new Heartbeat(new MemberStreamId(GROUP, member, connection), Optional.empty(), Optional.empty()),
                 now()));
         return this;
     }
 
-    Story wants(String member, long connection, Subscription subscription) {
-        take(core.heartbeat(
+    GroupFixture subscribes(String member, long connection, Subscription subscription) {
+        apply(core.heartbeat(
                 new Heartbeat(
                         new MemberStreamId(GROUP, member, connection), Optional.empty(), Optional.of(subscription)),
                 now()));
         return this;
     }
 
-    Story breaks(String member, long connection) {
+    GroupFixture disconnects(String member, long connection) {
         core.disconnected(new MemberStreamId(GROUP, member, connection), now());
         return this;
     }
 
-    Story leaves(String member, long connection, boolean givesUpPlace) {
-        take(core.leave(new MemberStreamId(GROUP, member, connection), givesUpPlace, now()));
+    GroupFixture leaves(String member, long connection, boolean releaseInstanceId) {
+        apply(core.leave(new MemberStreamId(GROUP, member, connection), releaseInstanceId, now()));
         return this;
     }
 
     /** The last assignment sent on a connection, as "orders[0, 1] bills[0]". */
-    String holds(long connection) {
+    String assigned(long connection) {
         List<String> texts = new ArrayList<>();
-        told.get(connection).topics().stream()
+        assignments.get(connection).topics().stream()
                 .sorted((one, other) -> other.topic().compareTo(one.topic()))
                 .forEach(topic -> texts.add(topic.topic() + topic.partitions()));
         return String.join(" ", texts);
     }
 
     int epoch(long connection) {
-        return told.get(connection).memberEpoch();
+        return assignments.get(connection).memberEpoch();
     }
 
     GroupDescription described() {
@@ -246,11 +246,11 @@ final class Story {
     }
 
     Decision<List<OffsetResult>> commits(String member, int epoch, OffsetCommit.Entry... entries) {
-        return take(core.commit(new OffsetCommit(GROUP, member, epoch, List.of(entries)), now()));
+        return apply(core.commit(new OffsetCommit(GROUP, member, epoch, List.of(entries)), now()));
     }
 
     Decision<List<OffsetResult>> commitsAsKafka(String member, int epoch, OffsetCommit.Entry... entries) {
-        return take(core.commit(OffsetCommit.ofKafka(GROUP, member, Optional.empty(), epoch, List.of(entries)), now()));
+        return apply(core.commit(OffsetCommit.ofKafka(GROUP, member, Optional.empty(), epoch, List.of(entries)), now()));
     }
 
     static OffsetCommit.Entry offset(String topic, int partition, long offset) {
@@ -265,7 +265,7 @@ final class Story {
                 .value().stream().mapToLong(FetchedOffset::offset).findFirst().orElse(-1);
     }
 
-    static FlotillaError refusal(Decision<?> decision) {
+    static FlotillaError rejection(Decision<?> decision) {
         return ((Rejected<?>) decision.result()).error();
     }
 
@@ -276,15 +276,15 @@ final class Story {
                 .toList();
     }
 
-    <R> Decision<R> take(Decision<R> decision) {
+    <R> Decision<R> apply(Decision<R> decision) {
         log.addAll(decision.records());
-        for (MemberNotification push : decision.notifications()) {
-            if (push instanceof MemberNotification.Assigned assigned) {
-                told.put(push.connection(), assigned.assignment());
-            } else if (push instanceof MemberNotification.Ended end) {
-                ended.put(push.connection(), end.error());
-            } else if (push instanceof MemberNotification.Responded responded) {
-                responses.put(push.connection(), responded.response());
+        for (MemberNotification notification : decision.notifications()) {
+            if (notification instanceof MemberNotification.Assigned assigned) {
+                assignments.put(notification.connection(), assigned.assignment());
+            } else if (notification instanceof MemberNotification.Ended end) {
+                ended.put(notification.connection(), end.error());
+            } else if (notification instanceof MemberNotification.Responded responded) {
+                responses.put(notification.connection(), responded.response());
             }
         }
         return decision;

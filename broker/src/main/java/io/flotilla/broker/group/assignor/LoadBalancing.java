@@ -15,20 +15,20 @@ import org.jspecify.annotations.Nullable;
  * balancing, 2006). The shortest chain from the most loaded member goes first, so if all subscriptions are equal, no
  * equally balanced assignment moves fewer partitions. Single use.
  */
-final class Balance {
-    private final AssignmentIndex roster;
+final class LoadBalancing {
+    private final AssignmentIndex index;
     /** By cohort: whether its load is final, because no chain from it can improve the balance. */
     private final boolean[] settled;
 
-    private Balance(AssignmentIndex roster) {
-        this.roster = roster;
-        this.settled = new boolean[roster.cohorts().size()];
+    private LoadBalancing(AssignmentIndex index) {
+        this.index = index;
+        this.settled = new boolean[index.cohorts().size()];
     }
 
-    static void apply(AssignmentIndex roster) {
-        Balance balance = new Balance(roster);
+    static void apply(AssignmentIndex index) {
+        LoadBalancing balance = new LoadBalancing(index);
         for (Member most = balance.heaviest(); most != null; most = balance.heaviest()) {
-            balance.relieve(most);
+            balance.moveOneFrom(most);
         }
     }
 
@@ -37,7 +37,7 @@ final class Balance {
 
     /** The most loaded member of the unsettled cohorts; null if their loads differ by less than two. */
     private @Nullable Member heaviest() {
-        List<Cohort> open = roster.cohorts().stream()
+        List<Cohort> open = index.cohorts().stream()
                 .filter(cohort -> !settled[cohort.number()])
                 .toList();
         if (open.isEmpty()) {
@@ -52,34 +52,34 @@ final class Balance {
         return most.load() - least >= 2 ? most : null;
     }
 
-    private void relieve(Member member) {
+    private void moveOneFrom(Member member) {
         boolean[] reached = new boolean[settled.length];
-        boolean[] passed = new boolean[roster.topicCount()];
-        List<Hop> ends = spread(member.topicsToGive(), null, reached, passed);
+        boolean[] visitedTopics = new boolean[index.topicCount()];
+        List<Hop> ends = expand(member.topicsToGive(), null, reached, visitedTopics);
         while (!ends.isEmpty()) {
             Hop best = ends.stream()
                     .min(Comparator.comparingInt(hop -> hop.cohort().lightest().load()))
                     .orElseThrow();
             if (best.cohort().lightest().load() <= member.load() - 2) {
-                pass(member, best);
+                applyChain(member, best);
                 return;
             }
             List<Hop> next = new ArrayList<>();
-            ends.forEach(hop -> next.addAll(spread(hop.cohort().topics(), hop, reached, passed)));
+            ends.forEach(hop -> next.addAll(expand(hop.cohort().topics(), hop, reached, visitedTopics)));
             ends = next;
         }
         settle(member.cohort(), reached);
     }
 
     /** One step of the breadth-first search: the unvisited cohorts that subscribe to one of the topics. */
-    private List<Hop> spread(Iterable<Integer> topics, @Nullable Hop from, boolean[] reached, boolean[] passed) {
+    private List<Hop> expand(Iterable<Integer> topics, @Nullable Hop from, boolean[] reached, boolean[] visitedTopics) {
         List<Hop> hops = new ArrayList<>();
         for (int topic : topics) {
-            if (passed[topic]) {
+            if (visitedTopics[topic]) {
                 continue;
             }
-            passed[topic] = true;
-            for (Cohort cohort : roster.subscribers(topic)) {
+            visitedTopics[topic] = true;
+            for (Cohort cohort : index.subscribers(topic)) {
                 if (!settled[cohort.number()] && !reached[cohort.number()]) {
                     reached[cohort.number()] = true;
                     hops.add(new Hop(cohort, topic, from));
@@ -89,20 +89,20 @@ final class Balance {
         return hops;
     }
 
-    private static void pass(Member from, Hop last) {
-        Deque<Hop> way = new ArrayDeque<>();
+    private static void applyChain(Member from, Hop last) {
+        Deque<Hop> chain = new ArrayDeque<>();
         for (Hop hop = last; hop != null; hop = hop.before()) {
-            way.addFirst(hop);
+            chain.addFirst(hop);
         }
-        Member giver = from;
-        while (!way.isEmpty()) {
-            Hop hop = way.removeFirst();
-            Member taker = way.isEmpty()
+        Member source = from;
+        while (!chain.isEmpty()) {
+            Hop hop = chain.removeFirst();
+            Member target = chain.isEmpty()
                     ? hop.cohort().lightest()
-                    : hop.cohort().holderOf(way.getFirst().topic());
-            giver.cohort().give(giver, hop.topic());
-            taker.cohort().take(taker, hop.topic());
-            giver = taker;
+                    : hop.cohort().holderOf(chain.getFirst().topic());
+            source.cohort().give(source, hop.topic());
+            target.cohort().take(target, hop.topic());
+            source = target;
         }
     }
 

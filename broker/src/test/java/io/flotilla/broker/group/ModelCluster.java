@@ -19,17 +19,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** A seeded simulation of members, topics, a coordinator and its log. */
-final class ModelWorld {
+final class ModelCluster {
     static final List<String> GROUPS = List.of("g1", "g2");
     private static final List<Subscription> SUBSCRIPTIONS =
-            List.of(Story.names("t1"), Story.names("t1", "t2"), Story.matching("t.*"), Story.names("t2", "missing"));
+            List.of(GroupFixture.names("t1"), GroupFixture.names("t1", "t2"), GroupFixture.matching("t.*"), GroupFixture.names("t2", "missing"));
     private static final int REBALANCE_TIMEOUT_MS = 20_000;
 
     final Random random;
     final ClusterTopics topics = new ClusterTopics().create("t1", 4).create("t2", 2);
     final List<ModelMember> members = new ArrayList<>();
     final ModelChecks checks = new ModelChecks(this);
-    final ModelShell shell;
+    final ModelRuntime runtime;
     GroupCore core;
     private final GroupSettings settings = GroupSettings.defaults();
     private final List<MemberStreamId> unnoticedBreaks = new ArrayList<>();
@@ -40,65 +40,65 @@ final class ModelWorld {
     /** Committed offsets always increase, so a larger one is a later commit. */
     long lastOffset;
 
-    ModelWorld(long seed) {
+    ModelCluster(long seed) {
         random = new Random(seed);
-        shell = new ModelShell(settings);
-        core = new GroupCore(settings, Story.assignors());
-        take(core.loaded(topics.view(), now()));
+        runtime = new ModelRuntime(settings);
+        core = new GroupCore(settings, GroupFixture.assignors());
+        apply(core.loaded(topics.view(), now()));
     }
 
     EventTime now() {
         return new EventTime(TimeUnit.MILLISECONDS.toNanos(nowMs), nowMs);
     }
 
-    void happen() {
+    void randomStep() {
         switch (random.nextInt(48)) {
             case 0 -> newMember();
             case 1 -> pick().ifPresent(this::breakStream);
             case 2, 3 -> noticeBreak();
-            case 4, 5, 6, 7 -> pick().filter(member -> !member.isConnected()).ifPresent(this::sayHello);
+            case 4, 5, 6, 7 -> pick().filter(member -> !member.isConnected()).ifPresent(this::join);
             case 8 -> pick().ifPresent(member -> member.frozen = random.nextInt(4) == 0);
-            case 9, 10 -> pick().filter(member -> !member.frozen).ifPresent(this::beat);
+            case 9, 10 -> pick().filter(member -> !member.frozen).ifPresent(this::heartbeat);
             case 11, 12, 13, 14, 15, 16 -> pick().ifPresent(this::commitSome);
             case 17 -> pass(random.nextInt(10) == 0 ? 3_000 : random.nextInt(400));
-            case 18, 19, 20 -> shell.commit(1 + random.nextInt(6));
+            case 18, 19, 20 -> runtime.commit(1 + random.nextInt(6));
             case 21, 22, 23 -> tick();
-            case 24 -> rarely();
-            case 25, 26, 27 -> shell.commitAll();
+            case 24 -> rareStep();
+            case 25, 26, 27 -> runtime.commitAll();
             case 28, 29, 30, 31, 32, 33, 34, 35 -> pick().ifPresent(this::deliver);
             default -> pick().filter(member -> !member.frozen).ifPresent(member -> member.step(topics));
         }
         checks.run();
     }
 
-    private void rarely() {
+    private void rareStep() {
         switch (random.nextInt(10)) {
             case 0, 1 -> failOver();
             case 2 -> changeTopics();
             case 3 -> pick().filter(ModelMember::isConnected).ifPresent(this::leave);
             case 4 -> pick().ifPresent(this::restart);
             case 5 -> pick().ifPresent(this::changeSubscription);
-            case 6 -> administer();
+            case 6 -> deleteGroup();
             case 7 -> pass(11_000);
             default -> newMember();
         }
     }
 
     /** Runs without faults, and returns the number of 500 ms rounds until the groups converge. */
-    int calm(int roundsMax) {
+    int runWithoutFaults(int roundsMax) {
         members.forEach(member -> member.frozen = false);
         int quiet = 0;
         for (int round = 0; round < roundsMax; round++) {
             boolean moved = false;
-            for (ModelMember member : living()) {
+            for (ModelMember member : running()) {
                 if (!member.isConnected()) {
-                    sayHello(member);
+                    join(member);
                     moved = true;
                 }
                 while (member.step(topics)) {
                     moved = true;
                 }
-                beat(member);
+                heartbeat(member);
                 while (!member.outbox.isEmpty()) {
                     deliver(member);
                 }
@@ -108,7 +108,7 @@ final class ModelWorld {
             }
             pass(500);
             tick();
-            shell.commitAll();
+            runtime.commitAll();
             checks.run();
             quiet = moved || !checks.settled() ? 0 : quiet + 1;
             if (quiet > 2) {
@@ -118,17 +118,17 @@ final class ModelWorld {
         return roundsMax;
     }
 
-    List<ModelMember> living() {
-        return members.stream().filter(member -> !member.over).toList();
+    List<ModelMember> running() {
+        return members.stream().filter(member -> !member.stopped).toList();
     }
 
     private Optional<ModelMember> pick() {
-        List<ModelMember> living = living();
-        return living.isEmpty() ? Optional.empty() : Optional.of(living.get(random.nextInt(living.size())));
+        List<ModelMember> running = running();
+        return running.isEmpty() ? Optional.empty() : Optional.of(running.get(random.nextInt(running.size())));
     }
 
     private void newMember() {
-        if (living().size() >= 7) {
+        if (running().size() >= 7) {
             return;
         }
         ModelMember member = new ModelMember(
@@ -137,10 +137,10 @@ final class ModelWorld {
                 random.nextInt(3) == 0 ? Optional.of("i" + random.nextInt(2)) : Optional.empty(),
                 SUBSCRIPTIONS.get(random.nextInt(SUBSCRIPTIONS.size())));
         members.add(member);
-        sayHello(member);
+        join(member);
     }
 
-    private void sayHello(ModelMember member) {
+    private void join(ModelMember member) {
         member.connection = connections++;
         long connection = member.connection;
         JoinParams join = new JoinParams(
@@ -155,18 +155,18 @@ final class ModelWorld {
                 REBALANCE_TIMEOUT_MS,
                 member.epoch == 0 ? List.of() : member.named(),
                 new JoinParams.Peer(connection, "c", "h"));
-        take(core.join(join, now()), answer -> {
+        apply(core.join(join, now()), result -> {
             if (member.connection != connection) {
                 return;
             }
-            if (answer instanceof Accepted<Assignment> given) {
+            if (result instanceof Accepted<Assignment> given) {
                 receive(member, given.value());
-            } else if (answer instanceof Rejected<Assignment> refused) {
-                if (refused.error().code() == ErrorCode.UNRELEASED_INSTANCE_ID) {
+            } else if (result instanceof Rejected<Assignment> rejected) {
+                if (rejected.error().code() == ErrorCode.UNRELEASED_INSTANCE_ID) {
                     member.loseStream();
-                    member.over = true;
+                    member.stopped = true;
                 } else {
-                    member.loseEverything();
+                    member.loseMembership();
                 }
             }
         });
@@ -186,20 +186,20 @@ final class ModelWorld {
     }
 
     private void leave(ModelMember member) {
-        take(core.leave(member.stream(), random.nextBoolean(), now()), answer -> {});
-        member.loseEverything();
-        member.over = true;
+        apply(core.leave(member.stream(), random.nextBoolean(), now()), result -> {});
+        member.loseMembership();
+        member.stopped = true;
     }
 
     /** Kills the client and starts a new one with a new member id and the same instance id. */
     private void restart(ModelMember member) {
         breakStream(member);
-        member.over = true;
+        member.stopped = true;
         member.owned.clear();
-        ModelMember anew = new ModelMember(member.group, "m" + ids++, member.instance, member.subscription);
-        members.add(anew);
+        ModelMember restarted = new ModelMember(member.group, "m" + ids++, member.instance, member.subscription);
+        members.add(restarted);
         noticeBreak();
-        sayHello(anew);
+        join(restarted);
     }
 
     private void changeSubscription(ModelMember member) {
@@ -209,7 +209,7 @@ final class ModelWorld {
         }
     }
 
-    private void beat(ModelMember member) {
+    private void heartbeat(ModelMember member) {
         if (member.isConnected()) {
             member.outbox.add(new Heartbeat(
                     member.stream(),
@@ -223,11 +223,11 @@ final class ModelWorld {
             return;
         }
         Heartbeat heartbeat = member.outbox.remove();
-        take(core.heartbeat(heartbeat, now()), answer -> {
-            if (answer instanceof Rejected<Integer>
+        apply(core.heartbeat(heartbeat, now()), result -> {
+            if (result instanceof Rejected<Integer>
                     && member.isConnected()
                     && member.stream().equals(heartbeat.stream())) {
-                member.loseEverything();
+                member.loseMembership();
             }
         });
     }
@@ -253,17 +253,17 @@ final class ModelWorld {
         }
         OffsetCommit commit = new OffsetCommit(member.group, member.id, epoch, entries);
         checks.committing(commit);
-        take(core.commit(commit, now()), answer -> checks.committed(commit, answer));
+        apply(core.commit(commit, now()), result -> checks.committed(commit, result));
         checks.decided(commit);
     }
 
-    private void administer() {
+    private void deleteGroup() {
         String group = GROUPS.get(random.nextInt(GROUPS.size()));
         Decision<Decision.Nothing> decision = core.delete(group);
         if (decision.result() instanceof Accepted) {
-            checks.erased(group);
+            checks.onDeleted(group);
         }
-        take(decision);
+        apply(decision);
     }
 
     private void changeTopics() {
@@ -283,15 +283,15 @@ final class ModelWorld {
                 }
             }
         }
-        take(core.topicsChanged(topics.view(), now()));
+        apply(core.topicsChanged(topics.view(), now()));
     }
 
     private void failOver() {
         members.forEach(ModelMember::loseStream);
         unnoticedBreaks.clear();
-        core = shell.failOver(random);
+        core = runtime.failOver(random);
         checks.failedOver();
-        take(core.loaded(topics.view(), now()));
+        apply(core.loaded(topics.view(), now()));
     }
 
     private void pass(long ms) {
@@ -300,30 +300,30 @@ final class ModelWorld {
 
     private void tick() {
         if (core.nextDeadlineNanos() <= now().nanos()) {
-            take(core.tick(now()));
+            apply(core.tick(now()));
         }
     }
 
     private void receive(ModelMember member, Assignment assignment) {
-        checks.told(member, assignment);
+        checks.onAssignment(member, assignment);
         member.inbox.add(assignment);
     }
 
-    private <R> void take(Decision<R> decision) {
-        take(decision, answer -> {});
+    private <R> void apply(Decision<R> decision) {
+        apply(decision, result -> {});
     }
 
-    private <R> void take(Decision<R> decision, Consumer<Result<R>> answered) {
-        shell.take(
+    private <R> void apply(Decision<R> decision, Consumer<Result<R>> onResult) {
+        runtime.append(
                 decision,
-                answered,
-                push -> members.stream()
-                        .filter(member -> member.connection == push.connection())
+                onResult,
+                notification -> members.stream()
+                        .filter(member -> member.connection == notification.connection())
                         .forEach(member -> {
-                            if (push instanceof MemberNotification.Assigned assigned) {
+                            if (notification instanceof MemberNotification.Assigned assigned) {
                                 receive(member, assigned.assignment());
                             } else {
-                                member.loseEverything();
+                                member.loseMembership();
                             }
                         }));
     }

@@ -17,11 +17,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** An assignment with its request, and measures of its quality that are independent of any assignor. Immutable. */
-final class Outcome {
+final class AssignmentQuality {
     private final AssignmentRequest request;
     private final Map<String, Map<TopicId, SortedSet<Integer>>> assignment;
 
-    Outcome(AssignmentRequest request, Map<String, Map<TopicId, SortedSet<Integer>>> assignment) {
+    AssignmentQuality(AssignmentRequest request, Map<String, Map<TopicId, SortedSet<Integer>>> assignment) {
         this.request = request;
         this.assignment = assignment;
     }
