@@ -38,6 +38,7 @@ class ArchitectureTest {
             "io.flotilla.broker.isr",
             "io.flotilla.broker.group",
             "io.flotilla.broker.group.assignor",
+            "io.flotilla.broker.group.request",
             "io.flotilla.broker.coordinator",
             "io.flotilla.broker.log",
             "io.flotilla.broker.log.disk",

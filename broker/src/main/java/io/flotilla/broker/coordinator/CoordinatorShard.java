@@ -1,6 +1,5 @@
 package io.flotilla.broker.coordinator;
 
-import io.flotilla.broker.group.Assignment;
 import io.flotilla.broker.group.Decision;
 import io.flotilla.broker.group.Decision.Accepted;
 import io.flotilla.broker.group.Decision.Nothing;
@@ -9,11 +8,12 @@ import io.flotilla.broker.group.EventTime;
 import io.flotilla.broker.group.GroupCore;
 import io.flotilla.broker.group.GroupRecord;
 import io.flotilla.broker.group.GroupTopics;
-import io.flotilla.broker.group.Heartbeat;
-import io.flotilla.broker.group.JoinParams;
-import io.flotilla.broker.group.ListedGroup;
-import io.flotilla.broker.group.MemberStreamId;
 import io.flotilla.broker.group.classic.ClassicResponse;
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.ListedGroup;
+import io.flotilla.broker.group.request.MemberStreamId;
 import io.flotilla.broker.partition.loop.LoopMember;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.model.error.ErrorCode;

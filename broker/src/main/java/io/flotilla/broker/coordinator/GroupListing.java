@@ -1,6 +1,6 @@
 package io.flotilla.broker.coordinator;
 
-import io.flotilla.broker.group.ListedGroup;
+import io.flotilla.broker.group.request.ListedGroup;
 import io.flotilla.model.error.FlotillaError;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package io.flotilla.broker.coordinator;
 
-import io.flotilla.broker.group.Assignment;
+import io.flotilla.broker.group.request.Assignment;
 import io.flotilla.model.error.FlotillaError;
 
 /**

@@ -1,7 +1,7 @@
 package io.flotilla.broker.coordinator;
 
-import io.flotilla.broker.group.MemberNotification;
 import io.flotilla.broker.group.classic.ClassicResponse;
+import io.flotilla.broker.group.request.MemberNotification;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.model.error.FlotillaError;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.flotilla.broker.coordinator;
 
-import io.flotilla.broker.group.Assignor;
 import io.flotilla.broker.group.GroupCore;
 import io.flotilla.broker.group.GroupQuota;
 import io.flotilla.broker.group.GroupSettings;
+import io.flotilla.broker.group.assignor.Assignor;
 import io.flotilla.broker.partition.loop.Loop;
 import io.flotilla.model.time.Clock;
 import java.util.List;

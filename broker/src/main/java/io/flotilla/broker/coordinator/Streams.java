@@ -1,7 +1,7 @@
 package io.flotilla.broker.coordinator;
 
-import io.flotilla.broker.group.Assignment;
-import io.flotilla.broker.group.MemberNotification;
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.MemberNotification;
 import io.flotilla.model.error.FlotillaError;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.error.FlotillaError;
 import java.util.List;
 import java.util.Objects;

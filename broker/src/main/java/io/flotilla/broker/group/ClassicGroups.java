@@ -10,6 +10,7 @@ import io.flotilla.broker.group.classic.ClassicSettings;
 import io.flotilla.broker.group.classic.ClassicSync;
 import io.flotilla.broker.group.classic.Generation;
 import io.flotilla.broker.group.classic.MemberIdentity;
+import io.flotilla.broker.group.request.MemberNotification;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.Collections;

@@ -5,6 +5,7 @@ import io.flotilla.broker.group.classic.ClassicMember;
 import io.flotilla.broker.group.classic.ClassicState;
 import io.flotilla.broker.group.classic.ConsumerProtocol;
 import io.flotilla.broker.group.classic.Generation;
+import io.flotilla.broker.group.request.NamedPartitions;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;

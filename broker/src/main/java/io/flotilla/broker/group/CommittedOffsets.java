@@ -5,6 +5,10 @@ import static io.flotilla.model.error.ErrorCode.OFFSET_METADATA_TOO_LARGE;
 import static io.flotilla.model.error.ErrorCode.STALE_MEMBER_EPOCH;
 import static io.flotilla.model.error.ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 
+import io.flotilla.broker.group.request.FetchedOffset;
+import io.flotilla.broker.group.request.NamedPartitions;
+import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.group.request.OffsetResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;

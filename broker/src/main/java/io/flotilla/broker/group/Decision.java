@@ -1,5 +1,6 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.request.MemberNotification;
 import io.flotilla.model.error.FlotillaError;
 import java.util.List;
 

@@ -1,6 +1,7 @@
 package io.flotilla.broker.group;
 
 import io.flotilla.broker.group.Decision.Nothing;
+import io.flotilla.broker.group.request.MemberNotification;
 import io.flotilla.model.error.FlotillaError;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,18 @@
 package io.flotilla.broker.group;
 
-import io.flotilla.broker.group.GroupDescription.Member;
 import io.flotilla.broker.group.classic.ClassicGroup;
 import io.flotilla.broker.group.classic.ClassicMember;
 import io.flotilla.broker.group.classic.ClassicState;
 import io.flotilla.broker.group.classic.ConsumerProtocol;
 import io.flotilla.broker.group.classic.Generation;
+import io.flotilla.broker.group.request.ClassicView;
+import io.flotilla.broker.group.request.GroupDescription;
+import io.flotilla.broker.group.request.GroupDescription.Member;
+import io.flotilla.broker.group.request.GroupState;
+import io.flotilla.broker.group.request.ListedGroup;
+import io.flotilla.broker.group.request.NamedPartitions;
+import io.flotilla.broker.group.request.Subscription;
+import io.flotilla.broker.group.request.TopicPartitions;
 import io.flotilla.model.id.TopicId;
 import java.util.ArrayList;
 import java.util.Comparator;

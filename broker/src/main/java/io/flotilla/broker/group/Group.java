@@ -2,6 +2,8 @@ package io.flotilla.broker.group;
 
 import io.flotilla.broker.group.classic.ClassicGroup;
 import io.flotilla.broker.group.classic.Generation;
+import io.flotilla.broker.group.request.GroupState;
+import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.id.PartitionId;
 import java.util.ArrayList;
 import java.util.Collections;

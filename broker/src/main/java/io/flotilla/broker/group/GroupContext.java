@@ -1,5 +1,6 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.assignor.Assignor;
 import java.util.List;
 
 /**

@@ -1,10 +1,25 @@
 package io.flotilla.broker.group;
 
 import io.flotilla.broker.group.Decision.Nothing;
+import io.flotilla.broker.group.assignor.Assignor;
 import io.flotilla.broker.group.classic.ClassicJoin;
 import io.flotilla.broker.group.classic.ClassicResponse;
 import io.flotilla.broker.group.classic.ClassicSync;
 import io.flotilla.broker.group.classic.MemberIdentity;
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.ConsumerHeartbeat;
+import io.flotilla.broker.group.request.FetchedOffset;
+import io.flotilla.broker.group.request.GroupDescription;
+import io.flotilla.broker.group.request.GroupOffsets;
+import io.flotilla.broker.group.request.GroupState;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.ListedGroup;
+import io.flotilla.broker.group.request.MemberNotification;
+import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.broker.group.request.NamedPartitions;
+import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.group.request.OffsetResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Invariant;
@@ -364,8 +379,7 @@ public final class GroupCore {
         if (error.isEmpty() && known != null && known.memberCount() > 0) {
             error = Optional.of(nonEmpty(known));
         }
-        error = error.or(() -> usage().checkGroup(known))
-                .or(() -> CommittedOffsets.overQuota(group, offsets, context));
+        error = error.or(() -> usage().checkGroup(known)).or(() -> CommittedOffsets.overQuota(group, offsets, context));
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }

@@ -2,6 +2,7 @@ package io.flotilla.broker.group;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.proto.internal.v1.GroupKey;

@@ -7,6 +7,9 @@ import static io.flotilla.model.error.ErrorCode.INVALID_SESSION_TIMEOUT;
 import static io.flotilla.model.error.ErrorCode.INVALID_TOPIC_EXCEPTION;
 import static io.flotilla.model.error.ErrorCode.UNSUPPORTED_ASSIGNOR;
 
+import io.flotilla.broker.group.assignor.Assignor;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicName;

@@ -1,5 +1,8 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.request.NamedPartitions;
+import io.flotilla.broker.group.request.NamedTopic;
+import io.flotilla.broker.group.request.TopicPartitions;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;

@@ -1,6 +1,7 @@
 package io.flotilla.broker.group;
 
 import io.flotilla.broker.group.classic.ClassicGroup;
+import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import java.util.Map;

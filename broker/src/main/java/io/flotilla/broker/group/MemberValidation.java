@@ -9,6 +9,8 @@ import static io.flotilla.model.error.ErrorCode.UNRELEASED_INSTANCE_ID;
 
 import io.flotilla.broker.group.classic.ClassicGroup;
 import io.flotilla.broker.group.classic.MemberIdentity;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.OffsetCommit;
 import io.flotilla.model.error.FlotillaError;
 import java.util.Objects;
 import java.util.Optional;

@@ -1,5 +1,9 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.MemberNotification;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.Objects;

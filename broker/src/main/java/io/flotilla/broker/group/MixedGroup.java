@@ -9,6 +9,8 @@ import io.flotilla.broker.group.classic.ClassicSync;
 import io.flotilla.broker.group.classic.ConsumerProtocol;
 import io.flotilla.broker.group.classic.Generation;
 import io.flotilla.broker.group.classic.MemberIdentity;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.NamedPartitions;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;

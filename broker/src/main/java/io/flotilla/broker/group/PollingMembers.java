@@ -1,10 +1,17 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.ConsumerHeartbeat;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
@@ -20,8 +27,7 @@ record PollingMembers(GroupContext context, EventTime now) {
 
     Decision<Assignment> heartbeat(ConsumerHeartbeat heartbeat) {
         if (heartbeat.memberEpoch() == ConsumerHeartbeat.JOIN) {
-            return join(heartbeat.asJoin(
-                    heartbeat.options().instanceId(), heartbeat.subscription(NO_TOPICS), context.settings()));
+            return join(asJoin(heartbeat, heartbeat.options().instanceId(), subscription(heartbeat, NO_TOPICS)));
         }
         Group group = context.groups().named(heartbeat.group());
         StoredMember member = group == null ? null : group.member(heartbeat.memberId());
@@ -37,9 +43,9 @@ record PollingMembers(GroupContext context, EventTime now) {
             new Membership(context, builder, now).leave(session, heartbeat.memberEpoch() == ConsumerHeartbeat.LEAVE);
             return builder.build(new Assignment(heartbeat.memberEpoch(), List.of(), 0, 0, false));
         }
-        Subscription subscription = heartbeat.subscription(member.config().subscription());
-        Optional<FlotillaError> error = validate(
-                heartbeat.asJoin(member.config().instanceId(), subscription, context.settings()), member, session);
+        Subscription subscription = subscription(heartbeat, member.config().subscription());
+        Optional<FlotillaError> error =
+                validate(asJoin(heartbeat, member.config().instanceId(), subscription), member, session);
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
@@ -52,6 +58,29 @@ record PollingMembers(GroupContext context, EventTime now) {
                                 Optional.of(subscription)),
                         session);
         return builder.build(endPoll(session));
+    }
+
+    private static Subscription subscription(ConsumerHeartbeat heartbeat, Subscription before) {
+        return new Subscription(
+                heartbeat.topics().<SortedSet<String>>map(TreeSet::new).orElse(before.topics()),
+                heartbeat.regex().or(before::regex).filter(pattern -> !pattern.isEmpty()));
+    }
+
+    /** The native join that is equivalent to the heartbeat. */
+    private JoinParams asJoin(ConsumerHeartbeat heartbeat, Optional<String> instanceId, Subscription subscription) {
+        ConsumerHeartbeat.Options options = heartbeat.options();
+        return new JoinParams(
+                heartbeat.group(),
+                heartbeat.memberId(),
+                heartbeat.memberEpoch(),
+                instanceId,
+                options.rack(),
+                subscription,
+                options.assignor(),
+                context.settings().kafkaSessionTimeoutMs(),
+                options.rebalanceTimeoutMs(),
+                heartbeat.owned().orElse(List.of()),
+                new JoinParams.Peer(Session.POLL, options.clientId(), options.host()));
     }
 
     private Optional<FlotillaError> validate(JoinParams rejoin, StoredMember member, Session session) {

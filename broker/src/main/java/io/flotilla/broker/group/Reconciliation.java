@@ -1,5 +1,7 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.MemberNotification;
 import io.flotilla.model.id.PartitionId;
 import java.util.List;
 import java.util.Objects;
@@ -107,7 +109,8 @@ final class Reconciliation {
                 && session.hasSentAssignment()
                 && !session.isAssignmentSent(member, pending)) {
             session.onAssignmentSent(member, pending);
-            builder.addNotification(new MemberNotification.Assigned(session.connection(), assignment(member, pending, context)));
+            builder.addNotification(
+                    new MemberNotification.Assigned(session.connection(), assignment(member, pending, context)));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.request.JoinParams;
 import org.jspecify.annotations.Nullable;
 
 /** The soft state of a member: its connection, deadlines and last reported partitions. Never logged. One thread. */

@@ -1,5 +1,6 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.request.MemberStreamId;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.TreeMap;

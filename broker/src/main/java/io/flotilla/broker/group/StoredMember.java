@@ -2,6 +2,8 @@ package io.flotilla.broker.group;
 
 import io.flotilla.broker.group.classic.ClassicMember;
 import io.flotilla.broker.group.classic.ConsumerProtocol;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.Subscription;
 import java.util.Optional;
 
 /**

@@ -1,7 +1,10 @@
 package io.flotilla.broker.group;
 
-import io.flotilla.broker.group.AssignmentRequest.MemberSpec;
-import io.flotilla.broker.group.AssignmentRequest.TopicSpec;
+import io.flotilla.broker.group.assignor.AssignmentRequest;
+import io.flotilla.broker.group.assignor.AssignmentRequest.MemberSpec;
+import io.flotilla.broker.group.assignor.AssignmentRequest.TopicSpec;
+import io.flotilla.broker.group.assignor.Assignor;
+import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;

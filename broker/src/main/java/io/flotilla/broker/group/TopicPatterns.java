@@ -2,6 +2,7 @@ package io.flotilla.broker.group;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
+import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
 import java.util.Collections;

@@ -1,19 +1,19 @@
 package io.flotilla.broker.coordinator;
 
 import io.flotilla.broker.group.Decision;
-import io.flotilla.broker.group.FetchedOffset;
 import io.flotilla.broker.group.GroupQuota;
 import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.group.GroupTopics;
-import io.flotilla.broker.group.Heartbeat;
-import io.flotilla.broker.group.JoinParams;
-import io.flotilla.broker.group.MemberStreamId;
-import io.flotilla.broker.group.NamedTopic;
-import io.flotilla.broker.group.OffsetCommit;
-import io.flotilla.broker.group.OffsetResult;
-import io.flotilla.broker.group.Subscription;
 import io.flotilla.broker.group.assignor.UniformAssignor;
 import io.flotilla.broker.group.classic.MemberIdentity;
+import io.flotilla.broker.group.request.FetchedOffset;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.broker.group.request.NamedTopic;
+import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.group.request.OffsetResult;
+import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.broker.metadata.Cluster;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;

@@ -235,13 +235,15 @@ class ClassicGroupsTest {
 
     private ErrorCode heartbeat(String id, int generation) {
         var member = new MemberIdentity(id, Optional.empty());
-        return GroupFixture.rejection(group.core().heartbeatClassic(GroupFixture.GROUP, member, generation, group.now()))
+        return GroupFixture.rejection(
+                        group.core().heartbeatClassic(GroupFixture.GROUP, member, generation, group.now()))
                 .code();
     }
 
     private ErrorCode staticHeartbeat(String id, int generation) {
         var member = new MemberIdentity(id, Optional.of("pod-0"));
-        return GroupFixture.rejection(group.core().heartbeatClassic(GroupFixture.GROUP, member, generation, group.now()))
+        return GroupFixture.rejection(
+                        group.core().heartbeatClassic(GroupFixture.GROUP, member, generation, group.now()))
                 .code();
     }
 

@@ -8,6 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.flotilla.broker.group.Decision.Accepted;
+import io.flotilla.broker.group.request.FetchedOffset;
+import io.flotilla.broker.group.request.GroupState;
+import io.flotilla.broker.group.request.ListedGroup;
+import io.flotilla.broker.group.request.NamedTopic;
+import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.group.request.OffsetResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;

@@ -2,7 +2,21 @@ package io.flotilla.broker.group;
 
 import io.flotilla.broker.group.Decision.Accepted;
 import io.flotilla.broker.group.Decision.Rejected;
+import io.flotilla.broker.group.assignor.Assignor;
 import io.flotilla.broker.group.classic.ClassicResponse;
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.FetchedOffset;
+import io.flotilla.broker.group.request.GroupDescription;
+import io.flotilla.broker.group.request.GroupState;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.MemberNotification;
+import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.broker.group.request.NamedPartitions;
+import io.flotilla.broker.group.request.NamedTopic;
+import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.group.request.OffsetResult;
+import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.error.FlotillaError;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -250,7 +264,8 @@ final class GroupFixture {
     }
 
     Decision<List<OffsetResult>> commitsAsKafka(String member, int epoch, OffsetCommit.Entry... entries) {
-        return apply(core.commit(OffsetCommit.ofKafka(GROUP, member, Optional.empty(), epoch, List.of(entries)), now()));
+        return apply(
+                core.commit(OffsetCommit.ofKafka(GROUP, member, Optional.empty(), epoch, List.of(entries)), now()));
     }
 
     static OffsetCommit.Entry offset(String topic, int partition, long offset) {

@@ -1,11 +1,17 @@
 package io.flotilla.broker.group;
 
+import static io.flotilla.broker.group.GroupFixture.offset;
 import static io.flotilla.broker.group.GroupUsage.MEMBER_BYTES;
 import static io.flotilla.broker.group.GroupUsage.OFFSET_BYTES;
 import static io.flotilla.broker.group.GroupUsage.PARTITION_BYTES;
-import static io.flotilla.broker.group.GroupFixture.offset;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.broker.group.request.NamedTopic;
+import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.group.request.OffsetResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.List;
@@ -46,7 +52,8 @@ class GroupQuotaTest {
         assertThat(errors(group.commits("", 0, offset("orders", 1, 5), offset("orders", 0, 2))))
                 .containsExactly(ErrorCode.POLICY_VIOLATION);
         assertRejected(
-                group.core().reset(GroupFixture.GROUP, List.of(offset("orders", 1, 5)), group.now()), "offsets.max.bytes=256");
+                group.core().reset(GroupFixture.GROUP, List.of(offset("orders", 1, 5)), group.now()),
+                "offsets.max.bytes=256");
         assertThat(group.committed("orders", 0)).isEqualTo(2);
         assertThat(group.committed("orders", 1)).isEqualTo(-1);
     }
@@ -74,7 +81,9 @@ class GroupQuotaTest {
 
         assertRejected(join("b", "orders"), "members.max.bytes");
         var wider = new Heartbeat(
-                new MemberStreamId(GroupFixture.GROUP, "a", a), Optional.empty(), Optional.of(GroupFixture.matching(".*")));
+                new MemberStreamId(GroupFixture.GROUP, "a", a),
+                Optional.empty(),
+                Optional.of(GroupFixture.matching(".*")));
         assertRejected(group.core().heartbeat(wider, group.now()), "members.max.bytes");
 
         group.leaves("a", a, true);

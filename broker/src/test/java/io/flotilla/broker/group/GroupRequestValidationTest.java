@@ -6,6 +6,9 @@ import static io.flotilla.broker.group.GroupFixture.names;
 import static io.flotilla.broker.group.GroupFixture.rejection;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.Subscription;
+import io.flotilla.broker.group.request.TopicPartitions;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
@@ -47,11 +50,15 @@ class GroupRequestValidationTest {
         assertThat(joinError("g", "a", matching(bomb), "", 0).message())
                 .contains(bomb)
                 .contains("10000 elements");
-        assertThat(joinError("g", "a", matching("(?:[]a]{99,}\\pL{2}){999}"), "", 0).code())
+        assertThat(joinError("g", "a", matching("(?:[]a]{99,}\\pL{2}){999}"), "", 0)
+                        .code())
                 .isEqualTo(ErrorCode.INVALID_REGULAR_EXPRESSION);
         assertThat(joinError("g", "a", matching("a".repeat(8_193)), "", 0).message())
                 .contains("8193 bytes");
-        group.subscribes("m", group.joins("m", "orders"), matching("[a-z0-9]{8}(-[[:alnum:]]{4}){3}-\\w{12}|ord{1,2}ers{1}"))
+        group.subscribes(
+                        "m",
+                        group.joins("m", "orders"),
+                        matching("[a-z0-9]{8}(-[[:alnum:]]{4}){3}-\\w{12}|ord{1,2}ers{1}"))
                 .settle();
         assertThat(group.described().members().get(0).target()).hasSize(1);
     }

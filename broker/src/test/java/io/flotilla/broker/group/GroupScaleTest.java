@@ -3,6 +3,11 @@ package io.flotilla.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.group.Decision.Accepted;
+import io.flotilla.broker.group.request.GroupState;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.ListedGroup;
+import io.flotilla.broker.group.request.MemberStreamId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

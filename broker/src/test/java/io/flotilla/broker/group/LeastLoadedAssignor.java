@@ -1,6 +1,8 @@
 package io.flotilla.broker.group;
 
-import io.flotilla.broker.group.AssignmentRequest.MemberSpec;
+import io.flotilla.broker.group.assignor.AssignmentRequest;
+import io.flotilla.broker.group.assignor.AssignmentRequest.MemberSpec;
+import io.flotilla.broker.group.assignor.Assignor;
 import io.flotilla.model.id.TopicId;
 import java.util.Map;
 import java.util.SortedMap;

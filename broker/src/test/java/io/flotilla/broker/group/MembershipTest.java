@@ -9,6 +9,8 @@ import static io.flotilla.broker.group.GroupFixture.partitions;
 import static io.flotilla.broker.group.GroupFixture.rejection;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.group.request.GroupState;
+import io.flotilla.broker.group.request.NamedPartitions;
 import io.flotilla.model.error.ErrorCode;
 import org.junit.jupiter.api.Test;
 
@@ -90,7 +92,8 @@ class MembershipTest {
         group.settle().reports("a", a).reports("b", b);
         int records = group.log.size();
         group.disconnects("a", a).after(1_999);
-        long again = group.joinsWith(owning(group.joinParams("a", group.epoch(a), "orders"), partitions("orders", 0, 2)));
+        long again =
+                group.joinsWith(owning(group.joinParams("a", group.epoch(a), "orders"), partitions("orders", 0, 2)));
         group.after(3_000);
         assertThat(group.log).hasSize(records);
         assertThat(group.assigned(again)).isEqualTo("orders[0, 2]");
@@ -317,7 +320,9 @@ class MembershipTest {
         group.settle().reports("a", a);
         long b = group.joins("b", "bills");
         group.settle();
-        assertThat(group.assignments.get(b).pending()).as("a has not revoked yet").isTrue();
+        assertThat(group.assignments.get(b).pending())
+                .as("a has not revoked yet")
+                .isTrue();
         group.reports("a", a);
         assertThat(group.assignments.get(b).pending()).isFalse();
 

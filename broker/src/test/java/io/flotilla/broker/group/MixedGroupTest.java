@@ -11,6 +11,8 @@ import io.flotilla.broker.group.classic.ClassicResponse.Synced;
 import io.flotilla.broker.group.classic.ClassicSync;
 import io.flotilla.broker.group.classic.ConsumerProtocol;
 import io.flotilla.broker.group.classic.MemberIdentity;
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.GroupState;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
@@ -123,7 +125,8 @@ class MixedGroupTest {
         long stream = group.joinsWith(GroupFixture.asInstance(group.joinParams("n", 0, "bills"), "pod"));
         assertThat(group.settle().assigned(stream)).isEqualTo("bills[0, 1]");
         assertThat(heartbeat("pod-old")).contains(ErrorCode.FENCED_INSTANCE_ID);
-        assertThat(GroupFixture.rejection(join("", "pod-back", NONE)).code()).isEqualTo(ErrorCode.UNRELEASED_INSTANCE_ID);
+        assertThat(GroupFixture.rejection(join("", "pod-back", NONE)).code())
+                .isEqualTo(ErrorCode.UNRELEASED_INSTANCE_ID);
 
         group.leaves("n", stream, false);
         join("", "pod-back", NONE);
@@ -240,8 +243,8 @@ class MixedGroupTest {
 
     private List<Integer> sync(String id, Map<String, ByteString> assignments) {
         var sync = new ClassicSync(identity(id), generations.get(id), Optional.empty(), Optional.empty(), assignments);
-        var synced =
-                (Synced) accepted(group.apply(group.core().syncClassic(GroupFixture.GROUP, sync, ++requests, group.now())));
+        var synced = (Synced)
+                accepted(group.apply(group.core().syncClassic(GroupFixture.GROUP, sync, ++requests, group.now())));
         return ConsumerProtocol.partitions(synced.assignment()).orElseThrow().getOrDefault("bills", NONE);
     }
 

@@ -5,6 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.broker.group.Decision.Accepted;
 import io.flotilla.broker.group.Decision.Rejected;
 import io.flotilla.broker.group.Decision.Result;
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.FetchedOffset;
+import io.flotilla.broker.group.request.GroupDescription;
+import io.flotilla.broker.group.request.GroupState;
+import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.group.request.OffsetResult;
+import io.flotilla.broker.group.request.Subscription;
+import io.flotilla.broker.group.request.TopicPartitions;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.TopicImage;
 import java.util.IdentityHashMap;
@@ -54,7 +62,9 @@ final class ModelChecks {
         checkOwnedPartitionsAreAssigned(described);
         checkAcknowledgedOffsetsAreStored();
         if (++runs % 40 == 0) {
-            assertThat(GroupFixture.state(cluster.core.snapshot())).as("live state").isEqualTo(cluster.runtime.replayed());
+            assertThat(GroupFixture.state(cluster.core.snapshot()))
+                    .as("live state")
+                    .isEqualTo(cluster.runtime.replayed());
         }
     }
 
@@ -190,10 +200,9 @@ final class ModelChecks {
                 .removeIf(key -> !cluster.topics.view().has(key.partition().topic()));
         Map<String, Map<PartitionId, Long>> stored = new TreeMap<>();
         ModelCluster.GROUPS.forEach(group -> stored.put(group, offsets(group)));
-        acknowledged.forEach(
-                (key, offset) -> assertThat(stored.get(key.group()).getOrDefault(key.partition(), -1L))
-                        .as("the offset of %s", key)
-                        .isGreaterThanOrEqualTo(offset));
+        acknowledged.forEach((key, offset) -> assertThat(stored.get(key.group()).getOrDefault(key.partition(), -1L))
+                .as("the offset of %s", key)
+                .isGreaterThanOrEqualTo(offset));
     }
 
     private Map<PartitionId, Long> offsets(String group) {

@@ -3,6 +3,15 @@ package io.flotilla.broker.group;
 import io.flotilla.broker.group.Decision.Accepted;
 import io.flotilla.broker.group.Decision.Rejected;
 import io.flotilla.broker.group.Decision.Result;
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.GroupDescription;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.MemberNotification;
+import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.broker.group.request.NamedTopic;
+import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.PartitionId;
 import java.util.ArrayList;
@@ -21,8 +30,11 @@ import java.util.function.Consumer;
 /** A seeded simulation of members, topics, a coordinator and its log. */
 final class ModelCluster {
     static final List<String> GROUPS = List.of("g1", "g2");
-    private static final List<Subscription> SUBSCRIPTIONS =
-            List.of(GroupFixture.names("t1"), GroupFixture.names("t1", "t2"), GroupFixture.matching("t.*"), GroupFixture.names("t2", "missing"));
+    private static final List<Subscription> SUBSCRIPTIONS = List.of(
+            GroupFixture.names("t1"),
+            GroupFixture.names("t1", "t2"),
+            GroupFixture.matching("t.*"),
+            GroupFixture.names("t2", "missing"));
     private static final int REBALANCE_TIMEOUT_MS = 20_000;
 
     final Random random;

@@ -1,5 +1,12 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.broker.group.request.NamedPartitions;
+import io.flotilla.broker.group.request.NamedTopic;
+import io.flotilla.broker.group.request.Subscription;
+import io.flotilla.broker.group.request.TopicPartitions;
 import io.flotilla.model.id.PartitionId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

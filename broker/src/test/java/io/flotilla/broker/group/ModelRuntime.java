@@ -2,6 +2,7 @@ package io.flotilla.broker.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.group.request.MemberNotification;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -28,7 +29,8 @@ final class ModelRuntime {
     }
 
     /** Appends a decision's records. Its result and notifications are delivered once they are committed. */
-    <R> void append(Decision<R> decision, Consumer<Decision.Result<R>> onResult, Consumer<MemberNotification> onNotification) {
+    <R> void append(
+            Decision<R> decision, Consumer<Decision.Result<R>> onResult, Consumer<MemberNotification> onNotification) {
         log.addAll(decision.records());
         waiting.add(new Waiting(log.size(), () -> {
             onResult.accept(decision.result());
@@ -60,7 +62,9 @@ final class ModelRuntime {
         committed = log.size();
         GroupCore core = new GroupCore(settings, GroupFixture.assignors());
         log.forEach(core::replay);
-        assertThat(GroupFixture.state(core.snapshot())).as("replay of a compacted log").isEqualTo(whole);
+        assertThat(GroupFixture.state(core.snapshot()))
+                .as("replay of a compacted log")
+                .isEqualTo(whole);
         if (random.nextBoolean()) {
             log.forEach(core::replay);
             assertThat(GroupFixture.state(core.snapshot())).as("replayed twice").isEqualTo(whole);

@@ -3,6 +3,9 @@ package io.flotilla.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.group.classic.MemberIdentity;
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.ConsumerHeartbeat;
+import io.flotilla.broker.group.request.GroupState;
 import io.flotilla.model.error.ErrorCode;
 import java.util.List;
 import java.util.Optional;
@@ -73,7 +76,8 @@ class PollingMembersTest {
         int moved = partitions(poll("b", other, null)).get(0);
 
         group.failOver()
-                .commitsAsKafka("a", epoch, GroupFixture.offset("bills", moved, 7), GroupFixture.offset("bills", 1 - moved, 7));
+                .commitsAsKafka(
+                        "a", epoch, GroupFixture.offset("bills", moved, 7), GroupFixture.offset("bills", 1 - moved, 7));
         assertThat(group.committed("bills", moved)).isEqualTo(-1);
         assertThat(group.committed("bills", 1 - moved)).isEqualTo(7);
 
@@ -86,7 +90,8 @@ class PollingMembersTest {
         long stream = group.joins("native", "orders");
 
         group.apply(group.core()
-                .leaveClassic(GroupFixture.GROUP, List.of(new MemberIdentity("native", Optional.empty())), group.now()));
+                .leaveClassic(
+                        GroupFixture.GROUP, List.of(new MemberIdentity("native", Optional.empty())), group.now()));
 
         assertThat(group.ended.get(stream).code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
         assertThat(group.failOver().state()).isEqualTo(GroupState.EMPTY);
@@ -97,7 +102,8 @@ class PollingMembersTest {
         GroupQuota quota = GroupQuota.of(10, 20_000, 1_000);
         group.failOverTo(quota);
 
-        assertThat(GroupFixture.rejection(poll("m".repeat(5_000), 0, null)).code()).isEqualTo(ErrorCode.POLICY_VIOLATION);
+        assertThat(GroupFixture.rejection(poll("m".repeat(5_000), 0, null)).code())
+                .isEqualTo(ErrorCode.POLICY_VIOLATION);
         accepted(poll("m".repeat(2_000), 0, null));
         assertThat(quota.memberBytes().used()).isGreaterThan(12_000);
 
@@ -108,7 +114,8 @@ class PollingMembersTest {
     @Test
     void anInstanceIdIsReleasedOnlyByLeavingAndKeepsItsPartitions() {
         ownsBills("static-1");
-        assertThat(GroupFixture.rejection(poll("static-2", 0, null)).code()).isEqualTo(ErrorCode.UNRELEASED_INSTANCE_ID);
+        assertThat(GroupFixture.rejection(poll("static-2", 0, null)).code())
+                .isEqualTo(ErrorCode.UNRELEASED_INSTANCE_ID);
 
         poll("static-1", ConsumerHeartbeat.LEAVE_TEMPORARILY, null);
 

@@ -2,12 +2,12 @@ package io.flotilla.kafka.api;
 
 import com.google.common.base.CaseFormat;
 import io.flotilla.broker.api.group.KafkaGroupApi;
-import io.flotilla.broker.group.ClassicView;
-import io.flotilla.broker.group.GroupDescription;
-import io.flotilla.broker.group.ListedGroup;
-import io.flotilla.broker.group.TopicPartitions;
 import io.flotilla.broker.group.classic.ClassicState;
 import io.flotilla.broker.group.classic.Generation;
+import io.flotilla.broker.group.request.ClassicView;
+import io.flotilla.broker.group.request.GroupDescription;
+import io.flotilla.broker.group.request.ListedGroup;
+import io.flotilla.broker.group.request.TopicPartitions;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;

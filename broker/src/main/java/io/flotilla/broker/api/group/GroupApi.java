@@ -8,10 +8,10 @@ import io.flotilla.broker.api.AuthorizedItems;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.coordinator.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.OffsetsPartitions;
-import io.flotilla.broker.group.FetchedOffset;
 import io.flotilla.broker.group.GroupRequestValidation;
-import io.flotilla.broker.group.JoinParams;
-import io.flotilla.broker.group.NamedPartitions;
+import io.flotilla.broker.group.request.FetchedOffset;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.NamedPartitions;
 import io.flotilla.broker.partition.context.BrokerEndpoints;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
@@ -70,7 +70,8 @@ public final class GroupApi {
     }
 
     public KafkaGroupApi kafka() {
-        return new KafkaGroupApi(coordinator, connectionIds::incrementAndGet, offsetsPartitions::featureLevel, authorizer);
+        return new KafkaGroupApi(
+                coordinator, connectionIds::incrementAndGet, offsetsPartitions::featureLevel, authorizer);
     }
 
     public MemberConnection connect(CallContext caller) {
@@ -213,7 +214,8 @@ public final class GroupApi {
         if (invalid.isPresent()) {
             return found.setError(Errors.toMessage(invalid.get())).build();
         }
-        return offsetsPartitions.locate(group)
+        return offsetsPartitions
+                .locate(group)
                 .filter(location -> location.state().hasLeader())
                 .map(location -> found.setBrokerId(location.state().leader())
                         .setEndpoint(endpoints.clientEndpoint(location.state().leader())))

@@ -2,8 +2,8 @@ package io.flotilla.broker.api.group;
 
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.coordinator.GroupCoordinatorService;
-import io.flotilla.broker.group.FetchedOffset;
-import io.flotilla.broker.group.GroupOffsets;
+import io.flotilla.broker.group.request.FetchedOffset;
+import io.flotilla.broker.group.request.GroupOffsets;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.proto.v1.PartitionLag;
 import java.util.ArrayList;
@@ -47,7 +47,8 @@ public final class GroupLagCollector {
         List<GroupLag> lags = new ArrayList<>();
         for (GroupOffsets group : groups) {
             Set<String> unmeasured = group.offsets().stream()
-                    .filter(offset -> !found.containsKey(partitionOffset(offset)) && leaders.partitionExists(partitionOffset(offset)))
+                    .filter(offset -> !found.containsKey(partitionOffset(offset))
+                            && leaders.partitionExists(partitionOffset(offset)))
                     .map(FetchedOffset::topic)
                     .collect(Collectors.toSet());
             for (FetchedOffset offset : group.offsets()) {

@@ -1,16 +1,16 @@
 package io.flotilla.broker.api.group;
 
-import io.flotilla.broker.group.Assignment;
-import io.flotilla.broker.group.FetchedOffset;
-import io.flotilla.broker.group.Heartbeat;
-import io.flotilla.broker.group.JoinParams;
-import io.flotilla.broker.group.MemberStreamId;
-import io.flotilla.broker.group.NamedPartitions;
-import io.flotilla.broker.group.NamedTopic;
-import io.flotilla.broker.group.OffsetCommit;
-import io.flotilla.broker.group.OffsetResult;
-import io.flotilla.broker.group.Subscription;
-import io.flotilla.broker.group.TopicPartitions;
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.FetchedOffset;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.broker.group.request.NamedPartitions;
+import io.flotilla.broker.group.request.NamedTopic;
+import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.group.request.OffsetResult;
+import io.flotilla.broker.group.request.Subscription;
+import io.flotilla.broker.group.request.TopicPartitions;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;

@@ -8,21 +8,21 @@ import com.google.protobuf.Message;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.coordinator.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.GroupListing;
-import io.flotilla.broker.group.Assignment;
-import io.flotilla.broker.group.ConsumerHeartbeat;
 import io.flotilla.broker.group.Decision;
 import io.flotilla.broker.group.Decision.Nothing;
 import io.flotilla.broker.group.EventTime;
-import io.flotilla.broker.group.FetchedOffset;
 import io.flotilla.broker.group.GroupCore;
-import io.flotilla.broker.group.GroupDescription;
-import io.flotilla.broker.group.NamedPartitions;
-import io.flotilla.broker.group.OffsetCommit;
-import io.flotilla.broker.group.OffsetResult;
 import io.flotilla.broker.group.classic.ClassicJoin;
 import io.flotilla.broker.group.classic.ClassicResponse;
 import io.flotilla.broker.group.classic.ClassicSync;
 import io.flotilla.broker.group.classic.MemberIdentity;
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.ConsumerHeartbeat;
+import io.flotilla.broker.group.request.FetchedOffset;
+import io.flotilla.broker.group.request.GroupDescription;
+import io.flotilla.broker.group.request.NamedPartitions;
+import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.group.request.OffsetResult;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -76,8 +76,8 @@ public final class KafkaGroupApi {
                 caller,
                 READ,
                 group,
-                () -> CallbackFuture.<ClassicResponse>of(reply ->
-                        coordinator.submitParked(group, id, (core, now) -> core.joinClassic(group, join, id, now), reply)));
+                () -> CallbackFuture.<ClassicResponse>of(reply -> coordinator.submitParked(
+                        group, id, (core, now) -> core.joinClassic(group, join, id, now), reply)));
     }
 
     /** Completes when the leader's assignment is committed. */
@@ -87,8 +87,8 @@ public final class KafkaGroupApi {
                 caller,
                 READ,
                 group,
-                () -> CallbackFuture.<ClassicResponse>of(reply ->
-                        coordinator.submitParked(group, id, (core, now) -> core.syncClassic(group, sync, id, now), reply)));
+                () -> CallbackFuture.<ClassicResponse>of(reply -> coordinator.submitParked(
+                        group, id, (core, now) -> core.syncClassic(group, sync, id, now), reply)));
     }
 
     public CompletableFuture<Nothing> heartbeat(

@@ -3,7 +3,7 @@ package io.flotilla.broker.api.group;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.coordinator.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.GroupListing;
-import io.flotilla.broker.group.GroupDescription;
+import io.flotilla.broker.group.request.GroupDescription;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.model.error.ErrorCode;
@@ -41,7 +41,7 @@ public final class LocalGroupHandler {
     }
 
     public CompletableFuture<ListGroupsResponse> list(ListGroupsRequest request) {
-        Set<io.flotilla.broker.group.GroupState> states = new TreeSet<>();
+        Set<io.flotilla.broker.group.request.GroupState> states = new TreeSet<>();
         for (GroupState state : request.getStatesList()) {
             known(state, states);
         }
@@ -80,7 +80,7 @@ public final class LocalGroupHandler {
     }
 
     public CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request) {
-        CallbackFuture<List<io.flotilla.broker.group.OffsetResult>> reply = new CallbackFuture<>();
+        CallbackFuture<List<io.flotilla.broker.group.request.OffsetResult>> reply = new CallbackFuture<>();
         try {
             shards.reset(
                     request.getGroup(),
@@ -181,15 +181,15 @@ public final class LocalGroupHandler {
         return message.build();
     }
 
-    private static void known(GroupState message, Set<io.flotilla.broker.group.GroupState> states) {
-        for (io.flotilla.broker.group.GroupState state : io.flotilla.broker.group.GroupState.values()) {
+    private static void known(GroupState message, Set<io.flotilla.broker.group.request.GroupState> states) {
+        for (io.flotilla.broker.group.request.GroupState state : io.flotilla.broker.group.request.GroupState.values()) {
             if (state(state) == message) {
                 states.add(state);
             }
         }
     }
 
-    private static GroupState state(io.flotilla.broker.group.GroupState state) {
+    private static GroupState state(io.flotilla.broker.group.request.GroupState state) {
         return switch (state) {
             case EMPTY -> GroupState.GROUP_STATE_EMPTY;
             case ASSIGNING -> GroupState.GROUP_STATE_ASSIGNING;

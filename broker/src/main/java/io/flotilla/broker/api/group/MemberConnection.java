@@ -2,9 +2,9 @@ package io.flotilla.broker.api.group;
 
 import io.flotilla.broker.coordinator.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.MemberStream;
-import io.flotilla.broker.group.Assignment;
-import io.flotilla.broker.group.JoinParams;
-import io.flotilla.broker.group.MemberStreamId;
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.MemberStreamId;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
@@ -44,7 +44,8 @@ public final class MemberConnection {
                 case HELLO -> join(request.getHello(), stream);
                 case HEARTBEAT ->
                     coordinator.heartbeat(GroupMessages.heartbeat(request.getHeartbeat(), requireJoined()), stream);
-                case LEAVE -> coordinator.leave(requireJoined(), request.getLeave().getGiveUpStaticPlace(), stream);
+                case LEAVE ->
+                    coordinator.leave(requireJoined(), request.getLeave().getGiveUpStaticPlace(), stream);
                 case KIND_NOT_SET -> throw GroupMessages.invalid("the message is empty: set hello, heartbeat or leave");
             }
         } catch (FlotillaException e) {

@@ -1,6 +1,6 @@
 package io.flotilla.broker.group.assignor;
 
-import io.flotilla.broker.group.AssignmentRequest.MemberSpec;
+import io.flotilla.broker.group.assignor.AssignmentRequest.MemberSpec;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

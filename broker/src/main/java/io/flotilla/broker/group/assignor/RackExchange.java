@@ -54,7 +54,8 @@ final class RackExchange {
     }
 
     /** One step of a path: a partition moves to {@code cohort} and displaces one of that cohort's partitions. */
-    private record Step(Cohort cohort, int partition, @Nullable Step before) {}
+    private record Step(
+            Cohort cohort, int partition, @Nullable Step before) {}
 
     private void improve(int partition) {
         Cohort home = home(partition);

@@ -1,9 +1,7 @@
 package io.flotilla.broker.group.assignor;
 
-import io.flotilla.broker.group.AssignmentRequest;
-import io.flotilla.broker.group.AssignmentRequest.MemberSpec;
-import io.flotilla.broker.group.AssignmentRequest.TopicSpec;
-import io.flotilla.broker.group.Assignor;
+import io.flotilla.broker.group.assignor.AssignmentRequest.MemberSpec;
+import io.flotilla.broker.group.assignor.AssignmentRequest.TopicSpec;
 import io.flotilla.model.id.TopicId;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -108,10 +106,9 @@ public final class RangeAssignor implements Assignor {
         RackExchange.apply(index, owners);
         Map<String, SortedSet<Integer>> byMember = new LinkedHashMap<>();
         index.assignment(owners)
-                .forEach((position, assigned) -> assigned
-                        .values()
-                        .forEach(numbers ->
-                                byMember.put(ordered.get(Integer.parseInt(position)).member(), numbers)));
+                .forEach((position, assigned) -> assigned.values()
+                        .forEach(numbers -> byMember.put(
+                                ordered.get(Integer.parseInt(position)).member(), numbers)));
         return byMember;
     }
 

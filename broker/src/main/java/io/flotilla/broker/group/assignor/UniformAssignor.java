@@ -1,7 +1,5 @@
 package io.flotilla.broker.group.assignor;
 
-import io.flotilla.broker.group.AssignmentRequest;
-import io.flotilla.broker.group.Assignor;
 import io.flotilla.model.id.TopicId;
 import java.util.Map;
 import java.util.SortedSet;

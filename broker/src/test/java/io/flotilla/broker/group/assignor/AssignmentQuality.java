@@ -1,8 +1,7 @@
 package io.flotilla.broker.group.assignor;
 
-import io.flotilla.broker.group.AssignmentRequest;
-import io.flotilla.broker.group.AssignmentRequest.MemberSpec;
-import io.flotilla.broker.group.AssignmentRequest.TopicSpec;
+import io.flotilla.broker.group.assignor.AssignmentRequest.MemberSpec;
+import io.flotilla.broker.group.assignor.AssignmentRequest.TopicSpec;
 import io.flotilla.model.id.TopicId;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,10 +2,8 @@ package io.flotilla.broker.group.assignor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.group.AssignmentRequest;
-import io.flotilla.broker.group.AssignmentRequest.MemberSpec;
-import io.flotilla.broker.group.AssignmentRequest.TopicSpec;
-import io.flotilla.broker.group.Assignor;
+import io.flotilla.broker.group.assignor.AssignmentRequest.MemberSpec;
+import io.flotilla.broker.group.assignor.AssignmentRequest.TopicSpec;
 import io.flotilla.model.id.TopicId;
 import java.util.ArrayList;
 import java.util.Collections;

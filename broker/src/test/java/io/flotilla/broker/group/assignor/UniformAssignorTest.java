@@ -2,9 +2,8 @@ package io.flotilla.broker.group.assignor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.group.AssignmentRequest;
-import io.flotilla.broker.group.AssignmentRequest.MemberSpec;
-import io.flotilla.broker.group.AssignmentRequest.TopicSpec;
+import io.flotilla.broker.group.assignor.AssignmentRequest.MemberSpec;
+import io.flotilla.broker.group.assignor.AssignmentRequest.TopicSpec;
 import io.flotilla.model.id.TopicId;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -134,7 +133,8 @@ class UniformAssignorTest {
         hold("a", Map.of(ORDERS, sorted(IntStream.range(0, 10_000).toArray())), ORDERS);
         IntStream.range(1, 1_000).forEach(member -> join("member-" + member, ORDERS));
 
-        assertThat(new AssignmentQuality(request(), assign()).spreads().values()).containsExactly(0);
+        assertThat(new AssignmentQuality(request(), assign()).spreads().values())
+                .containsExactly(0);
     }
 
     @Test

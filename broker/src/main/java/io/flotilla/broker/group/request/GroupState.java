@@ -1,4 +1,4 @@
-package io.flotilla.broker.group;
+package io.flotilla.broker.group.request;
 
 /** The state of a group, as in KIP-848. */
 public enum GroupState {

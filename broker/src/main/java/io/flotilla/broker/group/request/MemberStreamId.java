@@ -1,4 +1,4 @@
-package io.flotilla.broker.group;
+package io.flotilla.broker.group.request;
 
 /**
  * Identifies the member stream that a request arrived on.

@@ -1,4 +1,4 @@
-package io.flotilla.broker.group;
+package io.flotilla.broker.group.request;
 
 import io.flotilla.model.id.TopicId;
 import java.util.OptionalInt;
@@ -7,7 +7,7 @@ import java.util.OptionalInt;
  * A committed offset.
  *
  * @param topic the topic's name
- * @param offset the next offset to read; negative only in {@link GroupCore#storedOffsets}
+ * @param offset the next offset to read; negative only in the result of Kafka's OffsetFetch
  * @param leaderEpoch the epoch of the last record that was read
  * @param commitTimeMs milliseconds since the Unix epoch
  */

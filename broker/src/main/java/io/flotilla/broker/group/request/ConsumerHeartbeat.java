@@ -1,9 +1,7 @@
-package io.flotilla.broker.group;
+package io.flotilla.broker.group.request;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
 
 /**
  * Kafka's ConsumerGroupHeartbeat (KIP-848): a member without a stream joins, reports and leaves with it. An absent
@@ -34,26 +32,4 @@ public record ConsumerHeartbeat(
             int rebalanceTimeoutMs,
             String clientId,
             String host) {}
-
-    Subscription subscription(Subscription before) {
-        return new Subscription(
-                topics.<SortedSet<String>>map(TreeSet::new).orElse(before.topics()),
-                regex.or(before::regex).filter(pattern -> !pattern.isEmpty()));
-    }
-
-    /** The native join that is equivalent to this heartbeat. */
-    JoinParams asJoin(Optional<String> instanceId, Subscription subscription, GroupSettings settings) {
-        return new JoinParams(
-                group,
-                memberId,
-                memberEpoch,
-                instanceId,
-                options.rack(),
-                subscription,
-                options.assignor(),
-                settings.kafkaSessionTimeoutMs(),
-                options.rebalanceTimeoutMs(),
-                owned.orElse(List.of()),
-                new JoinParams.Peer(Session.POLL, options.clientId(), options.host()));
-    }
 }

@@ -1,4 +1,4 @@
-package io.flotilla.broker.group;
+package io.flotilla.broker.group.request;
 
 import java.util.List;
 import java.util.Optional;
@@ -49,7 +49,7 @@ public record OffsetCommit(
      */
     public record Entry(
             NamedTopic topic, int partition, OptionalLong offset, OptionalInt leaderEpoch, String metadata) {
-        Entry withoutOffset() {
+        public Entry withoutOffset() {
             return new Entry(topic, partition, OptionalLong.empty(), leaderEpoch, metadata);
         }
     }

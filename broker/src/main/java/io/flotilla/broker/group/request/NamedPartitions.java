@@ -1,4 +1,4 @@
-package io.flotilla.broker.group;
+package io.flotilla.broker.group.request;
 
 import java.util.List;
 import java.util.Map;
@@ -10,7 +10,7 @@ public record NamedPartitions(NamedTopic topic, List<Integer> partitions) {
         partitions = List.copyOf(partitions);
     }
 
-    static List<NamedPartitions> of(Map<String, List<Integer>> byTopicName) {
+    public static List<NamedPartitions> of(Map<String, List<Integer>> byTopicName) {
         return byTopicName.entrySet().stream()
                 .map(topic -> new NamedPartitions(new NamedTopic(topic.getKey(), Optional.empty()), topic.getValue()))
                 .toList();

@@ -1,4 +1,4 @@
-package io.flotilla.broker.group;
+package io.flotilla.broker.group.assignor;
 
 import io.flotilla.model.id.TopicId;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.flotilla.broker.group;
+package io.flotilla.broker.group.request;
 
 import io.flotilla.broker.group.classic.ClassicResponse;
 import io.flotilla.model.error.FlotillaError;
