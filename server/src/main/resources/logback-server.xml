@@ -1,6 +1,6 @@
 <configuration>
   <appender name="STDOUT" class="io.flotilla.server.StallTolerantAppender">
-    <filter class="io.flotilla.server.ClosingRaft"/>
+    <filter class="io.flotilla.server.RaftShutdownLogFilter"/>
     <filter class="io.flotilla.server.ClosedStreamLogFilter"/>
     <file>${FLOTILLA_LOG_FILE:-}</file>
     <maxFileSize>${FLOTILLA_LOG_FILE_MAX_SIZE:-64MB}</maxFileSize>

@@ -82,7 +82,7 @@ public final class Broker {
                         groups.listener(),
                         base.image,
                         watch,
-                        base.run,
+                        base.incarnation,
                         statics,
                         groups.offsetsTopicGrower(),
                         peerClocks),
@@ -98,7 +98,7 @@ public final class Broker {
                         config.replication().heartbeatIntervalMs(),
                         config.replication().sessionTimeoutMs()),
                 reason -> onRejected(config.nodeId(), reason, logs, onFatal));
-        base.run.attach(lifecycle);
+        base.incarnation.attach(lifecycle);
         this.follower = new MetadataFollower(
                 base.ports.metadataLoop(),
                 new GrpcMetadataFeed(base.channels, config.clusterId(), config.nodeId()),
@@ -165,7 +165,7 @@ public final class Broker {
     }
 
     public ReplicaComparator replicaComparator() {
-        return base.copies;
+        return base.comparator;
     }
 
     public MetadataImage image() {

@@ -25,7 +25,7 @@ public final class BrokerContext {
     final BrokerClock clock;
     final BrokerPorts ports;
     final NodeSecurity security;
-    final BrokerIncarnation run = new BrokerIncarnation();
+    final BrokerIncarnation incarnation = new BrokerIncarnation();
     final AppliedImage image = new AppliedImage();
     final ReplicaRegistry registry = new ReplicaRegistry();
     final BrokerTraffic traffic;
@@ -33,7 +33,7 @@ public final class BrokerContext {
     final GrpcChannels channels;
     final GrpcControllerClient controller;
     final PeerClient peers;
-    final ScrubVerifier copies;
+    final ScrubVerifier comparator;
 
     public BrokerContext(NodeConfig config, BrokerPorts ports, NodeSecurity security) {
         this.security = security;
@@ -47,7 +47,7 @@ public final class BrokerContext {
         this.controller = new GrpcControllerClient(
                 channels, new ActiveController(controllers()), config.nodeId(), CONTROLLER_TIMEOUT_MS);
         this.peers = new GrpcPeerClient(channels, clock);
-        this.copies = new ScrubVerifier(config.nodeId(), peers, image, registry::find);
+        this.comparator = new ScrubVerifier(config.nodeId(), peers, image, registry::find);
     }
 
     public BrokerClock clock() {

@@ -12,45 +12,45 @@ final class BrokerIncarnation implements LastContactTimes, MetadataListener {
     private volatile @Nullable BrokerLifecycle lifecycle;
     private volatile @Nullable ReplicaStreams streams;
 
-    void attach(BrokerLifecycle made) {
-        lifecycle = made;
+    void attach(BrokerLifecycle attached) {
+        lifecycle = attached;
     }
 
-    void attach(ReplicaStreams made) {
-        streams = made;
+    void attach(ReplicaStreams attached) {
+        streams = attached;
     }
 
     /** The broker epoch, or -1 before registration. */
     long epoch() {
-        BrokerLifecycle made = lifecycle;
-        return made == null ? -1 : made.brokerEpoch();
+        BrokerLifecycle attached = lifecycle;
+        return attached == null ? -1 : attached.brokerEpoch();
     }
 
     /** Reports a failed log directory to the controller immediately. */
     void onLogsLost() {
-        BrokerLifecycle made = lifecycle;
-        if (made != null) {
-            made.onLogsLost();
+        BrokerLifecycle attached = lifecycle;
+        if (attached != null) {
+            attached.onLogsLost();
         }
     }
 
     @Override
     public long controllerHeardAtNanos() {
-        BrokerLifecycle made = lifecycle;
-        return made == null ? Long.MIN_VALUE : made.controllerHeardAtNanos();
+        BrokerLifecycle attached = lifecycle;
+        return attached == null ? Long.MIN_VALUE : attached.controllerHeardAtNanos();
     }
 
     @Override
     public long replicaHeardAtNanos(int brokerId) {
-        ReplicaStreams made = streams;
-        return made == null ? Long.MIN_VALUE : made.heardAtNanos(brokerId);
+        ReplicaStreams attached = streams;
+        return attached == null ? Long.MIN_VALUE : attached.heardAtNanos(brokerId);
     }
 
     @Override
     public void onChange(MetadataChange change) {
-        BrokerLifecycle made = lifecycle;
-        if (made != null) {
-            made.onMetadataApplied();
+        BrokerLifecycle attached = lifecycle;
+        if (attached != null) {
+            attached.onMetadataApplied();
         }
     }
 }

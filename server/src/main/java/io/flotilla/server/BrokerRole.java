@@ -138,7 +138,7 @@ final class BrokerRole implements AutoCloseable {
     private record Recovery(LogManager logs, CompletableFuture<Void> done) {
         void end() {
             logs.abortRecovery();
-            done.handle((nothing, failure) -> failure).join();
+            done.handle((unused, failure) -> failure).join();
         }
     }
 
@@ -212,17 +212,17 @@ final class BrokerRole implements AutoCloseable {
     /** Ready once the broker is registered and unfenced, unless a disk is stalled. */
     Health.Role health() {
         long epoch = broker.lifecycle().brokerEpoch();
-        String lacking = epoch < 0
+        String notReadyReason = epoch < 0
                 ? "not registered yet: waiting for an active controller"
                 : broker.lifecycle().fenced() ? "fenced by the controller" : "";
         Optional<String> stalled = directories.probes().stream()
                 .filter(DiskProbe::isStalled)
                 .map(probe -> "log directory " + probe.directory() + " is stalled")
                 .findFirst();
-        Map<String, Long> facts = new LinkedHashMap<>();
-        facts.put("epoch", epoch);
-        facts.put("metadataRevision", base.image.get().revision());
-        return new Health.Role("broker", stalled.orElse(lacking), facts);
+        Map<String, Long> details = new LinkedHashMap<>();
+        details.put("epoch", epoch);
+        details.put("metadataRevision", base.image.get().revision());
+        return new Health.Role("broker", stalled.orElse(notReadyReason), details);
     }
 
     /** The highest metadata revision that the log directories have recorded; a broker epoch is a revision too. */
@@ -239,7 +239,7 @@ final class BrokerRole implements AutoCloseable {
     /** Returns once the logs are recovered, which may take minutes after a power loss. */
     void awaitLogs() {
         recovery.done().join();
-        directories.scrub(base.config.storage().scrub(), base.copies, base.clock, threads);
+        directories.scrub(base.config.storage().scrub(), base.comparator, base.clock, threads);
     }
 
     /** Starts following the metadata and registers with the controller. Call after {@link #awaitLogs}. */
@@ -248,18 +248,20 @@ final class BrokerRole implements AutoCloseable {
     }
 
     /** Runs a controlled shutdown, which moves leaderships to other in-sync replicas if the controller is reachable. */
-    void leave() {
-        boolean agreed = false;
+    void shutDownGracefully() {
+        boolean succeeded = false;
         if (base.config.replication().controlledShutdown()) {
             try {
-                agreed = broker.lifecycle().shutDown().get(LEAVE_SECONDS_MAX, TimeUnit.SECONDS);
+                succeeded = broker.lifecycle().shutDown().get(LEAVE_SECONDS_MAX, TimeUnit.SECONDS);
             } catch (ExecutionException | TimeoutException e) {
                 LOG.debug("the controlled shutdown failed", e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
             LOG.info(
-                    agreed ? "controlled shutdown succeeded" : "controlled shutdown did not complete; stopping anyway");
+                    succeeded
+                            ? "controlled shutdown succeeded"
+                            : "controlled shutdown did not complete; stopping anyway");
         }
         network.drainKafkaConnections();
         broker.lifecycle().stop();

@@ -68,7 +68,7 @@ final class BrokerServices {
             WatchManager watch,
             StreamLimits rpc) {
         var controller = new GrpcControllerForwarder(base.ports.control(), base.clock, base.controller);
-        this.ids = new ProducerIds(base.ports.control(), base.controller, base.run::epoch)::next;
+        this.ids = new ProducerIds(base.ports.control(), base.controller, base.incarnation::epoch)::next;
         this.revisions = new RevisionWaiter(applied, base.ports.metadataLoop(), base.clock);
         var lookups = new PartitionLookup.Ports(base.ports.lookups(), new ControllerRevision(controller, base.clock));
         this.admin = new AdminApi(
@@ -95,14 +95,14 @@ final class BrokerServices {
                 applied::image, lookups.controllerRevision(), revisions::await, base.security.authorizer());
         long sessionNanos =
                 TimeUnit.MILLISECONDS.toNanos(base.config.replication().sessionTimeoutMs());
-        this.isolation = new IsolationDetector(base.config.nodeId(), sessionNanos, base.run, base.clock);
+        this.isolation = new IsolationDetector(base.config.nodeId(), sessionNanos, base.incarnation, base.clock);
         GatewayContext gateway = new GatewayContext(
                 self,
                 applied::image, // base.image can lag behind revisions and watches
-                () -> base.run.controllerHeardAtNanos() < base.clock.nanos() - 2 * sessionNanos,
+                () -> base.incarnation.controllerHeardAtNanos() < base.clock.nanos() - 2 * sessionNanos,
                 topics,
                 ids,
-                new GrpcTransports(self, gatewayChannels, metadata, base.image, coordinator.places),
+                new GrpcTransports(self, gatewayChannels, metadata, base.image, coordinator.offsetsPartitions),
                 base.ports.gatewayLoops(),
                 base.budget,
                 base.clock,
@@ -135,7 +135,7 @@ final class BrokerServices {
         var logDirs = new ReplicationService.LogDirAccess(
                 engine::directories, engine.moves()::move, base.image, base.ports.readers());
         return new ReplicationService(
-                        path, engine.admission(), engine.streams(), logDirs, base.copies, base.traffic::totals)
+                        path, engine.admission(), engine.streams(), logDirs, base.comparator, base.traffic::totals)
                 .definition();
     }
 

@@ -70,7 +70,7 @@ final class ControllerRole implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ControllerRole.class);
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(2);
-    private static final int ENTRANCE_CHECK_MS = 5_000;
+    private static final int SUPERSEDED_CHECK_MS = 5_000;
     private static final int TICK_MS = 20;
     private static final int FEED_TICK_MS = 500;
 
@@ -105,14 +105,14 @@ final class ControllerRole implements AutoCloseable {
             ActiveController active,
             LeaderFailureDetector leaderDetector,
             List<BindableService> services,
-            MetricSources watched) {
+            MetricSources sources) {
         this.nodeId = raft.nodeId();
         this.raft = raft;
         this.active = active;
         this.leaderDetector = leaderDetector;
         this.services = services;
-        this.metadata = watched.metadata();
-        this.metrics = watched.metrics(raft, active);
+        this.metadata = sources.metadata();
+        this.metrics = sources.metrics(raft, active);
     }
 
     /**
@@ -158,9 +158,9 @@ final class ControllerRole implements AutoCloseable {
         raft.set(member);
         active.whenBrokerIsAhead((broker, revision) -> staleCheck.onBrokerAhead(member, metadata, broker, revision));
         logIfWaiting(config, member);
-        Runnable look = () -> stopIfSuperseded(discovery, member, metadata, faultHandler);
+        Runnable check = () -> stopIfSuperseded(discovery, member, metadata, faultHandler);
         timer.scheduleWithFixedDelay(
-                () -> pool.execute(look), ENTRANCE_CHECK_MS, ENTRANCE_CHECK_MS, TimeUnit.MILLISECONDS);
+                () -> pool.execute(check), SUPERSEDED_CHECK_MS, SUPERSEDED_CHECK_MS, TimeUnit.MILLISECONDS);
         commands.attach(member);
         controllerLoop.scheduleWithFixedDelay(active::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
         LeaderFailureDetector leaderDetector =
@@ -307,14 +307,14 @@ final class ControllerRole implements AutoCloseable {
         Map<Integer, Endpoint> voters = config.quorum().voters();
         List<Endpoint> controllers = config.quorum().controllers();
         voters.forEach((id, voter) -> {
-            List<Endpoint> there = controllers.stream()
+            List<Endpoint> onSameHost = controllers.stream()
                     .filter(one -> one.host().equals(voter.host()))
                     .toList();
             long sharing = voters.values().stream()
                     .filter(one -> one.host().equals(voter.host()))
                     .count();
-            if (there.size() == 1 && sharing == 1) {
-                known.put(id, there.get(0));
+            if (onSameHost.size() == 1 && sharing == 1) {
+                known.put(id, onSameHost.get(0));
             }
         });
         Endpoint own = config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER);
@@ -390,7 +390,7 @@ final class ControllerRole implements AutoCloseable {
     /** Ready once this voter knows a leader and has applied all committed entries, unless its disk is stalled. */
     Health.Role health() {
         QuorumStatus status = raft.status();
-        String lacking = raft.isReady()
+        String notReadyReason = raft.isReady()
                 ? ""
                 : status.leader().isEmpty()
                         ? "no active controller is known: a majority of the voters must be running and able to"
@@ -398,14 +398,15 @@ final class ControllerRole implements AutoCloseable {
                         : "applying committed metadata log entries";
         long stalledMs = raft.diskStalledMs();
         if (stalledMs >= NOT_READY_STALL_MS) {
-            lacking = "the disk of metadata.log.dir is stalled: an fsync has been pending for " + stalledMs + " ms";
+            notReadyReason =
+                    "the disk of metadata.log.dir is stalled: an fsync has been pending for " + stalledMs + " ms";
         }
-        Map<String, Long> facts = new LinkedHashMap<>();
-        facts.put("activeController", (long) status.leader().orElse(-1));
-        facts.put("term", status.term());
-        facts.put("committedIndex", status.commitIndex());
-        facts.put("appliedIndex", status.appliedIndex());
-        return new Health.Role("controller", lacking, facts);
+        Map<String, Long> details = new LinkedHashMap<>();
+        details.put("activeController", (long) status.leader().orElse(-1));
+        details.put("term", status.term());
+        details.put("committedIndex", status.commitIndex());
+        details.put("appliedIndex", status.appliedIndex());
+        return new Health.Role("controller", notReadyReason, details);
     }
 
     /** Transfers quorum leadership to the most caught-up voter, so that shutdown causes no election timeout. */

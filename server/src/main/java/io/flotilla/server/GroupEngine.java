@@ -30,14 +30,14 @@ import java.util.concurrent.TimeUnit;
 /** This broker's group coordinator, with its event loop and services. Stopped before the partitions. */
 final class GroupEngine {
     private final BrokerContext base;
-    final OffsetsPartitions places;
+    final OffsetsPartitions offsetsPartitions;
     private final PartitionLoop loop;
     private final GroupQuota quota;
     private final GroupCoordinatorService shards;
 
     GroupEngine(BrokerContext base, GroupSettings settings) {
         this.base = base;
-        this.places = new OffsetsPartitions(base.image, base.image);
+        this.offsetsPartitions = new OffsetsPartitions(base.image, base.image);
         this.loop = new PartitionLoop(LoopSettings.defaults(), base.clock);
         Groups.Quota limits = base.config.groups().quota();
         this.quota = GroupQuota.of(limits.groupsMax(), limits.memberBytesMax(), limits.offsetBytesMax());
@@ -47,7 +47,7 @@ final class GroupEngine {
                         loop,
                         base.clock,
                         new PartitionShardLogs(base.registry::find, base.ports.readers(), base.clock),
-                        places),
+                        offsetsPartitions),
                 settings,
                 List.of(new UniformAssignor(), new RangeAssignor()),
                 quota);
@@ -101,8 +101,8 @@ final class GroupEngine {
                 base.image,
                 new OffsetsTopicCreator.Environment(base.clock, base.ports.uuids()),
                 new OffsetsTopicCreator.Settings(offsets.partitions(), offsets.replicationFactor()));
-        GroupRequestRouter queries = new GroupRequestRouter(base.peers, base.image, places, base.image);
-        return new GroupApi(shards, queries, topic, places, base.image, base.security.authorizer());
+        GroupRequestRouter queries = new GroupRequestRouter(base.peers, base.image, offsetsPartitions, base.image);
+        return new GroupApi(shards, queries, topic, offsetsPartitions, base.image, base.security.authorizer());
     }
 
     /** The service that other brokers call. */

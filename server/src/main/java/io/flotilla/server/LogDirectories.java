@@ -48,10 +48,10 @@ final class LogDirectories implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogDirectories.class);
     private static final int CHECKPOINT_SECONDS = 5;
     private static final int DELETION_SECONDS = 1;
-    private static final int SPACE_LOOK_MS = 1_000;
+    private static final int SPACE_CHECK_MS = 1_000;
     private static final int METADATA_POSITION_MS = 200;
     private static final int SCRUB_TICK_MS = 200;
-    private static final int END_SECONDS_MAX = 10;
+    private static final int SHUTDOWN_SECONDS_MAX = 10;
 
     /** In the order of log.dirs, each with the executor that recovers and fsyncs its logs. */
     private final Map<LogDirectory, Executor> directories = new LinkedHashMap<>();
@@ -68,7 +68,7 @@ final class LogDirectories implements AutoCloseable {
     private final ScheduledExecutorService mover;
 
     /** Null until the log cleaners start. */
-    private @Nullable SharedCleanerThrottle pace;
+    private @Nullable SharedCleanerThrottle throttle;
 
     private LogDirectories(SyncWatch syncs, OpenFileCache openFiles, NodeThreads threads) {
         this.probes = new DiskProbes(threads);
@@ -103,7 +103,7 @@ final class LogDirectories implements AutoCloseable {
                         path,
                         config,
                         threads,
-                        cause -> opened.onFailure(path, cause, faultHandler, base.run::onLogsLost));
+                        cause -> opened.onFailure(path, cause, faultHandler, base.incarnation::onLogsLost));
             }
         } catch (InvalidLogDirectoryException | DiskException e) {
             opened.close();
@@ -121,12 +121,12 @@ final class LogDirectories implements AutoCloseable {
                 DELETION_SECONDS,
                 DELETION_SECONDS,
                 TimeUnit.SECONDS);
-        ScheduledExecutorService looks = threads.single("log-space");
-        opened.writers.add(looks);
-        looks.scheduleWithFixedDelay(
+        ScheduledExecutorService spaceChecks = threads.single("log-space");
+        opened.writers.add(spaceChecks);
+        spaceChecks.scheduleWithFixedDelay(
                 () -> opened.all().forEach(directory -> directory.space().refresh()),
-                SPACE_LOOK_MS,
-                SPACE_LOOK_MS,
+                SPACE_CHECK_MS,
+                SPACE_CHECK_MS,
                 TimeUnit.MILLISECONDS);
         opened.all()
                 .forEach(directory -> opened.probes.start(
@@ -139,20 +139,21 @@ final class LogDirectories implements AutoCloseable {
     /**
      * Starts the periodic scrubbing of each directory.
      *
-     * @param copies compares a log with its other replicas
+     * @param comparator compares a log with its other replicas
      */
-    void scrub(NodeConfig.Scrub scrub, ReplicaComparator copies, Clock clock, NodeThreads threads) {
+    void scrub(NodeConfig.Scrub scrub, ReplicaComparator comparator, Clock clock, NodeThreads threads) {
         if (scrub.bytesPerSecond() == 0) {
             return;
         }
         ScrubScheduler.Settings settings =
                 new ScrubScheduler.Settings(scrub.bytesPerSecond(), TimeUnit.MILLISECONDS.toNanos(scrub.intervalMs()));
         for (LogDirectory directory : all()) {
-            ScrubScheduler pace = new ScrubScheduler(new LogScrubber(directory, copies), settings, clock.nanos());
+            ScrubScheduler scheduler =
+                    new ScrubScheduler(new LogScrubber(directory, comparator), settings, clock.nanos());
             ScheduledExecutorService scrubs = threads.single("log-scrub");
             writers.add(scrubs);
             scrubs.scheduleWithFixedDelay(
-                    () -> pace.tick(clock.nanos(), clock.wallMs()),
+                    () -> scheduler.tick(clock.nanos(), clock.wallMs()),
                     SCRUB_TICK_MS,
                     SCRUB_TICK_MS,
                     TimeUnit.MILLISECONDS);
@@ -172,7 +173,7 @@ final class LogDirectories implements AutoCloseable {
 
     private void compact(CleanerConfig config, Clock clock, NodeThreads threads) {
         SharedCleanerThrottle shared = new SharedCleanerThrottle(config.bytesPerSecond(), clock);
-        pace = shared;
+        throttle = shared;
         LogCleaner cleaner = new LogCleaner(all(), config.keyBytes() / config.threads(), shared, clock);
         for (int number = 0; number < config.threads(); number++) {
             ScheduledExecutorService cleaning = threads.single("log-cleaner-" + number);
@@ -266,24 +267,24 @@ final class LogDirectories implements AutoCloseable {
     public void close() {
         probes.close();
         all().forEach(LogDirectory::beginShutdown);
-        if (pace != null) {
-            pace.stop();
+        if (throttle != null) {
+            throttle.stop();
         }
         writers.forEach(ExecutorService::shutdown);
-        if (writersEnded()) {
+        if (awaitWriters()) {
             directories.forEach((directory, threads) -> directory.close(threads));
         }
     }
 
     /** Waits for any checkpoint or fsync in progress, because closing writes the same files. */
-    private boolean writersEnded() {
+    private boolean awaitWriters() {
         try {
             for (ExecutorService writer : writers) {
-                if (!writer.awaitTermination(END_SECONDS_MAX, TimeUnit.SECONDS)) {
+                if (!writer.awaitTermination(SHUTDOWN_SECONDS_MAX, TimeUnit.SECONDS)) {
                     LOG.warn(
                             "a log directory did not finish its writes within {} s; check the disks. Its logs will"
                                     + " be recovered at the next startup",
-                            END_SECONDS_MAX);
+                            SHUTDOWN_SECONDS_MAX);
                     return false;
                 }
             }

@@ -50,7 +50,7 @@ final class Node implements AutoCloseable {
     private volatile @Nullable BrokerRole broker;
 
     /** Set once other nodes can reach this one; from then on it must shut down gracefully. */
-    private volatile boolean counts;
+    private volatile boolean reachable;
 
     private volatile boolean stopping;
 
@@ -87,41 +87,41 @@ final class Node implements AutoCloseable {
         List<ServerServiceDefinition> internal = new ArrayList<>();
         QuorumStartup quorum =
                 config.controller() ? QuorumStartup.begin(config, clock, threads, faultHandler, security) : null;
-        BrokerRole holder = null;
+        BrokerRole brokerRole = null;
         if (config.broker()) {
-            holder = broker(clock, threads, faultHandler, security, quorum);
-            broker = holder;
-            internal.addAll(holder.internalServices());
+            brokerRole = broker(clock, threads, faultHandler, security, quorum);
+            broker = brokerRole;
+            internal.addAll(brokerRole.internalServices());
         }
         if (quorum != null) {
-            controller = opened(quorum.join(holder == null ? 0 : holder.logsRevision()));
+            controller = opened(quorum.join(brokerRole == null ? 0 : brokerRole.logsRevision()));
             controller.services().stream().map(BindableService::bindService).forEach(internal::add);
-            if (holder == null) {
+            if (brokerRole == null) {
                 security.follow(controller::currentImage);
             }
-            pages.began("controller", controller::health, controller.metrics());
+            pages.onRoleStarted("controller", controller::health, controller.metrics());
         }
-        PeerTransport replication = holder == null ? null : holder.newReplicationTransport();
+        PeerTransport replication = brokerRole == null ? null : brokerRole.newReplicationTransport();
         // The quorum does not wait for logs: after a power loss of all nodes their recovery may take minutes.
         listen(
                 BrokerRegistration.INTERNAL_LISTENER,
                 builder -> ListenerOptions.configureInternal(
                         security.secureInternal(network.configure(builder, replication)), internal),
                 () -> {});
-        counts = true;
-        if (holder != null) {
-            holder.awaitLogs();
+        reachable = true;
+        if (brokerRole != null) {
+            brokerRole.awaitLogs();
             if (stopping) {
                 throw new StartupException("shutdown was requested during log recovery");
             }
-            pages.began("broker", holder::health, holder.metrics());
-            BrokerRole role = holder;
+            pages.onRoleStarted("broker", brokerRole::health, brokerRole.metrics());
+            BrokerRole role = brokerRole;
             listen(
                     BrokerRegistration.CLIENT_LISTENER,
                     builder -> role.configureClientListener(builder, pages::isReady),
                     role::disconnectClients);
-            holder.start();
-            opened(httpApi.serve(holder.httpBackend()));
+            brokerRole.start();
+            opened(httpApi.serve(brokerRole.httpBackend()));
         }
     }
 
@@ -140,7 +140,7 @@ final class Node implements AutoCloseable {
                     .scheduleWithFixedDelay(
                             security::reloadCertificates, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
         }
-        pages.measure(security);
+        pages.addMetrics(security);
         return security;
     }
 
@@ -200,21 +200,21 @@ final class Node implements AutoCloseable {
     @Override
     public void close() {
         stopping = true;
-        if (!counts) {
+        if (!reachable) {
             return; // no other node has seen this one yet
         }
         pages.stopping();
-        BrokerRole holder = broker;
-        if (holder != null) {
-            holder.abortRecovery();
+        BrokerRole brokerRole = broker;
+        if (brokerRole != null) {
+            brokerRole.abortRecovery();
         }
         awaitStarted();
         if (opened.isEmpty()) {
             return; // startup failed or was aborted, and has closed what it opened
         }
         LOG.info("node {} is shutting down", config.nodeId());
-        if (holder != null) {
-            holder.leave();
+        if (brokerRole != null) {
+            brokerRole.shutDownGracefully();
         }
         end();
         LOG.info("node {} stopped", config.nodeId());

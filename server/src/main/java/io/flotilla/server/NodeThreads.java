@@ -22,13 +22,13 @@ import org.slf4j.LoggerFactory;
  */
 final class NodeThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
-    private static final int END_SECONDS_MAX = 5;
+    private static final int SHUTDOWN_SECONDS_MAX = 5;
     private static final int IDLE_SECONDS = 5;
 
     private final Thread.UncaughtExceptionHandler faultHandler;
     private final Deque<ExecutorService> executors = new ArrayDeque<>();
     private final List<Thread> threads = new ArrayList<>();
-    private volatile boolean ending;
+    private volatile boolean closing;
 
     NodeThreads(Thread.UncaughtExceptionHandler faultHandler) {
         this.faultHandler = faultHandler;
@@ -36,16 +36,16 @@ final class NodeThreads implements AutoCloseable {
 
     /** A single-threaded scheduler; tasks run in order. */
     ScheduledExecutorService single(String name) {
-        return ending(new FaultReportingScheduler(named(name)));
+        return register(new FaultReportingScheduler(named(name)));
     }
 
     /** An unbounded pool, for tasks that may block. */
     ExecutorService pool(String name) {
-        return ending(Executors.newCachedThreadPool(named(name)));
+        return register(Executors.newCachedThreadPool(named(name)));
     }
 
     ExecutorService fixed(String name, int count) {
-        return ending(Executors.newFixedThreadPool(count, named(name)));
+        return register(Executors.newFixedThreadPool(count, named(name)));
     }
 
     /** A bounded pool for occasional work; idle threads exit. */
@@ -53,12 +53,12 @@ final class NodeThreads implements AutoCloseable {
         ThreadPoolExecutor executor = new ThreadPoolExecutor(
                 countMax, countMax, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named(name));
         executor.allowCoreThreadTimeOut(true);
-        return ending(executor);
+        return register(executor);
     }
 
-    private synchronized <T extends ExecutorService> T ending(T executor) {
+    private synchronized <T extends ExecutorService> T register(T executor) {
         executors.push(executor);
-        if (ending) {
+        if (closing) {
             executor.shutdown(); // close() has already run
         }
         return executor;
@@ -89,7 +89,7 @@ final class NodeThreads implements AutoCloseable {
      * task is interrupted.
      */
     private void failed(Thread thread, Throwable failure) {
-        if (!ending) {
+        if (!closing) {
             faultHandler.uncaughtException(thread, failure);
         } else if (failure instanceof RejectedExecutionException) {
             LOG.debug("{} submitted a task to an executor that has shut down", thread.getName(), failure);
@@ -101,7 +101,7 @@ final class NodeThreads implements AutoCloseable {
     /** Shuts down the executors in reverse order of creation, and waits briefly for running tasks. */
     @Override
     public void close() {
-        ending = true;
+        closing = true;
         List<ExecutorService> present;
         List<Thread> single;
         synchronized (this) {
@@ -113,12 +113,12 @@ final class NodeThreads implements AutoCloseable {
                 executor.shutdown();
             }
             for (ExecutorService executor : present) {
-                if (!executor.awaitTermination(END_SECONDS_MAX, TimeUnit.SECONDS)) {
+                if (!executor.awaitTermination(SHUTDOWN_SECONDS_MAX, TimeUnit.SECONDS)) {
                     executor.shutdownNow();
                 }
             }
             for (Thread thread : single) {
-                thread.join(TimeUnit.SECONDS.toMillis(END_SECONDS_MAX));
+                thread.join(TimeUnit.SECONDS.toMillis(SHUTDOWN_SECONDS_MAX));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -28,7 +28,7 @@ final class OfflineReplicas implements PartitionListener {
     }
 
     @Override
-    public void onCorrupt(PartitionId partition, LogCorruption damage) {
+    public void onCorrupt(PartitionId partition, LogCorruption corruption) {
         LOG.error(
                 "the log of partition {} on this broker is corrupt from offset {}: {}. The replica now"
                         + " rejects reads and writes and is reported to the controller. If another replica has"
@@ -36,8 +36,8 @@ final class OfflineReplicas implements PartitionListener {
                         + " corrupt files under the suffix .damaged-N; otherwise nothing is deleted or"
                         + " overwritten. Check the disk and the memory of this host",
                 partition,
-                damage.offset(),
-                damage.description());
+                corruption.offset(),
+                corruption.description());
         onLost.run();
     }
 

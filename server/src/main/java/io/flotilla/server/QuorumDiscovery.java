@@ -36,13 +36,13 @@ import org.slf4j.LoggerFactory;
  */
 final class QuorumDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumDiscovery.class);
-    private static final long ANSWER_MS_MAX = 3_000;
+    private static final long RESPONSE_TIMEOUT_MS = 3_000;
     private static final long PAUSE_MS = 200;
-    private static final int SILENCE_SECONDS_MAX = 10;
+    private static final int UNRESPONSIVE_SECONDS_MAX = 10;
     private static final int JOIN_SECONDS_MAX = 60;
 
     /** Less than a recovery from a lost majority adds to the revision, and more than a quorum ever commits. */
-    private static final long REVISIONS_OF_A_RECOVERY = 1L << 31;
+    private static final long RECOVERY_REVISION_GAP = 1L << 31;
 
     private final NodeConfig config;
     private final Clock clock;
@@ -70,11 +70,11 @@ final class QuorumDiscovery {
         long beganNanos = clock.nanos();
         while (true) {
             Responses others = queryControllers();
-            for (IntroduceResponse other : others.answers()) {
+            for (IntroduceResponse other : others.responses()) {
                 checkCanBootstrap(other, founding);
             }
-            boolean patient = clock.nanos() - beganNanos < TimeUnit.SECONDS.toNanos(SILENCE_SECONDS_MAX);
-            if (!others.complete() && patient) {
+            boolean mayRetry = clock.nanos() - beganNanos < TimeUnit.SECONDS.toNanos(UNRESPONSIVE_SECONDS_MAX);
+            if (!others.complete() && mayRetry) {
                 pause(); // a process's first call is slow on a busy host, so a timeout proves nothing
                 continue;
             }
@@ -119,7 +119,7 @@ final class QuorumDiscovery {
         List<Endpoint> others = others();
         LOG.info("node {} is discovering the metadata quorum to join through {}", config.nodeId(), others);
         while (clock.nanos() - beganNanos < TimeUnit.SECONDS.toNanos(JOIN_SECONDS_MAX)) {
-            List<IntroduceResponse> quorum = latest(queryControllers().answers().stream()
+            List<IntroduceResponse> quorum = latest(queryControllers().responses().stream()
                     .filter(other -> other.getFounded() && other.getVotersCount() > 0)
                     .toList());
             for (IntroduceResponse other : quorum) {
@@ -142,7 +142,7 @@ final class QuorumDiscovery {
         long revision =
                 quorums.stream().mapToLong(IntroduceResponse::getRevision).max().orElse(0);
         return quorums.stream()
-                .filter(other -> other.getRevision() + REVISIONS_OF_A_RECOVERY > revision)
+                .filter(other -> other.getRevision() + RECOVERY_REVISION_GAP > revision)
                 .toList();
     }
 
@@ -171,7 +171,7 @@ final class QuorumDiscovery {
      * @return if so, a message for the operator
      */
     Optional<String> checkSuperseded(UUID quorum, long revision) throws IOException {
-        List<IntroduceResponse> rivals = queryControllers().answers().stream()
+        List<IntroduceResponse> rivals = queryControllers().responses().stream()
                 .filter(other -> other.getFounded() && !other.getQuorumId().equals(quorum.toString()))
                 .toList();
         for (IntroduceResponse rival : rivals) {
@@ -186,7 +186,7 @@ final class QuorumDiscovery {
                     quorum,
                     revision);
         }
-        boolean later = rivals.stream().anyMatch(rival -> rival.getRevision() > revision + REVISIONS_OF_A_RECOVERY);
+        boolean later = rivals.stream().anyMatch(rival -> rival.getRevision() > revision + RECOVERY_REVISION_GAP);
         return later
                 ? Optional.of("the metadata quorum was recovered without this node, which belongs to the pre-recovery"
                         + " quorum. Empty " + config.quorum().metadataDir() + ", start this node without"
@@ -206,11 +206,11 @@ final class QuorumDiscovery {
      *
      * @param complete whether every controller either responded or refused the connection
      */
-    private record Responses(List<IntroduceResponse> answers, boolean complete) {
+    private record Responses(List<IntroduceResponse> responses, boolean complete) {
         /** Whether some controller knows the metadata, or none has stored state. */
         boolean foundedOrEmpty() {
-            return answers.stream().anyMatch(IntroduceResponse::getFounded)
-                    || answers.stream().noneMatch(IntroduceResponse::getRemembering);
+            return responses.stream().anyMatch(IntroduceResponse::getFounded)
+                    || responses.stream().noneMatch(IntroduceResponse::getRemembering);
         }
     }
 
@@ -220,31 +220,31 @@ final class QuorumDiscovery {
                 .setClusterId(config.clusterId())
                 .setNodeId(config.nodeId())
                 .build();
-        Map<ManagedChannel, ListenableFuture<IntroduceResponse>> asked = new LinkedHashMap<>();
+        Map<ManagedChannel, ListenableFuture<IntroduceResponse>> calls = new LinkedHashMap<>();
         for (Endpoint other : others()) {
             ManagedChannel channel = channels.apply(other);
-            asked.put(
+            calls.put(
                     channel,
                     QuorumServiceGrpc.newFutureStub(channel)
-                            .withDeadlineAfter(ANSWER_MS_MAX, TimeUnit.MILLISECONDS)
+                            .withDeadlineAfter(RESPONSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                             .introduce(self));
         }
         try {
-            List<IntroduceResponse> answers = new ArrayList<>();
+            List<IntroduceResponse> responses = new ArrayList<>();
             boolean complete = true;
-            for (ListenableFuture<IntroduceResponse> answer : asked.values()) {
+            for (ListenableFuture<IntroduceResponse> response : calls.values()) {
                 try {
-                    answers.add(answer.get());
+                    responses.add(response.get());
                 } catch (ExecutionException e) {
                     complete &= isRefusal(Objects.requireNonNullElse(e.getCause(), e));
                 }
             }
-            return new Responses(answers, complete);
+            return new Responses(responses, complete);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while querying the other controllers", e);
         } finally {
-            asked.keySet().forEach(ManagedChannel::shutdownNow);
+            calls.keySet().forEach(ManagedChannel::shutdownNow);
         }
     }
 

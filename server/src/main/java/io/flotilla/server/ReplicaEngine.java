@@ -49,7 +49,7 @@ final class ReplicaEngine {
     ReplicaEngine(BrokerContext base, LogManager logs, Executor mover, StreamLimits rpc) {
         this.logs = logs;
         this.registry = base.registry;
-        this.admission = new ReplicaAdmission(base.image, base.run::epoch);
+        this.admission = new ReplicaAdmission(base.image, base.incarnation::epoch);
         this.streams = new ReplicaStreams(
                 admission,
                 new GrpcFailureProbe(
@@ -57,7 +57,7 @@ final class ReplicaEngine {
                 base.ports.control(),
                 base.clock,
                 rpc);
-        base.run.attach(streams);
+        base.incarnation.attach(streams);
         this.fetcher = new ReplicaFetcher(new ReplicaFetcher.FetcherContext(
                 FetcherSettings.defaults(),
                 new GrpcReplicaTransport(base.channels, base.ports.messages()),
@@ -92,14 +92,14 @@ final class ReplicaEngine {
         return new PartitionServices(
                 base.config.nodeId(),
                 base.clock,
-                new PartitionProposals(base.ports.control(), base.controller, base.run::epoch, base.image),
+                new PartitionProposals(base.ports.control(), base.controller, base.incarnation::epoch, base.image),
                 base.ports.requestInterceptor().apply(throttle),
                 base.image,
-                base.run,
+                base.incarnation,
                 new ReplicaSessionIds(),
                 base.image,
                 base.traffic.ofPartitions(
-                        base.ports.eventInterceptor().apply(new OfflineReplicas(base.run::onLogsLost))),
+                        base.ports.eventInterceptor().apply(new OfflineReplicas(base.incarnation::onLogsLost))),
                 base.ports.logFiles(),
                 base.ports.validators());
     }

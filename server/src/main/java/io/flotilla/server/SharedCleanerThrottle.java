@@ -19,12 +19,12 @@ final class SharedCleanerThrottle implements CleanerThrottler {
     private final CountDownLatch stop = new CountDownLatch(1);
 
     /** The time up to which quota has been reserved. Guarded by this. */
-    private double paidUntilNanos;
+    private double reservedUntilNanos;
 
     SharedCleanerThrottle(double bytesPerSecond, Clock clock) {
         this.bytesPerSecond = bytesPerSecond;
         this.clock = clock;
-        this.paidUntilNanos = clock.nanos();
+        this.reservedUntilNanos = clock.nanos();
     }
 
     @Override
@@ -40,8 +40,9 @@ final class SharedCleanerThrottle implements CleanerThrottler {
 
     private synchronized long reserve(int bytes) {
         double nowNanos = clock.nanos();
-        paidUntilNanos = Math.max(paidUntilNanos, nowNanos - CREDIT_NANOS_MAX) + bytes / bytesPerSecond * SECOND_NANOS;
-        return (long) (paidUntilNanos - nowNanos);
+        reservedUntilNanos =
+                Math.max(reservedUntilNanos, nowNanos - CREDIT_NANOS_MAX) + bytes / bytesPerSecond * SECOND_NANOS;
+        return (long) (reservedUntilNanos - nowNanos);
     }
 
     /** Wakes all waiting cleaners; {@link #acquire} returns false from now on. */

@@ -24,10 +24,10 @@ final class StatusPages {
     StatusPages(NodeConfig config) {
         this.health = new Health(config.nodeId(), this::roles);
         if (config.broker()) {
-            starts("broker", "loading and recovering logs");
+            onRoleStarting("broker", "loading and recovering logs");
         }
         if (config.controller()) {
-            starts("controller", "loading the local metadata log");
+            onRoleStarting("controller", "loading the local metadata log");
         }
         Map<String, String> identity = Map.of("cluster_id", config.clusterId(), "node_id", "" + config.nodeId());
         metrics.add(List.<MetricGroup>of(
@@ -35,17 +35,17 @@ final class StatusPages {
                 readings -> readings.gauge("node_info", "Identity of this node; always 1.", identity, 1)));
     }
 
-    private void starts(String role, String lacking) {
-        roles.put(role, () -> new Health.Role(role, lacking, Map.of()));
+    private void onRoleStarting(String role, String notReadyReason) {
+        roles.put(role, () -> new Health.Role(role, notReadyReason, Map.of()));
     }
 
     /** Replaces the role's startup status with its own health and metrics. */
-    void began(String role, Supplier<Health.Role> how, List<MetricGroup> measured) {
-        roles.put(role, how);
-        metrics.add(measured);
+    void onRoleStarted(String role, Supplier<Health.Role> status, List<MetricGroup> groups) {
+        roles.put(role, status);
+        metrics.add(groups);
     }
 
-    void measure(MetricGroup group) {
+    void addMetrics(MetricGroup group) {
         metrics.add(List.of(group));
     }
 
@@ -60,14 +60,14 @@ final class StatusPages {
 
     private List<Health.Role> roles() {
         List<Health.Role> now = new ArrayList<>();
-        roles.forEach((name, how) ->
-                now.add(stopping ? new Health.Role(name, "this node is shutting down", Map.of()) : how.get()));
+        roles.forEach((name, status) ->
+                now.add(stopping ? new Health.Role(name, "this node is shutting down", Map.of()) : status.get()));
         return now;
     }
 
     List<Page> all() {
         return List.of(
-                new Page("/metrics", () -> new Page.Answer(200, MetricsPage.CONTENT_TYPE, metrics.render())),
+                new Page("/metrics", () -> new Page.Response(200, MetricsPage.CONTENT_TYPE, metrics.render())),
                 new Page("/health/live", health::live),
                 new Page("/health/ready", health::ready));
     }

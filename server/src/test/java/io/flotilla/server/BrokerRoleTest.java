@@ -17,8 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The clean shutdown marker that a broker writes when it stops. */
 class BrokerRoleTest {
     private static final String CLEAN_STOP = ".clean-stop";
-    private static final long PATIENT_MS = 10_000;
-    private static final long IMPATIENT_MS = 50;
+    private static final long LONG_TIMEOUT_MS = 10_000;
+    private static final long SHORT_TIMEOUT_MS = 50;
 
     @TempDir
     Path directory;
@@ -33,7 +33,7 @@ class BrokerRoleTest {
 
     @Test
     void cleanShutdownWritesTheMarker() throws Exception {
-        BrokerRole broker = BrokerRole.open(base(), threads, faultHandler, PATIENT_MS);
+        BrokerRole broker = BrokerRole.open(base(), threads, faultHandler, LONG_TIMEOUT_MS);
         assertThat(directory.resolve(CLEAN_STOP)).doesNotExist();
 
         broker.close();
@@ -44,7 +44,7 @@ class BrokerRoleTest {
     @Test
     void partitionStopTimeoutSkipsTheCleanShutdownMarker() throws Exception {
         BrokerContext base = base();
-        BrokerRole broker = BrokerRole.open(base, threads, faultHandler, IMPATIENT_MS);
+        BrokerRole broker = BrokerRole.open(base, threads, faultHandler, SHORT_TIMEOUT_MS);
         CountDownLatch stuck = new CountDownLatch(1);
         base.ports.metadataLoop().execute(() -> awaitEnd(stuck));
 

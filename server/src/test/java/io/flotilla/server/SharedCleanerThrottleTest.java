@@ -31,79 +31,79 @@ class SharedCleanerThrottleTest {
         }
     }
 
-    private static boolean waits(CompletableFuture<Boolean> payment) {
-        return !payment.isDone();
+    private static boolean waits(CompletableFuture<Boolean> acquisition) {
+        return !acquisition.isDone();
     }
 
-    private static CompletableFuture<Boolean> payment(SharedCleanerThrottle pace, int bytes) {
-        return CompletableFuture.supplyAsync(() -> pace.acquire(bytes));
+    private static CompletableFuture<Boolean> acquisition(SharedCleanerThrottle throttle, int bytes) {
+        return CompletableFuture.supplyAsync(() -> throttle.acquire(bytes));
     }
 
     @Test
     void acquiringZeroBytesSucceeds() {
-        var pace = new SharedCleanerThrottle(RATE, clock);
-        assertThat(pace.acquire(0)).isTrue();
-        assertThat(pace.acquire(0)).isTrue();
+        var throttle = new SharedCleanerThrottle(RATE, clock);
+        assertThat(throttle.acquire(0)).isTrue();
+        assertThat(throttle.acquire(0)).isTrue();
     }
 
     @Test
     void accumulatedQuotaIsGranted() {
-        var pace = new SharedCleanerThrottle(RATE, clock);
+        var throttle = new SharedCleanerThrottle(RATE, clock);
         clock.nanos += 50 * MS;
-        assertThat(pace.acquire(RATE / 20)).isTrue();
+        assertThat(throttle.acquire(RATE / 20)).isTrue();
         clock.nanos += 20 * MS;
-        assertThat(pace.acquire(RATE / 50)).isTrue();
+        assertThat(throttle.acquire(RATE / 50)).isTrue();
     }
 
     @Test
     void idleTimeDoesNotAccumulateUnlimitedQuota() throws Exception {
-        var pace = new SharedCleanerThrottle(RATE, clock);
+        var throttle = new SharedCleanerThrottle(RATE, clock);
         clock.nanos += 3_600_000 * MS;
-        assertThat(pace.acquire(RATE / 10)).isTrue();
-        var rest = payment(pace, HALF_AN_HOUR);
-        pace.stop();
-        assertThat(rest.get()).isFalse();
+        assertThat(throttle.acquire(RATE / 10)).isTrue();
+        var excess = acquisition(throttle, HALF_AN_HOUR);
+        throttle.stop();
+        assertThat(excess.get()).isFalse();
     }
 
     @Test
     void acquireBeyondTheQuotaBlocksUntilStopped() throws Exception {
-        var pace = new SharedCleanerThrottle(RATE, clock);
-        var first = payment(pace, HALF_AN_HOUR);
+        var throttle = new SharedCleanerThrottle(RATE, clock);
+        var first = acquisition(throttle, HALF_AN_HOUR);
         assertThat(waits(first)).isTrue();
-        pace.stop();
+        throttle.stop();
         assertThat(first.get()).isFalse();
-        assertThat(payment(pace, 1).get()).isFalse();
+        assertThat(acquisition(throttle, 1).get()).isFalse();
     }
 
     @Test
     void quotaRefillsAtTheConfiguredRate() {
-        var pace = new SharedCleanerThrottle(RATE, clock);
-        assertThat(pace.acquire(RATE / 100)).isTrue(); // waits for 10 ms of real time
+        var throttle = new SharedCleanerThrottle(RATE, clock);
+        assertThat(throttle.acquire(RATE / 100)).isTrue(); // waits for 10 ms of real time
         clock.nanos += 10 * MS;
-        assertThat(pace.acquire(0)).isTrue();
+        assertThat(throttle.acquire(0)).isTrue();
     }
 
     @Test
     void acquireFailsAfterStop() {
-        var pace = new SharedCleanerThrottle(RATE, clock);
+        var throttle = new SharedCleanerThrottle(RATE, clock);
         clock.nanos += 50 * MS;
-        pace.stop();
-        assertThat(pace.acquire(0)).isFalse();
-        assertThat(pace.acquire(HALF_AN_HOUR)).isFalse();
+        throttle.stop();
+        assertThat(throttle.acquire(0)).isFalse();
+        assertThat(throttle.acquire(HALF_AN_HOUR)).isFalse();
     }
 
     @Test
     void interruptFailsAcquireAndKeepsTheInterruptFlag() throws Exception {
-        var pace = new SharedCleanerThrottle(RATE, clock);
-        var answer = new CompletableFuture<Boolean>();
+        var throttle = new SharedCleanerThrottle(RATE, clock);
+        var result = new CompletableFuture<Boolean>();
         var interrupted = new CompletableFuture<Boolean>();
         var thread = new Thread(() -> {
-            answer.complete(pace.acquire(HALF_AN_HOUR));
+            result.complete(throttle.acquire(HALF_AN_HOUR));
             interrupted.complete(Thread.currentThread().isInterrupted());
         });
         thread.start();
         thread.interrupt();
-        assertThat(answer.get(30, TimeUnit.SECONDS)).isFalse();
+        assertThat(result.get(30, TimeUnit.SECONDS)).isFalse();
         assertThat(interrupted.get(30, TimeUnit.SECONDS)).isTrue();
     }
 }

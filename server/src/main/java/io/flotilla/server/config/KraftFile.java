@@ -234,9 +234,11 @@ final class KraftFile {
     private void map(String kafkaName, String name, int portOffset) {
         Endpoint own = Objects.requireNonNull(kafkaBound.get(kafkaName));
         Endpoint voter = controllerNames().contains(kafkaName) ? voters.get(nodeId()) : null;
-        Endpoint told = kafkaAdvertised.getOrDefault(kafkaName, voter == null ? own : voter);
+        Endpoint published = kafkaAdvertised.getOrDefault(kafkaName, voter == null ? own : voter);
         bound.put(name, shifted(own, portOffset));
-        advertised.put(name, shifted(told.isWildcard() ? new Endpoint(hostName(), told.port()) : told, portOffset));
+        advertised.put(
+                name,
+                shifted(published.isWildcard() ? new Endpoint(hostName(), published.port()) : published, portOffset));
     }
 
     /** A controller that is its own only bootstrap server is the whole quorum, as in Kafka's stock file. */

@@ -122,17 +122,17 @@ public record SecurityConfig(
         boolean sasl = protocols.client() == Protocol.SASL_SSL || protocols.http() == Protocol.SASL_SSL;
         boolean broker = properties.text(ServerKey.PROCESS_ROLES).contains("broker"); // controllers may share its file
         for (ServerKey key : ServerKey.values()) {
-            String lacking = key.key().matches("ssl\\..*|security\\..*") && !protocols.usesTls()
+            String missing = key.key().matches("ssl\\..*|security\\..*") && !protocols.usesTls()
                     ? "an SSL or SASL_SSL listener"
                     : key.key().startsWith("sasl.") && !sasl && broker
                             ? "a SASL_SSL listener"
                             : key == ServerKey.SUPER_USERS && !acls.enabled()
                                     ? ServerKey.AUTHORIZER_CLASS_NAME.key()
                                     : "";
-            if (!lacking.isEmpty()
+            if (!missing.isEmpty()
                     && properties.isValid(key)
                     && !key.defaultValue().equals(Optional.of(properties.text(key)))) {
-                problems.add(key.key() + " needs " + lacking + "; Flotilla never ignores a security setting");
+                problems.add(key.key() + " needs " + missing + "; Flotilla never ignores a security setting");
             }
         }
         if (protocols.usesTls() && !keyStore.isSet()) {

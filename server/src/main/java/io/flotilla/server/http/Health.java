@@ -2,7 +2,7 @@ package io.flotilla.server.http;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.flotilla.server.http.Page.Answer;
+import io.flotilla.server.http.Page.Response;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -23,16 +23,16 @@ public final class Health {
      * The status of one of the node's roles.
      *
      * @param name broker or controller
-     * @param lacking why the role is not ready; empty if it is ready
-     * @param facts numeric details, in display order
+     * @param notReadyReason why the role is not ready; empty if it is ready
+     * @param details numeric details, in display order
      */
-    public record Role(String name, String lacking, Map<String, Long> facts) {
+    public record Role(String name, String notReadyReason, Map<String, Long> details) {
         public Role {
-            facts = Collections.unmodifiableMap(new LinkedHashMap<>(facts));
+            details = Collections.unmodifiableMap(new LinkedHashMap<>(details));
         }
 
         public boolean ready() {
-            return lacking.isEmpty();
+            return notReadyReason.isEmpty();
         }
     }
 
@@ -42,18 +42,18 @@ public final class Health {
     }
 
     /** Always 200: restarting a node that is waiting for other nodes would not help. */
-    public Answer live() {
-        return answer(true, "live", List.of());
+    public Response live() {
+        return response(true, "live", List.of());
     }
 
     /** 200 if every role is ready, otherwise 503. */
-    public Answer ready() {
+    public Response ready() {
         List<Role> now = roles.get();
         boolean ready = now.stream().allMatch(Role::ready);
-        return answer(ready, ready ? "ready" : "not ready", now);
+        return response(ready, ready ? "ready" : "not ready", now);
     }
 
-    private Answer answer(boolean good, String status, List<Role> now) {
+    private Response response(boolean healthy, String status, List<Role> now) {
         StringWriter body = new StringWriter();
         try (JsonGenerator json = JSON.createGenerator(body).useDefaultPrettyPrinter()) {
             json.writeStartObject();
@@ -63,10 +63,10 @@ public final class Health {
                 json.writeObjectFieldStart(role.name());
                 json.writeStringField("status", role.ready() ? "ready" : "not ready");
                 if (!role.ready()) {
-                    json.writeStringField("lacking", role.lacking());
+                    json.writeStringField("lacking", role.notReadyReason());
                 }
-                for (Map.Entry<String, Long> fact : role.facts().entrySet()) {
-                    json.writeNumberField(fact.getKey(), fact.getValue());
+                for (Map.Entry<String, Long> detail : role.details().entrySet()) {
+                    json.writeNumberField(detail.getKey(), detail.getValue());
                 }
                 json.writeEndObject();
             }
@@ -75,6 +75,6 @@ public final class Health {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return new Answer(good ? 200 : 503, "application/json", body.toString());
+        return new Response(healthy ? 200 : 503, "application/json", body.toString());
     }
 }

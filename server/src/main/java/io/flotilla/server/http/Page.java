@@ -7,11 +7,11 @@ import java.util.function.Supplier;
  *
  * @param path the full path, such as {@code /metrics}
  */
-public record Page(String path, Supplier<Answer> content) {
+public record Page(String path, Supplier<Response> content) {
     /**
      * A rendered page.
      *
      * @param status the HTTP status: 200, or 503 if the node is not ready
      */
-    public record Answer(int status, String contentType, String body) {}
+    public record Response(int status, String contentType, String body) {}
 }

@@ -58,7 +58,7 @@ public final class Router {
 
     private static void render(Page page, Exchange exchange) {
         try {
-            Page.Answer content = page.content().get();
+            Page.Response content = page.content().get();
             exchange.respond(
                     content.status(), content.contentType(), Map.of(), ByteString.copyFromUtf8(content.body()));
         } catch (RuntimeException e) {

@@ -79,9 +79,9 @@ public final class BrokerTraffic implements MetricGroup {
         };
     }
 
-    /** Counts appends and ISR changes, and forwards all other events to {@code rest}. */
-    public PartitionListener ofPartitions(PartitionListener rest) {
-        return new CountedPartitions(rest);
+    /** Counts appends and ISR changes, and forwards all other events to {@code delegate}. */
+    public PartitionListener ofPartitions(PartitionListener delegate) {
+        return new CountedPartitions(delegate);
     }
 
     public GetTrafficResponse totals() {
@@ -124,10 +124,10 @@ public final class BrokerTraffic implements MetricGroup {
     }
 
     private final class CountedPartitions implements PartitionListener {
-        private final PartitionListener rest;
+        private final PartitionListener delegate;
 
-        CountedPartitions(PartitionListener rest) {
-            this.rest = rest;
+        CountedPartitions(PartitionListener delegate) {
+            this.delegate = delegate;
         }
 
         @Override
@@ -148,27 +148,27 @@ public final class BrokerTraffic implements MetricGroup {
 
         @Override
         public void onOffline(PartitionId partition, DiskException cause) {
-            rest.onOffline(partition, cause);
+            delegate.onOffline(partition, cause);
         }
 
         @Override
-        public void onCorrupt(PartitionId partition, LogCorruption damage) {
-            rest.onCorrupt(partition, damage);
+        public void onCorrupt(PartitionId partition, LogCorruption corruption) {
+            delegate.onCorrupt(partition, corruption);
         }
 
         @Override
         public void onDiskFull(PartitionId partition, DiskException cause) {
-            rest.onDiskFull(partition, cause);
+            delegate.onDiskFull(partition, cause);
         }
 
         @Override
         public void onCommittedTruncated(PartitionId partition, long offset, long highWatermark) {
-            rest.onCommittedTruncated(partition, offset, highWatermark);
+            delegate.onCommittedTruncated(partition, offset, highWatermark);
         }
 
         @Override
         public void onResponseDiscarded(PartitionId partition, String reason) {
-            rest.onResponseDiscarded(partition, reason);
+            delegate.onResponseDiscarded(partition, reason);
         }
     }
 }

@@ -7,37 +7,37 @@ import java.util.concurrent.atomic.LongAdder;
 /** A latency histogram whose buckets double from 0.1 ms to 13 s. A sample costs two additions. Thread-safe. */
 public final class Durations {
     private static final long FIRST_NANOS = 100_000;
-    private static final int STEPS = 18;
+    private static final int BUCKETS = 18;
     private static final double NANOS = 1e9;
 
     /** The last bucket has no upper bound. */
-    private final LongAdder[] counts = new LongAdder[STEPS + 1];
+    private final LongAdder[] counts = new LongAdder[BUCKETS + 1];
 
     private final LongAdder sumNanos = new LongAdder();
 
     public Durations() {
-        for (int step = 0; step < counts.length; step++) {
-            counts[step] = new LongAdder();
+        for (int bucket = 0; bucket < counts.length; bucket++) {
+            counts[bucket] = new LongAdder();
         }
     }
 
     public void add(long nanos) {
-        counts[stepOf(nanos)].increment();
+        counts[bucketOf(nanos)].increment();
         sumNanos.add(nanos);
     }
 
     /** The first bucket whose upper bound is at least {@code nanos}. */
-    private static int stepOf(long nanos) {
-        long started = Math.max(0, nanos - 1) / FIRST_NANOS;
-        return Math.min(STEPS, Long.SIZE - Long.numberOfLeadingZeros(started));
+    private static int bucketOf(long nanos) {
+        long multiple = Math.max(0, nanos - 1) / FIRST_NANOS;
+        return Math.min(BUCKETS, Long.SIZE - Long.numberOfLeadingZeros(multiple));
     }
 
     HistogramDataPointSnapshot snapshot() {
         ClassicHistogramBuckets.Builder buckets = ClassicHistogramBuckets.builder();
-        for (int step = 0; step < STEPS; step++) {
-            buckets.bucket((FIRST_NANOS << step) / NANOS, counts[step].sum());
+        for (int bucket = 0; bucket < BUCKETS; bucket++) {
+            buckets.bucket((FIRST_NANOS << bucket) / NANOS, counts[bucket].sum());
         }
-        buckets.bucket(Double.POSITIVE_INFINITY, counts[STEPS].sum());
+        buckets.bucket(Double.POSITIVE_INFINITY, counts[BUCKETS].sum());
         return HistogramDataPointSnapshot.builder()
                 .classicHistogramBuckets(buckets.build())
                 .sum(sumNanos.sum() / NANOS)

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  */
 record PartitionCounts(int all, int offline, int underReplicated, int underMinIsr, int imbalanced) {
     /** Makes one pass over the partitions, and reads topic settings only for under-replicated ones. */
-    static PartitionCounts of(MetadataImage image, Predicate<PartitionState> chosen) {
+    static PartitionCounts of(MetadataImage image, Predicate<PartitionState> filter) {
         int all = 0;
         int offline = 0;
         int underReplicated = 0;
@@ -24,7 +24,7 @@ record PartitionCounts(int all, int offline, int underReplicated, int underMinIs
         int imbalanced = 0;
         for (TopicImage topic : image.topics().byName().values()) {
             for (PartitionState partition : topic.partitions()) {
-                if (!chosen.test(partition)) {
+                if (!filter.test(partition)) {
                     continue;
                 }
                 all++;

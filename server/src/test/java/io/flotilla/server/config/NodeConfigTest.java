@@ -269,10 +269,10 @@ class NodeConfigTest {
 
     @Test
     void controllerOnlyNodeNeedsOnlyAMetadataDirectory() throws ConfigException {
-        NodeConfig config = controllerAlone(Map.of("metadata.log.dir", "/quorum"));
+        NodeConfig config = controllerOnly(Map.of("metadata.log.dir", "/quorum"));
         assertThat(config.broker()).isFalse();
         assertThat(config.quorum().metadataDir()).isEqualTo(Path.of("/quorum"));
-        assertThat(controllerAlone(Map.of("log.dirs", "/data")).quorum().metadataDir())
+        assertThat(controllerOnly(Map.of("log.dirs", "/data")).quorum().metadataDir())
                 .isEqualTo(Path.of("/data/__metadata"));
     }
 
@@ -300,7 +300,7 @@ class NodeConfigTest {
 
     @Test
     void aControllerWithoutAnyDirectoryIsRefused() {
-        assertThatThrownBy(() -> controllerAlone(Map.of()))
+        assertThatThrownBy(() -> controllerOnly(Map.of()))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("neither metadata.log.dir nor log.dirs is set");
     }
@@ -315,14 +315,14 @@ class NodeConfigTest {
 
     @Test
     void brokerKeyOnAControllerOnlyNodeGetsAWarning() throws ConfigException {
-        assertThat(controllerAlone(Map.of("log.dirs", "/data", "broker.rack", "r1", "num.partitions", "3"))
+        assertThat(controllerOnly(Map.of("log.dirs", "/data", "broker.rack", "r1", "num.partitions", "3"))
                         .remarks())
                 .containsExactly("broker.rack has no effect on a node that is only a controller");
     }
 
     @Test
     void producerExpirationIsABrokerKeyAndMetadataFreeSpaceAControllerKey() throws ConfigException {
-        assertThat(controllerAlone(Map.of("log.dirs", "/data", "producer.id.expiration.ms", "700000"))
+        assertThat(controllerOnly(Map.of("log.dirs", "/data", "producer.id.expiration.ms", "700000"))
                         .remarks())
                 .containsExactly("producer.id.expiration.ms has no effect on a node that is only a controller");
         assertThat(config(Map.of(
@@ -371,7 +371,7 @@ class NodeConfigTest {
     }
 
     /** A controller-only config without any broker key, plus the given entries. */
-    private static NodeConfig controllerAlone(Map<String, String> more) throws ConfigException {
+    private static NodeConfig controllerOnly(Map<String, String> more) throws ConfigException {
         TreeMap<String, String> entries = new TreeMap<>(more);
         entries.put("process.roles", "controller");
         entries.put("node.id", "1");

@@ -3,7 +3,7 @@ package io.flotilla.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.server.http.Health.Role;
-import io.flotilla.server.http.Page.Answer;
+import io.flotilla.server.http.Page.Response;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -14,7 +14,7 @@ class HealthTest {
 
     @Test
     void aNodeIsReadyWhenEveryRoleIs() {
-        Answer ready = new Health(3, () -> List.of(CONTROLLER)).ready();
+        Response ready = new Health(3, () -> List.of(CONTROLLER)).ready();
         assertThat(ready.status()).isEqualTo(200);
         assertThat(ready.body()).isEqualToIgnoringNewLines("""
                 {
@@ -30,7 +30,7 @@ class HealthTest {
 
     @Test
     void unreadyRoleGives503WithItsReason() {
-        Answer ready = new Health(3, () -> List.of(CONTROLLER, FENCED)).ready();
+        Response ready = new Health(3, () -> List.of(CONTROLLER, FENCED)).ready();
         assertThat(ready.status()).isEqualTo(503);
         assertThat(ready.body())
                 .contains("\"status\" : \"not ready\"", "\"lacking\" : \"it is \\\"fenced\\\"\"", "\"epoch\" : 12");
@@ -38,7 +38,7 @@ class HealthTest {
 
     @Test
     void unreadyNodeIsStillLive() {
-        Answer live = new Health(3, () -> List.of(FENCED)).live();
+        Response live = new Health(3, () -> List.of(FENCED)).live();
         assertThat(live.status()).isEqualTo(200);
         assertThat(live.body()).contains("\"status\" : \"live\"");
     }

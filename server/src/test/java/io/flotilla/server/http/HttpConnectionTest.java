@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Timeout;
 /** HTTP framing, limits and memory accounting, over real sockets. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class HttpConnectionTest {
-    private static final HttpLimits PATIENT = new HttpLimits(2, 600_000, 600_000, 600_000);
+    private static final HttpLimits LONG_TIMEOUTS = new HttpLimits(2, 600_000, 600_000, 600_000);
     private static final String POST = "POST /v1/echo HTTP/1.1\r\n";
     private static final String CLOSE = "Connection: close\r\n\r\n";
     private static final String STREAM = "GET /v1/stream HTTP/1.1\r\n\r\n";
@@ -64,8 +64,8 @@ class HttpConnectionTest {
             streams.add(exchange);
         });
         List<Page> pages = List.of(
-                new Page("/page", () -> new Page.Answer(200, "text/plain", "fine")),
-                new Page("/large", () -> new Page.Answer(200, "text/plain", "x".repeat(LARGE))));
+                new Page("/page", () -> new Page.Response(200, "text/plain", "fine")),
+                new Page("/large", () -> new Page.Response(200, "text/plain", "x".repeat(LARGE))));
         Router router = new Router(pages, thread, Lists.asList(echo, stream, extraRoutes));
         listener = HttpListener.open(
                 new Endpoint("127.0.0.1", port),
@@ -116,7 +116,7 @@ class HttpConnectionTest {
 
     @Test
     void pipelinedRequestsAreServedInOrder() throws Exception {
-        open(PATIENT);
+        open(LONG_TIMEOUTS);
         List<String> bodies =
                 IntStream.range(100, 700).mapToObj(i -> "<" + i + ">").toList();
         String requests = bodies.stream()
@@ -130,7 +130,7 @@ class HttpConnectionTest {
 
     @Test
     void continueIsSentOnceTheChunkedBodyHasMemory() throws Exception {
-        open(PATIENT);
+        open(LONG_TIMEOUTS);
         List<MemoryBudget.Reservation> held = exhaustBudget();
         Socket socket = send(POST + "Expect: 100-continue\r\nTransfer-Encoding: chunked\r\n" + CLOSE);
         Awaitility.await().until(() -> budget.waitingRequests() == 1);
@@ -176,7 +176,7 @@ class HttpConnectionTest {
 
     @Test
     void aDisconnectReleasesThePartialBody() throws Exception {
-        open(PATIENT);
+        open(LONG_TIMEOUTS);
         Socket socket = send(POST + "Content-Length: 5000\r\n\r\nabc");
         Awaitility.await().until(() -> budget.usedBytes() == 5000);
         socket.close();
@@ -185,7 +185,7 @@ class HttpConnectionTest {
 
     @Test
     void aResponseIsChargedUntilTheClientReadsIt() throws Exception {
-        open(PATIENT);
+        open(LONG_TIMEOUTS);
         Socket socket = send("GET /v1/stream HTTP/1.0\r\n\r\n");
         Exchange stream = streams.take();
         stream.send(ByteString.copyFrom(new byte[LARGE]));
@@ -212,7 +212,7 @@ class HttpConnectionTest {
 
     @Test
     void aStalledStreamIsEvictedWhenMemoryIsShort() throws Exception {
-        open(PATIENT);
+        open(LONG_TIMEOUTS);
         Socket socket = send(STREAM);
         Exchange stream = streams.take();
         stream.send(ByteString.copyFrom(new byte[20 << 20]));
@@ -224,7 +224,7 @@ class HttpConnectionTest {
 
     @Test
     void pagesAreServedWhileTheApiIsAtItsLimit() throws Exception {
-        open(PATIENT);
+        open(LONG_TIMEOUTS);
         Socket first = send(STREAM);
         Exchange stream = streams.take();
         send(STREAM);
@@ -246,9 +246,9 @@ class HttpConnectionTest {
     void aRequestThatWaitsForAThreadIsFreedWithItsConnection() throws Exception {
         BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
         BlockingQueue<WeakReference<Exchange>> requests = new LinkedBlockingQueue<>();
-        Page page = new Page("/busy", () -> new Page.Answer(200, "text/plain", "fine"));
+        Page page = new Page("/busy", () -> new Page.Response(200, "text/plain", "fine"));
         Route busy = new Router(List.of(page), waiting::add, List.of()).routes().get(0);
-        open(PATIENT, new Route("GET", "/busy", List.of(), (exchange, target, resource) -> {
+        open(LONG_TIMEOUTS, new Route("GET", "/busy", List.of(), (exchange, target, resource) -> {
             busy.handler().handle(exchange, target, resource);
             requests.add(new WeakReference<>(exchange));
         }));
@@ -268,7 +268,7 @@ class HttpConnectionTest {
     void theClientIdIsReadAsUtf8() throws Exception {
         Route.Handler whoAmI = (exchange, target, resource) -> exchange.authenticate(
                 caller -> exchange.respond(200, "text/plain", Map.of(), ByteString.copyFromUtf8(caller.clientId())));
-        open(PATIENT, new Route("GET", "/who", List.of(), whoAmI));
+        open(LONG_TIMEOUTS, new Route("GET", "/who", List.of(), whoAmI));
         for (String clientId : List.of("账单-café", "voilà", "…")) {
             assertThat(response(send("GET /who HTTP/1.1\r\nFlotilla-Client-Id: " + clientId + "\r\n" + CLOSE)))
                     .endsWith("\r\n\r\n" + clientId);
@@ -277,7 +277,7 @@ class HttpConnectionTest {
 
     @Test
     void aProbeThatHalfClosesGetsItsPage() throws Exception {
-        open(PATIENT);
+        open(LONG_TIMEOUTS);
         Socket socket = send("GET http://node/page?%20 HTTP/1.1\r\n\r\n");
         socket.shutdownOutput();
         assertThat(response(socket)).endsWith("fine");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.SystemClock;
-import io.flotilla.server.http.Page.Answer;
+import io.flotilla.server.http.Page.Response;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -29,20 +29,20 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class HttpListenerTest {
     private static final List<Page> PAGES = List.of(
-            new Page("/good", () -> new Answer(200, "text/plain", "fine")),
-            new Page("/bad", () -> new Answer(503, "text/plain", "poorly")),
+            new Page("/good", () -> new Response(200, "text/plain", "fine")),
+            new Page("/bad", () -> new Response(503, "text/plain", "poorly")),
             new Page("/broken", () -> {
-                throw new IllegalStateException("a test's");
+                throw new IllegalStateException("injected");
             }));
 
     private static final HttpLimits LIMITS = new HttpLimits(0, 1_000, 10_000, 30_000);
 
-    private final CountDownLatch triedAgain = new CountDownLatch(3);
+    private final CountDownLatch retried = new CountDownLatch(3);
     /** Shortens every delay to at most 10 ms. */
     private final ScheduledExecutorService opening = new ScheduledThreadPoolExecutor(1) {
         @Override
         public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-            triedAgain.countDown();
+            retried.countDown();
             return super.schedule(task, Math.min(delay, 10), TimeUnit.MILLISECONDS);
         }
     };
@@ -90,9 +90,9 @@ class HttpListenerTest {
         serving.shutdownNow();
     }
 
-    private String ask(String request) throws IOException {
+    private String send(String request) throws IOException {
         try (Socket socket = connection()) {
-            return ask(socket, request);
+            return send(socket, request);
         }
     }
 
@@ -100,33 +100,33 @@ class HttpListenerTest {
         return new Socket(InetAddress.getLoopbackAddress(), port);
     }
 
-    private static String ask(Socket socket, String request) throws IOException {
+    private static String send(Socket socket, String request) throws IOException {
         socket.getOutputStream().write(bytes(request + "\r\nHost: x\r\nConnection: close\r\n\r\n"));
-        try (InputStream answer = socket.getInputStream()) {
-            return new String(answer.readAllBytes(), StandardCharsets.UTF_8);
+        try (InputStream response = socket.getInputStream()) {
+            return new String(response.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 
     @Test
     void pagesAreServedWithTheirStatus() throws Exception {
         opened();
-        assertThat(ask("GET /good HTTP/1.1")).startsWith("HTTP/1.1 200").endsWith("\r\n\r\nfine");
-        assertThat(ask("GET /bad?x=1 HTTP/1.1")).startsWith("HTTP/1.1 503").endsWith("\r\n\r\npoorly");
-        assertThat(ask("HEAD /good HTTP/1.1")).startsWith("HTTP/1.1 200").endsWith("\r\n\r\n");
+        assertThat(send("GET /good HTTP/1.1")).startsWith("HTTP/1.1 200").endsWith("\r\n\r\nfine");
+        assertThat(send("GET /bad?x=1 HTTP/1.1")).startsWith("HTTP/1.1 503").endsWith("\r\n\r\npoorly");
+        assertThat(send("HEAD /good HTTP/1.1")).startsWith("HTTP/1.1 200").endsWith("\r\n\r\n");
     }
 
     @Test
     void unknownPathWrongMethodAndFailingPageGetErrorStatuses() throws Exception {
         opened();
-        assertThat(ask("GET /good/er HTTP/1.1")).startsWith("HTTP/1.1 404").contains("/bad, /broken, /good");
-        assertThat(ask("DELETE /good HTTP/1.1")).startsWith("HTTP/1.1 405");
-        assertThat(ask("GET /broken HTTP/1.1")).startsWith("HTTP/1.1 500").doesNotContain("a test's");
+        assertThat(send("GET /good/er HTTP/1.1")).startsWith("HTTP/1.1 404").contains("/bad, /broken, /good");
+        assertThat(send("DELETE /good HTTP/1.1")).startsWith("HTTP/1.1 405");
+        assertThat(send("GET /broken HTTP/1.1")).startsWith("HTTP/1.1 500").doesNotContain("injected");
     }
 
     @Test
     void malformedRequestsDoNotBreakTheListener() throws Exception {
         opened();
-        for (String nonsense : List.of(
+        for (String malformed : List.of(
                 "",
                 "GET",
                 "GET  ",
@@ -137,15 +137,15 @@ class HttpListenerTest {
                 "POST /good HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nzz",
                 "GET /good HTTP/1.1\r\n: \r\n" + "x: y\r\n".repeat(5_000),
                 "\u0000\u0001\u0016\u0003\u0001")) {
-            assertThat(answerOrCut(nonsense)).as(nonsense).doesNotContain("fine");
+            assertThat(responseOrReset(malformed)).as(malformed).doesNotContain("fine");
         }
-        assertThat(askUntilAnswered("GET /good HTTP/1.1")).startsWith("HTTP/1.1 200");
+        assertThat(sendUntilServed("GET /good HTTP/1.1")).startsWith("HTTP/1.1 200");
         assertThat(uncaught).isEmpty();
     }
 
-    private String answerOrCut(String nonsense) throws IOException {
+    private String responseOrReset(String malformed) throws IOException {
         try {
-            return ask(nonsense);
+            return send(malformed);
         } catch (SocketException e) {
             return "cut off";
         }
@@ -160,7 +160,7 @@ class HttpListenerTest {
             for (Socket slow : List.of(first, second, third)) {
                 slow.getOutputStream().write(bytes("GET /go"));
             }
-            assertThat(askUntilAnswered("GET /good HTTP/1.1")).startsWith("HTTP/1.1 200");
+            assertThat(sendUntilServed("GET /good HTTP/1.1")).startsWith("HTTP/1.1 200");
             for (Socket slow : List.of(first, second, third)) {
                 assertThat(slow.getInputStream().read()).isEqualTo(-1);
             }
@@ -173,19 +173,19 @@ class HttpListenerTest {
             opened();
             assertThat(taken.isBound()).isTrue();
         }
-        assertThat(askUntilAnswered("GET /good HTTP/1.1")).startsWith("HTTP/1.1 200");
+        assertThat(sendUntilServed("GET /good HTTP/1.1")).startsWith("HTTP/1.1 200");
     }
 
     @Test
     void anUnresolvableHostIsRetried() throws Exception {
         open("[unresolvable]"); // a malformed IPv6 literal, which the JDK rejects without a DNS query
-        assertThat(triedAgain.await(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(retried.await(30, TimeUnit.SECONDS)).isTrue();
     }
 
-    private String askUntilAnswered(String request) throws IOException {
+    private String sendUntilServed(String request) throws IOException {
         while (true) {
             try {
-                return ask(request);
+                return send(request);
             } catch (SocketException e) {
                 LockSupport.parkNanos(10_000_000);
             }

@@ -86,21 +86,21 @@ class DirectoryMetricsTest {
 
     @Test
     void reportsCorruptLogsAndOfflineDirectories() {
-        logWithARecord().markCorrupt(new LogCorruption(0, "a test's"));
+        logWithARecord().markCorrupt(new LogCorruption(0, "injected"));
         assertThat(page()).contains(line("log_directory_damaged_logs", 1));
-        directory.health().fail(new DiskException(DiskException.Kind.IO, "a test's"));
+        directory.health().fail(new DiskException(DiskException.Kind.IO, "injected"));
         assertThat(page()).contains(line("log_directory_offline", 1));
     }
 
     @Test
     void reportsScrubProgress() {
         PartitionLog log = logWithARecord();
-        ScrubScheduler pace = new ScrubScheduler(
+        ScrubScheduler scheduler = new ScrubScheduler(
                 new LogScrubber(directory, ReplicaComparator.NONE),
                 new ScrubScheduler.Settings(1 << 20, TimeUnit.DAYS.toNanos(1)),
                 0);
         for (long seconds = 0; seconds < 100; seconds++) {
-            pace.tick(TimeUnit.SECONDS.toNanos(seconds), 0);
+            scheduler.tick(TimeUnit.SECONDS.toNanos(seconds), 0);
         }
         assertThat(page())
                 .contains(

@@ -27,7 +27,7 @@ class MetricsPageTest {
                         readings -> readings.gauge("before", "Before.", 1),
                         readings -> {
                             readings.gauge("half", "Half of a group.", 1);
-                            throw new IllegalStateException("a test's");
+                            throw new IllegalStateException("injected");
                         },
                         readings -> readings.gauge("after", "After.", 1)))
                 .contains("flotilla_before 1.0", "flotilla_after 1.0")

@@ -47,21 +47,21 @@ final class SimulatedDirectory implements SimulatedNode {
     /**
      * The files, sorted by name.
      *
-     * @param certain only those that are certain to survive a power loss
+     * @param durableOnly only those that are certain to survive a power loss
      */
-    List<Named> files(boolean certain) {
-        List<Named> known = certain ? storedFiles : seenFiles;
+    List<Named> files(boolean durableOnly) {
+        List<Named> known = durableOnly ? storedFiles : seenFiles;
         if (known != null) {
             return known;
         }
         List<Named> found = new ArrayList<>();
         entries.forEach((name, node) -> {
-            if (node instanceof SimulatedFile file && (!certain || isStored(name, node))) {
+            if (node instanceof SimulatedFile file && (!durableOnly || isStored(name, node))) {
                 found.add(new Named(name, file));
             }
         });
-        storedFiles = certain ? found : storedFiles;
-        seenFiles = certain ? seenFiles : found;
+        storedFiles = durableOnly ? found : storedFiles;
+        seenFiles = durableOnly ? seenFiles : found;
         return found;
     }
 

@@ -20,7 +20,7 @@ public final class SimulatedDisk implements Disk {
     private final SimulatedPower power = new SimulatedPower();
     private final SimulatedDirectory root = new SimulatedDirectory(power);
     private final TreeSet<String> locks = new TreeSet<>();
-    private long filesMade;
+    private long filesCreated;
 
     public SimulatedDisk(String name) {
         this.name = name;
@@ -33,7 +33,7 @@ public final class SimulatedDisk implements Disk {
     public void crash(Random random) {
         kill();
         root.crash(random);
-        power.remembersAll();
+        power.clearDroppedWrites();
     }
 
     /** Simulates kill -9: closes open files and releases locks, but keeps every written byte. */
@@ -68,8 +68,8 @@ public final class SimulatedDisk implements Disk {
     }
 
     /** Whether such an fsync has failed since the last crash, so that visible data may never become durable. */
-    public boolean isForgetful() {
-        return power.isForgetful();
+    public boolean hasDroppedWrites() {
+        return power.hasDroppedWrites();
     }
 
     /** Makes every write and truncation fail with an I/O error, or succeed again. */
@@ -154,7 +154,7 @@ public final class SimulatedDisk implements Disk {
 
     @Override
     public void createDirectory(String path) {
-        power.operation("making " + describe(path));
+        power.operation("creating " + describe(path));
         if (!isDirectory(path)) {
             refuseExisting(path);
             parent(path).put(leafOf(path), new SimulatedDirectory(power));
@@ -168,10 +168,10 @@ public final class SimulatedDisk implements Disk {
 
     @Override
     public DiskFile create(String path) {
-        power.operation("making " + describe(path));
+        power.operation("creating " + describe(path));
         refuseExisting(path);
         var directory = parent(path);
-        var file = new SimulatedFile(directory, ++filesMade);
+        var file = new SimulatedFile(directory, ++filesCreated);
         directory.put(leafOf(path), file);
         return new SimulatedHandle(describe(path), file, power);
     }
@@ -188,7 +188,7 @@ public final class SimulatedDisk implements Disk {
         if (isDirectory(from)) {
             refuseExisting(to);
         }
-        giveBack(find(to));
+        releaseSpace(find(to));
         parent(from).rename(leafOf(from), leafOf(to));
     }
 
@@ -202,12 +202,12 @@ public final class SimulatedDisk implements Disk {
         if (node instanceof SimulatedDirectory directory && !directory.names().isEmpty()) {
             throw new DiskException(Kind.IO, describe(path) + " is not empty");
         }
-        giveBack(node);
+        releaseSpace(node);
         parent(path).remove(leafOf(path));
     }
 
-    private void giveBack(@Nullable SimulatedNode gone) {
-        if (gone instanceof SimulatedFile file) {
+    private void releaseSpace(@Nullable SimulatedNode removed) {
+        if (removed instanceof SimulatedFile file) {
             power.give(file.size());
         }
     }

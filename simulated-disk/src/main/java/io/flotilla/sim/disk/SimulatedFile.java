@@ -25,7 +25,7 @@ final class SimulatedFile implements SimulatedNode {
     private int common;
 
     /** The durable bytes from {@code common} on, which an unsynced truncation has hidden. */
-    private byte[] storedRest = {};
+    private byte[] truncatedTail = {};
 
     /** An fsync failed: the unsynced bytes are still visible, but no later fsync persists them. */
     private boolean dropped;
@@ -33,16 +33,16 @@ final class SimulatedFile implements SimulatedNode {
     /** Changes whenever existing bytes are modified or removed; while it is constant, the file has only grown. */
     private long rewrites;
 
-    private final SimulatedDirectory home;
+    private final SimulatedDirectory parent;
 
     /**
      * Creates an empty file.
      *
-     * @param home its directory, which is notified of every change
+     * @param parent its directory, which is notified of every change
      * @param number unique on this disk, to distinguish the file from a later one with the same name
      */
-    SimulatedFile(SimulatedDirectory home, long number) {
-        this.home = home;
+    SimulatedFile(SimulatedDirectory parent, long number) {
+        this.parent = parent;
         this.rewrites = number << 32;
     }
 
@@ -57,7 +57,7 @@ final class SimulatedFile implements SimulatedNode {
 
     /** Whether a power loss may restore truncated bytes. */
     boolean mayGrowBack() {
-        return storedRest.length > 0;
+        return truncatedTail.length > 0;
     }
 
     long rewrites() {
@@ -100,7 +100,7 @@ final class SimulatedFile implements SimulatedNode {
         }
         source.get(bytes, size, count);
         size += count;
-        home.changed();
+        parent.changed();
     }
 
     /** Replaces bytes up to the end of the file. Rewritten pages are dirty again, even after a failed fsync. */
@@ -116,19 +116,20 @@ final class SimulatedFile implements SimulatedNode {
         }
         dropped &= position > common;
         rewrites++;
-        home.changed();
+        parent.changed();
     }
 
     void truncate(long newSize) {
         if (newSize < 0 || newSize > size) {
-            throw new DiskException(DiskException.Kind.IO, "cannot cut a file of " + size + " bytes to " + newSize);
+            throw new DiskException(
+                    DiskException.Kind.IO, "cannot truncate a file of " + size + " bytes to " + newSize);
         }
         rewrites++;
-        home.changed();
+        parent.changed();
         if (newSize < common) {
-            var rest = Arrays.copyOfRange(bytes, (int) newSize, common + storedRest.length);
-            System.arraycopy(storedRest, 0, rest, common - (int) newSize, storedRest.length);
-            storedRest = rest;
+            var rest = Arrays.copyOfRange(bytes, (int) newSize, common + truncatedTail.length);
+            System.arraycopy(truncatedTail, 0, rest, common - (int) newSize, truncatedTail.length);
+            truncatedTail = rest;
             common = (int) newSize;
         }
         size = (int) newSize;
@@ -141,10 +142,10 @@ final class SimulatedFile implements SimulatedNode {
             return;
         }
         common = size;
-        storedRest = new byte[0];
+        truncatedTail = new byte[0];
         rewrites += overwritten.isEmpty() ? 0 : 1;
         overwritten.clear();
-        home.changed();
+        parent.changed();
     }
 
     /** Marks the dirty pages clean without persisting them, as a failed fsync does. */
@@ -155,15 +156,15 @@ final class SimulatedFile implements SimulatedNode {
     void flipBit(long position, int bit) {
         bytes[(int) position] ^= (byte) (1 << bit);
         rewrites++;
-        home.changed();
+        parent.changed();
     }
 
     @Override
     public void crash(Random random) {
         rewrites++;
-        if (storedRest.length > 0 && random.nextBoolean()) {
+        if (truncatedTail.length > 0 && random.nextBoolean()) {
             truncate(common);
-            append(ByteBuffer.wrap(storedRest), storedRest.length);
+            append(ByteBuffer.wrap(truncatedTail), truncatedTail.length);
         } else {
             truncate(common + random.nextInt(size - common + 1));
             tear(random);

@@ -66,7 +66,7 @@ final class SimulatedHandle implements DiskFile {
 
     @Override
     public void truncate(long size) {
-        power.operation("a cut of " + path);
+        power.operation("a truncation of " + path);
         checkOpen();
         power.checkWritable(path);
         file.truncate(size);

@@ -12,7 +12,7 @@ final class SimulatedPower {
     private boolean syncsFail;
     private boolean nextSyncFails;
     /** An fsync has failed and dropped its data since the last power loss. */
-    private boolean forgetful;
+    private boolean droppedWrites;
 
     private boolean writesFail;
     private long freeBytes = Long.MAX_VALUE;
@@ -51,12 +51,12 @@ final class SimulatedPower {
         nextSyncFails = true;
     }
 
-    boolean isForgetful() {
-        return forgetful;
+    boolean hasDroppedWrites() {
+        return droppedWrites;
     }
 
-    void remembersAll() {
-        forgetful = false;
+    void clearDroppedWrites() {
+        droppedWrites = false;
     }
 
     void failWrites(boolean fail) {
@@ -115,7 +115,7 @@ final class SimulatedPower {
     void sync(String what, Runnable forget) {
         if (nextSyncFails) {
             nextSyncFails = false;
-            forgetful = true;
+            droppedWrites = true;
             forget.run();
             throw new DiskException(Kind.SYNC_FAILED, "sync of " + what + " failed once");
         }

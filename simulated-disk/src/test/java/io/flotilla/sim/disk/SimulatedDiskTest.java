@@ -73,7 +73,7 @@ class SimulatedDiskTest {
         file.sync();
         assertThat(disk.contentOf("a")).containsExactly(1, 2, 3, 4);
         assertThat(disk.stored().size("a")).isEqualTo(3);
-        assertThat(disk.isForgetful()).isTrue();
+        assertThat(disk.hasDroppedWrites()).isTrue();
     }
 
     @Test

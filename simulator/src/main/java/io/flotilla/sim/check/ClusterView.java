@@ -25,7 +25,7 @@ public interface ClusterView {
     List<ReplicaView> replicas(PartitionId partition);
 
     /** The history of acknowledged, committed and served records. */
-    Ghosts ghosts();
+    RunHistory histories();
 
     /** The data that faults have destroyed, and the guarantees that still hold. */
     LossBudget losses();

@@ -8,9 +8,9 @@ import java.util.Optional;
  * A replica's log below its high watermark equals the committed history, and is never truncated, unless faults have
  * exceeded the topic's durability.
  */
-public final class CommittedImmutable implements Predicate, Witness {
+public final class CommittedImmutable implements Predicate, RunObserver {
     private final ClusterView cluster;
-    private final Unchanged unchanged = new Unchanged();
+    private final HistoryComparator comparator = new HistoryComparator();
 
     public CommittedImmutable(ClusterView cluster) {
         this.cluster = cluster;
@@ -20,7 +20,7 @@ public final class CommittedImmutable implements Predicate, Witness {
     public void truncated(ReplicaView replica, long from, long to, long watermark) {
         check(
                 to >= watermark || mayDrop(replica.node(), replica.partition()),
-                "broker %d cuts %s from %d to %d, below its high watermark %d",
+                "broker %d truncates %s from %d to %d, below its high watermark %d",
                 replica.node().id(),
                 replica.partition(),
                 from,
@@ -33,7 +33,7 @@ public final class CommittedImmutable implements Predicate, Witness {
     public void droppedCommitted(NodeView node, PartitionId partition, long from, long watermark) {
         check(
                 mayDrop(node, partition),
-                "broker %d drops records of %s from %d on, and had taken all below %d for committed",
+                "broker %d truncates %s to %d, below its high watermark %d",
                 node.id(),
                 partition,
                 from,
@@ -51,29 +51,29 @@ public final class CommittedImmutable implements Predicate, Witness {
                 view.replicas(partition).stream()
                         .filter(replica ->
                                 !view.losses().isDestroyed(replica.node().id(), partition))
-                        .forEach(replica -> look(replica, view.ghosts().of(partition)));
+                        .forEach(replica -> verify(replica, view.histories().of(partition)));
             }
         }
     }
 
-    private void look(ReplicaView replica, PartitionGhost ghost) {
-        Optional<PartitionStatus> status = replica.status().filter(CommittedImmutable::works);
+    private void verify(ReplicaView replica, PartitionHistory history) {
+        Optional<PartitionStatus> status = replica.status().filter(CommittedImmutable::isActive);
         if (status.isEmpty() || replica.node().frozen()) {
             return;
         }
-        long known = Math.min(status.get().highWatermark(), ghost.trueHighWatermark());
-        unchanged
-                .look(replica, replica.stored(), ghost, known)
+        long known = Math.min(status.get().highWatermark(), history.trueHighWatermark());
+        comparator
+                .verify(replica, replica.stored(), history, known)
                 .ifPresent(batch -> check(
                         false,
-                        "broker %d holds %s of %s below its high watermark, and committed was %s",
+                        "broker %d holds %s of %s below its high watermark, but the committed batch is %s",
                         replica.node().id(),
                         batch,
                         replica.partition(),
-                        ghost.committed().get(batch.baseOffset())));
+                        history.committed().get(batch.baseOffset())));
     }
 
-    private static boolean works(PartitionStatus status) {
+    private static boolean isActive(PartitionStatus status) {
         return status.role() == PartitionStatus.Role.LEADER || status.role() == PartitionStatus.Role.FOLLOWER;
     }
 }

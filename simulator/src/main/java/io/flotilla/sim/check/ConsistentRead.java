@@ -7,7 +7,7 @@ import java.util.Optional;
  * Every read of an offset returns the same record, which is the committed one and lies below the serving broker's high
  * watermark. A consumer never gets OFFSET_OUT_OF_RANGE right after the records that it was served.
  */
-public final class ConsistentRead implements Predicate, Witness {
+public final class ConsistentRead implements Predicate, RunObserver {
     private final ClusterView cluster;
 
     public ConsistentRead(ClusterView cluster) {
@@ -26,8 +26,8 @@ public final class ConsistentRead implements Predicate, Witness {
         if (!cluster.losses().mustKeep(partition)) {
             return;
         }
-        PartitionGhost ghost = cluster.ghosts().of(partition);
-        Long before = ghost.served().get(offset);
+        PartitionHistory history = cluster.histories().of(partition);
+        Long before = history.served().get(offset);
         if (before != null) {
             check(
                     before == value,
@@ -38,7 +38,7 @@ public final class ConsistentRead implements Predicate, Witness {
                     partition,
                     before);
         }
-        ghost.committedAt(offset)
+        history.committedAt(offset)
                 .filter(batch -> batch.recordAt(offset).isPresent())
                 .ifPresent(batch -> check(
                         batch.valueAt(offset) == value,
@@ -54,9 +54,9 @@ public final class ConsistentRead implements Predicate, Witness {
     @Override
     public void outOfRange(PartitionId partition, int server, long position) {
         check(
-                position < cluster.ghosts().of(partition).logStart()
+                position < cluster.histories().of(partition).logStart()
                         || !cluster.losses().mustKeep(partition),
-                "broker %d calls offset %d of %s out of range, and everything before was served",
+                "broker %d reports offset %d of %s as out of range, but served all earlier offsets",
                 server,
                 position,
                 partition);
@@ -70,19 +70,19 @@ public final class ConsistentRead implements Predicate, Witness {
                         .filter(ReplicaView::leadsByController)
                         .filter(leader ->
                                 !view.losses().isDestroyed(leader.node().id(), partition))
-                        .forEach(leader -> look(leader, view.ghosts().of(partition)));
+                        .forEach(leader -> verify(leader, view.histories().of(partition)));
             }
         }
     }
 
-    private void look(ReplicaView leader, PartitionGhost ghost) {
+    private void verify(ReplicaView leader, PartitionHistory history) {
         StoredLog log = leader.stored();
-        ghost.served().tailMap(ghost.logStart(), true).forEach((offset, value) -> {
+        history.served().tailMap(history.logStart(), true).forEach((offset, value) -> {
             Optional<StoredBatch> batch = log.at(offset);
             check(
                     batch.filter(found -> found.recordAt(offset)
                                     .map(record -> record.value() == value)
-                                    .orElseGet(() -> ghost.isSuperseded(offset)))
+                                    .orElseGet(() -> history.isSuperseded(offset)))
                             .isPresent(),
                     "value %d was served at offset %d of %s, where its leader, broker %d, has %s now",
                     value,

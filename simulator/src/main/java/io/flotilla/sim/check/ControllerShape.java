@@ -14,19 +14,19 @@ import java.util.stream.Stream;
  */
 public final class ControllerShape implements Predicate {
     @Override
-    public void afterEvent(ClusterView cluster, Touched touched) {
-        if (touched.controller()) {
+    public void afterEvent(ClusterView cluster, EventChanges changed) {
+        if (changed.controller()) {
             MetadataImage image = cluster.controller().image();
             for (TopicImage topic : image.topics().byId().values()) {
                 for (int number = 0; number < topic.partitions().size(); number++) {
                     PartitionState state = topic.partitions().get(number);
-                    look(new PartitionId(topic.id(), number), state, topic, image);
+                    verify(new PartitionId(topic.id(), number), state, topic, image);
                 }
             }
         }
     }
 
-    private void look(PartitionId partition, PartitionState state, TopicImage topic, MetadataImage image) {
+    private void verify(PartitionId partition, PartitionState state, TopicImage topic, MetadataImage image) {
         List<Integer> replicas = state.replicaIds();
         long members = Stream.concat(state.isr().stream(), state.elr().stream())
                 .distinct()

@@ -5,14 +5,14 @@ import io.flotilla.broker.partition.context.PartitionStatus;
 /** No leader's log starts below an offset for which DeleteRecords has succeeded. */
 public final class DeletedStaysDeleted implements Predicate {
     @Override
-    public void afterEvent(ClusterView cluster, Touched touched) {
-        for (ReplicaView replica : touched.replicas()) {
-            boolean judged = replica.leadsByController()
+    public void afterEvent(ClusterView cluster, EventChanges changed) {
+        for (ReplicaView replica : changed.replicas()) {
+            boolean applies = replica.leadsByController()
                     && cluster.losses().mustKeep(replica.partition())
                     && !cluster.losses().isDestroyed(replica.node().id(), replica.partition());
-            if (judged) {
+            if (applies) {
                 long start = replica.status().map(PartitionStatus::logStart).orElse(Long.MAX_VALUE);
-                long deleted = cluster.ghosts().of(replica.partition()).deletedEnd();
+                long deleted = cluster.histories().of(replica.partition()).deletedEnd();
                 check(
                         start >= deleted,
                         "broker %d leads %s with a log that begins at %d, and all below %d was deleted",

@@ -3,7 +3,7 @@ package io.flotilla.sim.check;
 import io.flotilla.model.id.PartitionId;
 
 /** A query for the latest offset covers every record that was acknowledged before the query was sent. */
-public final class EndOffsetCurrent implements Predicate, Witness {
+public final class EndOffsetCurrent implements Predicate, RunObserver {
     private final ClusterView cluster;
 
     public EndOffsetCurrent(ClusterView cluster) {
@@ -11,10 +11,10 @@ public final class EndOffsetCurrent implements Predicate, Witness {
     }
 
     @Override
-    public void endTold(PartitionId partition, int server, long end, long ackedEnd) {
+    public void latestOffsetReturned(PartitionId partition, int server, long end, long ackedEnd) {
         check(
                 end >= ackedEnd || !cluster.losses().mustKeep(partition),
-                "broker %d says that %s ends at %d, and all below %d had been acknowledged when it was asked",
+                "broker %d reports the end of %s as %d, but all below %d was acknowledged before the request",
                 server,
                 partition,
                 end,

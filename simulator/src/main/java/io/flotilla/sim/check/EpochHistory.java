@@ -16,9 +16,9 @@ public final class EpochHistory implements Predicate {
     private final Map<ReplicaId, Walk> walks = new TreeMap<>();
 
     @Override
-    public void afterEvent(ClusterView cluster, Touched touched) {
-        for (ReplicaView replica : touched.replicas()) {
-            int own = Duty.of(replica).map(Duty::leaderEpoch).orElse(Integer.MAX_VALUE);
+    public void afterEvent(ClusterView cluster, EventChanges changed) {
+        for (ReplicaView replica : changed.replicas()) {
+            int own = ActiveRole.of(replica).map(ActiveRole::leaderEpoch).orElse(Integer.MAX_VALUE);
             int latest = replica.log().map(PartitionLog::lastEpoch).orElse(-1);
             check(
                     latest <= own,
@@ -34,19 +34,19 @@ public final class EpochHistory implements Predicate {
     public void wholeLogs(ClusterView cluster) {
         for (PartitionId partition : cluster.partitions()) {
             for (ReplicaView replica : cluster.replicas(partition)) {
-                replica.log().filter(log -> Duty.hasSoundLog(replica)).ifPresent(log -> look(replica, log));
+                replica.log().filter(log -> ActiveRole.hasHealthyLog(replica)).ifPresent(log -> verify(replica, log));
             }
         }
     }
 
-    private void look(ReplicaView replica, PartitionLog log) {
+    private void verify(ReplicaView replica, PartitionLog log) {
         Walk walk = walks.computeIfAbsent(ReplicaId.of(replica), id -> new Walk());
         walk.follow(replica.stored());
         List<EpochEntry> remembered = ofBatches(log);
         List<EpochEntry> computed = walk.from(log.logStart(), log.logEnd());
         check(
                 remembered.equals(computed),
-                "broker %d remembers the epochs %s of %s, and its batches have %s",
+                "broker %d has the epoch history %s for %s, but its batches have %s",
                 replica.node().id(),
                 remembered,
                 replica.partition(),
@@ -66,7 +66,7 @@ public final class EpochHistory implements Predicate {
         private final List<EpochEntry> starts = new ArrayList<>();
 
         @Override
-        void forget() {
+        void reset() {
             starts.clear();
         }
 

@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * A broker that joins the ISR is unfenced, has the broker epoch that the leader last saw in its fetches, and has
  * reported an offset at or above both the high watermark and the start of the leader epoch (R3, R5).
  */
-public final class ExpansionLegal implements Predicate, Witness {
+public final class ExpansionLegal implements Predicate, RunObserver {
     private record Leadership(PartitionId partition, int leaderEpoch) implements Comparable<Leadership> {
         private static final Comparator<Leadership> ORDER =
                 Comparator.comparing(Leadership::partition).thenComparingInt(Leadership::leaderEpoch);
@@ -28,7 +28,7 @@ public final class ExpansionLegal implements Predicate, Witness {
     private final FollowerReports reports = new FollowerReports();
     private final Map<Leadership, Long> epochStarts = new TreeMap<>();
     /** For each leader epoch, the highest broker epoch that the leader has seen from each follower. */
-    private final Map<Leadership, Map<Integer, Long>> heardRuns = new TreeMap<>();
+    private final Map<Leadership, Map<Integer, Long>> seenBrokerEpochs = new TreeMap<>();
 
     private long revision;
 
@@ -39,15 +39,15 @@ public final class ExpansionLegal implements Predicate, Witness {
 
     @Override
     public void reported(NodeView node, PartitionId partition, int leaderEpoch, long offset) {
-        reports.told(node, partition, leaderEpoch, offset);
+        reports.onReported(node, partition, leaderEpoch, offset);
     }
 
     @Override
-    public void afterEvent(ClusterView cluster, Touched touched) {
-        for (ReplicaView replica : touched.replicas()) {
-            replica.leadership().ifPresent(leader -> note(replica.partition(), leader));
+    public void afterEvent(ClusterView cluster, EventChanges changed) {
+        for (ReplicaView replica : changed.replicas()) {
+            replica.leadership().ifPresent(leader -> record(replica.partition(), leader));
         }
-        if (touched.controller()) {
+        if (changed.controller()) {
             long last = cluster.controller().image().revision();
             for (; revision < last; revision++) {
                 Optional<MetadataImage> before = cluster.controller().at(revision);
@@ -59,10 +59,10 @@ public final class ExpansionLegal implements Predicate, Witness {
         }
     }
 
-    private void note(PartitionId partition, LeaderState leader) {
+    private void record(PartitionId partition, LeaderState leader) {
         Leadership leadership = new Leadership(partition, leader.leaderEpoch());
         epochStarts.putIfAbsent(leadership, leader.epochStart());
-        Map<Integer, Long> runs = heardRuns.computeIfAbsent(leadership, first -> new TreeMap<>());
+        Map<Integer, Long> runs = seenBrokerEpochs.computeIfAbsent(leadership, first -> new TreeMap<>());
         for (io.flotilla.broker.isr.ReplicaView member : leader.committed().replicas()) {
             runs.merge(member.brokerId(), leader.followerBrokerEpoch(member.brokerId()), Math::max);
         }
@@ -84,12 +84,12 @@ public final class ExpansionLegal implements Predicate, Witness {
             if (sameLeadership) {
                 now.get().isr().stream()
                         .filter(id -> !old.get().isr().contains(id))
-                        .forEach(id -> look(cluster, partition, now.get(), after, id));
+                        .forEach(id -> verify(cluster, partition, now.get(), after, id));
             }
         }
     }
 
-    private void look(
+    private void verify(
             ClusterView cluster, PartitionId partition, PartitionState state, MetadataImage image, int added) {
         Optional<BrokerRegistration> broker = image.brokers().broker(added);
         check(
@@ -100,32 +100,32 @@ public final class ExpansionLegal implements Predicate, Witness {
                 broker);
         long held = broker.map(
                         registered -> reports.offset(partition, added, state.leaderEpoch(), registered.incarnation()))
-                .orElse(FollowerReports.NOTHING);
-        long heard = heardRuns
+                .orElse(FollowerReports.NONE);
+        long seenEpoch = seenBrokerEpochs
                 .getOrDefault(new Leadership(partition, state.leaderEpoch()), Map.of())
-                .getOrDefault(added, FollowerReports.NOTHING);
+                .getOrDefault(added, FollowerReports.NONE);
         check(
-                broker.filter(registered -> registered.epoch() == heard).isPresent(),
-                "broker %d joins the isr of %s in leader epoch %d, whose leader has heard its run of epoch %d last, and"
+                broker.filter(registered -> registered.epoch() == seenEpoch).isPresent(),
+                "broker %d joins the isr of %s in leader epoch %d, whose leader last saw its broker epoch %d, but"
                         + " it is now %s",
                 added,
                 partition,
                 state.leaderEpoch(),
-                heard,
+                seenEpoch,
                 broker);
-        long begun = epochStarts.getOrDefault(new Leadership(partition, state.leaderEpoch()), 0L);
+        long epochStart = epochStarts.getOrDefault(new Leadership(partition, state.leaderEpoch()), 0L);
         long committed = cluster.losses().mustKeep(partition)
-                ? cluster.ghosts().of(partition).trueHighWatermark()
+                ? cluster.histories().of(partition).trueHighWatermark()
                 : 0;
         check(
-                held >= Math.max(begun, committed),
-                "broker %d joins the isr of %s in leader epoch %d, where its run reported %d; the epoch began at %d,"
+                held >= Math.max(epochStart, committed),
+                "broker %d joins the isr of %s in leader epoch %d, where it reported %d; the epoch began at %d,"
                         + " and %d offsets are committed",
                 added,
                 partition,
                 state.leaderEpoch(),
                 held,
-                begun,
+                epochStart,
                 committed);
     }
 }

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  */
 final class FollowerReports {
     /** The replica never followed in that epoch. */
-    static final long NOTHING = -1;
+    static final long NONE = -1;
 
     private record Following(PartitionId partition, int node, int leaderEpoch) implements Comparable<Following> {
         private static final Comparator<Following> ORDER = Comparator.comparing(Following::partition)
@@ -29,36 +29,38 @@ final class FollowerReports {
     }
 
     /** @param run the last incarnation that followed in the epoch */
-    private record Report(IncarnationId run, long offsetOfRun, long offsetOfAnyRun) {}
+    private record Report(IncarnationId run, long offsetOfIncarnation, long offsetOfAnyIncarnation) {}
 
     private final Map<Following, Report> reports = new TreeMap<>();
 
     /** Records the current offsets of the changed replicas. */
-    void note(Touched touched) {
-        for (ReplicaView replica : touched.replicas()) {
+    void record(EventChanges changed) {
+        for (ReplicaView replica : changed.replicas()) {
             replica.status()
-                    .filter(status -> status.role() == PartitionStatus.Role.FOLLOWER || endedHere(replica, status))
-                    .ifPresent(status -> note(replica, status));
+                    .filter(status ->
+                            status.role() == PartitionStatus.Role.FOLLOWER || stoppedInThisEpoch(replica, status))
+                    .ifPresent(status -> record(replica, status));
         }
     }
 
     /**
      * A follower may report a higher offset and then stop within one event: on a disk failure, corruption or deletion.
      */
-    private boolean endedHere(ReplicaView replica, PartitionStatus status) {
-        boolean damaged = replica.log().filter(log -> log.corruption() != null).isPresent();
+    private boolean stoppedInThisEpoch(ReplicaView replica, PartitionStatus status) {
+        boolean corruptResponses =
+                replica.log().filter(log -> log.corruption() != null).isPresent();
         boolean ended = status.role() == PartitionStatus.Role.OFFLINE || status.role() == PartitionStatus.Role.STOPPED;
-        return (damaged || ended)
+        return (corruptResponses || ended)
                 && offset(
                                 replica.partition(),
                                 replica.node().id(),
                                 status.leaderEpoch(),
                                 replica.node().incarnation())
-                        != NOTHING;
+                        != NONE;
     }
 
     /** Records a node's final offsets: it may have reported them in the same event in which its process ends. */
-    void noteLast(NodeView node) {
+    void recordFinal(NodeView node) {
         for (ReplicaView replica : node.replicas()) {
             boolean replicated = node.applied()
                     .topics()
@@ -68,33 +70,34 @@ final class FollowerReports {
             long held = replicated ? replica.log().map(PartitionLog::logEnd).orElse(0L) : 0L;
             replica.status()
                     .filter(status -> status.role() == PartitionStatus.Role.FOLLOWER)
-                    .ifPresent(status -> note(replica, status, held));
+                    .ifPresent(status -> record(replica, status, held));
         }
     }
 
-    private void note(ReplicaView replica, PartitionStatus status) {
-        note(replica, status, 0);
+    private void record(ReplicaView replica, PartitionStatus status) {
+        record(replica, status, 0);
     }
 
-    private void note(ReplicaView replica, PartitionStatus status, long held) {
+    private void record(ReplicaView replica, PartitionStatus status, long held) {
         long offset = Math.max(
                 Math.max(held, status.reportedOffset()),
                 replica.log().map(PartitionLog::durableEnd).orElse(0L));
-        note(
+        record(
                 new Following(replica.partition(), replica.node().id(), status.leaderEpoch()),
                 replica.node().incarnation(),
                 offset);
     }
 
     /** Records an offset that a follower has just reported to its leader. */
-    void told(NodeView node, PartitionId partition, int leaderEpoch, long offset) {
-        note(new Following(partition, node.id(), leaderEpoch), node.incarnation(), offset);
+    void onReported(NodeView node, PartitionId partition, int leaderEpoch, long offset) {
+        record(new Following(partition, node.id(), leaderEpoch), node.incarnation(), offset);
     }
 
-    private void note(Following key, IncarnationId run, long offset) {
+    private void record(Following key, IncarnationId run, long offset) {
         Report before = reports.get(key);
-        long ofAny = before == null ? offset : Math.max(before.offsetOfAnyRun(), offset);
-        long ofRun = before != null && before.run().equals(run) ? Math.max(before.offsetOfRun(), offset) : offset;
+        long ofAny = before == null ? offset : Math.max(before.offsetOfAnyIncarnation(), offset);
+        long ofRun =
+                before != null && before.run().equals(run) ? Math.max(before.offsetOfIncarnation(), offset) : offset;
         reports.put(key, new Report(run, ofRun, ofAny));
     }
 
@@ -105,19 +108,19 @@ final class FollowerReports {
                         new Following(replica.partition(), replica.node().id(), status.leaderEpoch()),
                         (key, report) -> new Report(
                                 report.run(),
-                                Math.min(report.offsetOfRun(), to),
-                                Math.min(report.offsetOfAnyRun(), to))));
+                                Math.min(report.offsetOfIncarnation(), to),
+                                Math.min(report.offsetOfAnyIncarnation(), to))));
     }
 
-    /** The highest offset that any incarnation of the node reported in the epoch, or {@link #NOTHING}. */
+    /** The highest offset that any incarnation of the node reported in the epoch, or {@link #NONE}. */
     long offset(PartitionId partition, int node, int leaderEpoch) {
         Report report = reports.get(new Following(partition, node, leaderEpoch));
-        return report == null ? NOTHING : report.offsetOfAnyRun();
+        return report == null ? NONE : report.offsetOfAnyIncarnation();
     }
 
     /** As {@link #offset}, for one incarnation. */
     long offset(PartitionId partition, int node, int leaderEpoch, IncarnationId run) {
         Report report = reports.get(new Following(partition, node, leaderEpoch));
-        return report == null || !report.run().equals(run) ? NOTHING : report.offsetOfRun();
+        return report == null || !report.run().equals(run) ? NONE : report.offsetOfIncarnation();
     }
 }

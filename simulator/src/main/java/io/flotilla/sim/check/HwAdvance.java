@@ -6,7 +6,7 @@ import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
-import io.flotilla.sim.check.Steps.Step;
+import io.flotilla.sim.check.IntermediateStates.Step;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -16,15 +16,16 @@ import java.util.TreeMap;
  * A leader's high watermark advances only to an offset that every member of its maximal ISR holds and has reported in
  * this epoch, and only while the ISR has its minimum size.
  */
-public final class HwAdvance implements Predicate, Witness {
+public final class HwAdvance implements Predicate, RunObserver {
     /**
      * A leader's state at the last check.
      *
      * @param revision of the metadata that the node had applied
      */
-    private record Seen(Duty duty, long highWatermark, CommittedPartition known, List<Integer> counted, long revision) {
-        Steps.End at() {
-            return new Steps.End(known, revision);
+    private record Seen(
+            ActiveRole role, long highWatermark, CommittedPartition known, List<Integer> counted, long revision) {
+        IntermediateStates.End at() {
+            return new IntermediateStates.End(known, revision);
         }
 
         boolean belowMinIsr() {
@@ -60,29 +61,29 @@ public final class HwAdvance implements Predicate, Witness {
                     leaderEpoch,
                     held);
         }
-        reports.told(node, partition, leaderEpoch, offset);
+        reports.onReported(node, partition, leaderEpoch, offset);
     }
 
     @Override
     public void ending(NodeView node) {
-        reports.noteLast(node);
+        reports.recordFinal(node);
     }
 
     @Override
-    public void afterEvent(ClusterView cluster, Touched touched) {
-        reports.note(touched);
-        for (ReplicaView replica : touched.replicas()) {
-            Duty duty = Duty.of(replica).filter(Duty::leads).orElse(null);
+    public void afterEvent(ClusterView cluster, EventChanges changed) {
+        reports.record(changed);
+        for (ReplicaView replica : changed.replicas()) {
+            ActiveRole role = ActiveRole.of(replica).filter(ActiveRole::leads).orElse(null);
             LeaderState leader = replica.leadership().orElse(null);
-            if (duty != null && leader != null) {
-                look(cluster, replica, seen(replica, duty, leader));
+            if (role != null && leader != null) {
+                verify(cluster, replica, seen(replica, role, leader));
             }
         }
     }
 
-    private static Seen seen(ReplicaView replica, Duty duty, LeaderState leader) {
+    private static Seen seen(ReplicaView replica, ActiveRole role, LeaderState leader) {
         return new Seen(
-                duty,
+                role,
                 leader.highWatermark(),
                 leader.committed(),
                 leader.maximalIsr(),
@@ -93,12 +94,12 @@ public final class HwAdvance implements Predicate, Witness {
      * One event may deliver several metadata changes. The advance is valid if the leader's state before or after the
      * event allows it, or any committed state in between.
      */
-    private void look(ClusterView cluster, ReplicaView replica, Seen now) {
+    private void verify(ClusterView cluster, ReplicaView replica, Seen now) {
         Seen before = leaders.put(ReplicaId.of(replica), now);
-        if (before == null || !before.duty().equals(now.duty()) || now.highWatermark() <= before.highWatermark()) {
+        if (before == null || !before.role().equals(now.role()) || now.highWatermark() <= before.highWatermark()) {
             return;
         }
-        List<Step> between = Steps.between(cluster, replica.partition(), before.at(), now.at());
+        List<Step> between = IntermediateStates.between(cluster, replica.partition(), before.at(), now.at());
         check(
                 !before.belowMinIsr() || !now.belowMinIsr() || between.stream().anyMatch(step -> !step.belowMinIsr()),
                 "broker %d moves the high watermark of %s from %d to %d below min ISR",
@@ -106,27 +107,27 @@ public final class HwAdvance implements Predicate, Witness {
                 replica.partition(),
                 before.highWatermark(),
                 now.highWatermark());
-        long held = Math.max(held(replica, now.duty(), before.counted()), held(replica, now.duty(), now.counted()));
+        long held = Math.max(held(replica, now.role(), before.counted()), held(replica, now.role(), now.counted()));
         for (Step step : between) {
-            held = Math.max(held, held(replica, now.duty(), step.isr()));
+            held = Math.max(held, held(replica, now.role(), step.isr()));
         }
         check(
                 now.highWatermark() <= held,
                 "broker %d moves the high watermark of %s in epoch %d from %d to %d; %s hold all below %d",
                 replica.node().id(),
                 replica.partition(),
-                now.duty().leaderEpoch(),
+                now.role().leaderEpoch(),
                 before.highWatermark(),
                 now.highWatermark(),
                 now.counted(),
                 held);
     }
 
-    private long held(ReplicaView leader, Duty duty, Collection<Integer> counted) {
-        long held = leader.status().map(PartitionStatus::reportedOffset).orElse(FollowerReports.NOTHING);
+    private long held(ReplicaView leader, ActiveRole role, Collection<Integer> counted) {
+        long held = leader.status().map(PartitionStatus::reportedOffset).orElse(FollowerReports.NONE);
         for (int id : counted) {
             if (id != leader.node().id()) {
-                held = Math.min(held, reports.offset(leader.partition(), id, duty.leaderEpoch()));
+                held = Math.min(held, reports.offset(leader.partition(), id, role.leaderEpoch()));
             }
         }
         return held;

@@ -11,18 +11,18 @@ import java.util.TreeMap;
  */
 public final class HwMonotone implements Predicate {
     /** @param assignment revision of the replica's assignment to which the log belongs */
-    private record Seen(Duty duty, long highWatermark, long assignment) {}
+    private record Seen(ActiveRole role, long highWatermark, long assignment) {}
 
     private final Map<ReplicaId, Seen> replicas = new TreeMap<>();
 
     @Override
-    public void afterEvent(ClusterView cluster, Touched touched) {
-        for (ReplicaView replica : touched.replicas()) {
-            Duty.of(replica)
-                    .ifPresent(duty -> look(
+    public void afterEvent(ClusterView cluster, EventChanges changed) {
+        for (ReplicaView replica : changed.replicas()) {
+            ActiveRole.of(replica)
+                    .ifPresent(role -> verify(
                             replica,
                             new Seen(
-                                    duty,
+                                    role,
                                     replica.status()
                                             .map(PartitionStatus::highWatermark)
                                             .orElse(0L),
@@ -41,20 +41,20 @@ public final class HwMonotone implements Predicate {
                 .orElse(-1L);
     }
 
-    private void look(ReplicaView replica, Seen now, ClusterView cluster) {
+    private void verify(ReplicaView replica, Seen now, ClusterView cluster) {
         Seen before = replicas.put(ReplicaId.of(replica), now);
-        boolean goesOn = before != null && before.duty().equals(now.duty());
-        if (goesOn && before.highWatermark() <= now.highWatermark()) { // even if the log is about to be deleted
+        boolean sameRole = before != null && before.role().equals(now.role());
+        if (sameRole && before.highWatermark() <= now.highWatermark()) { // even if the log is about to be deleted
             long assignment = now.highWatermark() == 0 ? now.assignment() : before.assignment();
-            replicas.put(ReplicaId.of(replica), new Seen(now.duty(), now.highWatermark(), assignment));
+            replicas.put(ReplicaId.of(replica), new Seen(now.role(), now.highWatermark(), assignment));
             return;
         }
         check(
-                !goesOn
+                !sameRole
                         || before.assignment() < now.assignment()
                         || !cluster.losses().mustKeep(replica.partition())
                         || cluster.losses().isDestroyed(replica.node().id(), replica.partition()),
-                "the high watermark of %s on broker %d goes back from %s to %s",
+                "the high watermark of %s on broker %d decreases from %s to %s",
                 replica.partition(),
                 replica.node().id(),
                 before,

@@ -11,31 +11,31 @@ import java.util.List;
  * in the page cache on {@code replicated} ones.
  */
 public final class LeaderCandidateComplete implements Predicate {
-    private final Unchanged unchanged = new Unchanged();
+    private final HistoryComparator comparator = new HistoryComparator();
 
     @Override
     public void wholeLogs(ClusterView cluster) {
         for (PartitionId partition : cluster.partitions()) {
             if (cluster.losses().mustKeep(partition)) {
-                cluster.controller().partition(partition).ifPresent(state -> look(cluster, partition, state));
+                cluster.controller().partition(partition).ifPresent(state -> verify(cluster, partition, state));
             }
         }
     }
 
-    private void look(ClusterView cluster, PartitionId partition, PartitionState state) {
-        PartitionGhost ghost = cluster.ghosts().of(partition);
-        long needed = ghost.trueHighWatermark();
+    private void verify(ClusterView cluster, PartitionId partition, PartitionState state) {
+        PartitionHistory history = cluster.histories().of(partition);
+        long needed = history.trueHighWatermark();
         List<Integer> candidates = new ArrayList<>(state.isr());
         candidates.addAll(state.elr());
         for (int id : candidates) {
-            if (needed > ghost.logStart() && !cluster.losses().isDestroyed(id, partition)) {
+            if (needed > history.logStart() && !cluster.losses().isDestroyed(id, partition)) {
                 ReplicaView replica = cluster.node(id).replica(partition).orElse(null);
                 StoredLog log = replica == null ? StoredLog.EMPTY : kept(replica);
-                if (log.end() < ghost.logStart() && cluster.losses().isReplaced(partition)) {
+                if (log.end() < history.logStart() && cluster.losses().isReplaced(partition)) {
                     continue; // the corrupt segment holds only deleted records, and recovery skips it
                 }
                 check(
-                        log.end() >= needed && log.logStart() <= ghost.logStart(),
+                        log.end() >= needed && log.logStart() <= history.logStart(),
                         "broker %d may lead %s (isr %s, elr %s) and keeps [%d, %d) of the offsets [%d, %d) committed",
                         id,
                         partition,
@@ -43,20 +43,20 @@ public final class LeaderCandidateComplete implements Predicate {
                         state.elr(),
                         log.logStart(),
                         log.end(),
-                        ghost.logStart(),
+                        history.logStart(),
                         needed);
                 if (replica != null) {
-                    unchanged
-                            .look(replica, log, ghost, needed)
+                    comparator
+                            .verify(replica, log, history, needed)
                             .ifPresent(other -> check(
                                     false,
-                                    "broker %d may lead %s (isr %s, elr %s) and keeps %s, and committed was %s",
+                                    "broker %d may lead %s (isr %s, elr %s) and keeps %s, but the committed batch is %s",
                                     id,
                                     partition,
                                     state.isr(),
                                     state.elr(),
                                     other,
-                                    ghost.committed().get(other.baseOffset())));
+                                    history.committed().get(other.baseOffset())));
                 }
             }
         }

@@ -5,13 +5,13 @@ import io.flotilla.model.id.PartitionId;
 
 /** The leader's log holds every committed record, unchanged. */
 public final class LeaderComplete implements Predicate {
-    private final Unchanged unchanged = new Unchanged();
+    private final HistoryComparator comparator = new HistoryComparator();
 
     @Override
-    public void afterEvent(ClusterView cluster, Touched touched) {
-        for (ReplicaView replica : touched.replicas()) {
+    public void afterEvent(ClusterView cluster, EventChanges changed) {
+        for (ReplicaView replica : changed.replicas()) {
             if (replica.leadsByController() && cluster.losses().mustKeep(replica.partition())) {
-                long needed = cluster.ghosts().of(replica.partition()).trueHighWatermark();
+                long needed = cluster.histories().of(replica.partition()).trueHighWatermark();
                 long end = replica.status().map(PartitionStatus::logEnd).orElse(0L);
                 check(
                         end >= needed,
@@ -30,26 +30,26 @@ public final class LeaderComplete implements Predicate {
             if (cluster.losses().mustKeep(partition)) {
                 cluster.replicas(partition).stream()
                         .filter(ReplicaView::leadsByController)
-                        .forEach(leader -> look(leader, cluster.ghosts().of(partition)));
+                        .forEach(leader -> verify(leader, cluster.histories().of(partition)));
             }
         }
     }
 
-    private void look(ReplicaView leader, PartitionGhost ghost) {
+    private void verify(ReplicaView leader, PartitionHistory history) {
         check(
-                leader.stored().logStart() <= ghost.logStart(),
-                "broker %d leads %s with a log that begins at %d, and nobody asked for what lies before",
+                leader.stored().logStart() <= history.logStart(),
+                "broker %d leads %s with a log that begins at %d, but no deletion up to there was requested",
                 leader.node().id(),
                 leader.partition(),
                 leader.stored().logStart());
-        unchanged
-                .look(leader, leader.stored(), ghost, ghost.trueHighWatermark())
+        comparator
+                .verify(leader, leader.stored(), history, history.trueHighWatermark())
                 .ifPresent(batch -> check(
                         false,
-                        "broker %d leads %s with %s, and committed was %s",
+                        "broker %d leads %s with %s, but the committed batch is %s",
                         leader.node().id(),
                         leader.partition(),
                         batch,
-                        ghost.committed().get(batch.baseOffset())));
+                        history.committed().get(batch.baseOffset())));
     }
 }

@@ -39,9 +39,9 @@ public final class Liveness implements Predicate {
     }
 
     private static Optional<String> firstOf(
-            ClusterView cluster, BiFunction<ClusterView, PartitionId, Optional<String>> look) {
+            ClusterView cluster, BiFunction<ClusterView, PartitionId, Optional<String>> check) {
         return cluster.partitions().stream()
-                .map(partition -> look.apply(cluster, partition))
+                .map(partition -> check.apply(cluster, partition))
                 .flatMap(Optional::stream)
                 .findFirst();
     }
@@ -70,13 +70,13 @@ public final class Liveness implements Predicate {
         List<Integer> wanted =
                 state.replicaIds().stream().filter(core::contains).toList();
         boolean enough = wanted.size() >= Math.min(cluster.controller().minIsr(partition), state.replicationFactor());
-        return enough && !cluster.losses().mayStall(partition) && !waitsForTheMissing(cluster, partition, state)
+        return enough && !cluster.losses().mayStall(partition) && !needsUnhealedNode(cluster, partition, state)
                 ? wanted
                 : List.of();
     }
 
     /** With min.insync.replicas=1, every ISR and ELR member may be a node that was not healed. */
-    private boolean waitsForTheMissing(ClusterView cluster, PartitionId partition, PartitionState state) {
+    private boolean needsUnhealedNode(ClusterView cluster, PartitionId partition, PartitionState state) {
         return !cluster.losses().survivesOne(partition)
                 && !core.contains(state.leader())
                 && state.isr().stream().noneMatch(core::contains)
@@ -90,7 +90,7 @@ public final class Liveness implements Predicate {
         if (!wanted.isEmpty()
                 && core.containsAll(state.plan().target())
                 && state.plan().reassigns()) {
-            return Optional.of("partition " + partition + " is still on its way to "
+            return Optional.of("partition " + partition + " is still being reassigned to "
                     + state.plan().target() + ": " + state);
         }
         return wanted.isEmpty() || (state.isr().containsAll(wanted) && core.contains(state.leader()))

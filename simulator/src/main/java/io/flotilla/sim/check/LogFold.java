@@ -19,7 +19,7 @@ abstract class LogFold {
         if (!grown) {
             seen = 0;
             logStart = log.logStart();
-            forget();
+            reset();
         }
         for (; seen < log.batches().size(); seen++) {
             StoredBatch batch = log.batches().get(seen);
@@ -34,7 +34,7 @@ abstract class LogFold {
     }
 
     /** Discards the computed state. */
-    abstract void forget();
+    abstract void reset();
 
     abstract void add(StoredBatch batch);
 }

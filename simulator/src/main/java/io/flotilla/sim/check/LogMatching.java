@@ -51,7 +51,7 @@ public final class LogMatching implements Predicate {
             boolean mustAgree = shared || Math.max(left.nextOffset(), right.nextOffset()) <= committed;
             check(
                     !mustAgree || agree(left, right),
-                    "brokers %d and %d hold %s and %s of %s, and agree on something later or take both for committed",
+                    "brokers %d and %d hold %s and %s of %s, although a later batch matches or both are committed",
                     one.node().id(),
                     other.node().id(),
                     left,
@@ -106,7 +106,7 @@ public final class LogMatching implements Predicate {
 
     /** Negative for a replica that neither leads nor follows, whose high watermark is not known yet. */
     private static long highWatermark(ReplicaView replica) {
-        return Duty.of(replica).isPresent()
+        return ActiveRole.of(replica).isPresent()
                 ? replica.status().map(PartitionStatus::highWatermark).orElse(-1L)
                 : -1;
     }

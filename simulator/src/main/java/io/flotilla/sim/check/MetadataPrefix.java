@@ -13,8 +13,8 @@ public final class MetadataPrefix implements Predicate {
     private final Map<Integer, Seen> nodes = new TreeMap<>();
 
     @Override
-    public void afterEvent(ClusterView cluster, Touched touched) {
-        for (NodeView node : touched.nodes()) {
+    public void afterEvent(ClusterView cluster, EventChanges changed) {
+        for (NodeView node : changed.nodes()) {
             MetadataImage image = node.applied();
             Seen before = nodes.put(node.id(), new Seen(node.incarnation(), image));
             boolean sameRun = before != null && before.run().equals(node.incarnation()) && node.running();
@@ -31,7 +31,7 @@ public final class MetadataPrefix implements Predicate {
             check(
                     image.revision() == 0
                             || was.filter(then -> same(then, image)).isPresent(),
-                    "broker %d has applied something else than the controller's revision %d: %s instead of %s",
+                    "broker %d has applied metadata that differs from the controller's revision %d: %s instead of %s",
                     node.id(),
                     image.revision(),
                     image,

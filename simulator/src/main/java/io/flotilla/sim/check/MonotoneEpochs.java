@@ -18,16 +18,16 @@ public final class MonotoneEpochs implements Predicate {
     private final Map<ReplicaId, Integer> replicas = new TreeMap<>();
 
     @Override
-    public void afterEvent(ClusterView cluster, Touched touched) {
-        if (touched.controller()) {
+    public void afterEvent(ClusterView cluster, EventChanges changed) {
+        if (changed.controller()) {
             cluster.controller().image().brokers().all().forEach(this::note);
             for (PartitionId partition : cluster.partitions()) {
                 cluster.controller().partition(partition).ifPresent(state -> note(partition, state));
             }
         }
-        touched.replicas()
-                .forEach(
-                        replica -> Duty.of(replica).ifPresent(duty -> note(ReplicaId.of(replica), duty.leaderEpoch())));
+        changed.replicas()
+                .forEach(replica ->
+                        ActiveRole.of(replica).ifPresent(role -> note(ReplicaId.of(replica), role.leaderEpoch())));
     }
 
     private void note(BrokerRegistration broker) {

@@ -10,9 +10,9 @@ import java.util.Map;
 /**
  * Every record acknowledged with acks=all is at its acknowledged offset on the leader, and finally on the whole ISR.
  */
-public final class NoAckedLost implements Predicate, Witness {
+public final class NoAckedLost implements Predicate, RunObserver {
     /** How many acknowledged records have been verified in a log that has only grown since. */
-    private record Progress(Object lineage, PartitionGhost ghost, int acked) {}
+    private record Progress(Object lineage, PartitionHistory history, int acked) {}
 
     private final ClusterView cluster;
     private final Map<ReplicaView, Progress> progress = new LinkedHashMap<>();
@@ -23,7 +23,7 @@ public final class NoAckedLost implements Predicate, Witness {
 
     @Override
     public void acked(PartitionId partition, AckedRecord record) {
-        AckedRecord before = cluster.ghosts().of(partition).acked().get(record.offset());
+        AckedRecord before = cluster.histories().of(partition).acked().get(record.offset());
         check(
                 before == null
                         || before.value() == record.value()
@@ -44,7 +44,7 @@ public final class NoAckedLost implements Predicate, Witness {
                         .filter(ReplicaView::leadsByController)
                         .filter(leader ->
                                 !view.losses().isDestroyed(leader.node().id(), partition))
-                        .forEach(leader -> look(leader, view.ghosts().of(partition)));
+                        .forEach(leader -> verify(leader, view.histories().of(partition)));
             }
         }
     }
@@ -60,50 +60,50 @@ public final class NoAckedLost implements Predicate, Witness {
             if (!view.losses().mustKeep(partition)) {
                 continue;
             }
-            PartitionGhost ghost = view.ghosts().of(partition);
+            PartitionHistory history = view.histories().of(partition);
             view.replicas(partition).stream()
                     .filter(replica -> replica.status().isPresent())
                     .filter(replica -> state.isr().contains(replica.node().id()))
                     .filter(replica -> !view.losses().isDestroyed(replica.node().id(), partition))
-                    .forEach(replica -> look(replica, ghost));
+                    .forEach(replica -> verify(replica, history));
             if (!state.hasLeader() && !view.losses().isReplaced(partition)) {
-                lookEverywhere(view.replicas(partition), ghost);
+                verifyOnAnyReplica(view.replicas(partition), history);
             }
         }
     }
 
-    private void lookEverywhere(List<ReplicaView> replicas, PartitionGhost ghost) {
-        for (AckedRecord record : ghost.ackedInOrder()) {
+    private void verifyOnAnyReplica(List<ReplicaView> replicas, PartitionHistory history) {
+        for (AckedRecord record : history.ackedInOrder()) {
             check(
-                    record.offset() < ghost.logStart()
-                            || replicas.stream().anyMatch(replica -> holds(replica.stored(), record, ghost)),
-                    "%s is nowhere any more, and nobody leads; there are %s",
+                    record.offset() < history.logStart()
+                            || replicas.stream().anyMatch(replica -> holds(replica.stored(), record, history)),
+                    "%s is on no replica, and there is no leader; the replicas are %s",
                     record,
                     replicas);
         }
     }
 
-    private void look(ReplicaView replica, PartitionGhost ghost) {
+    private void verify(ReplicaView replica, PartitionHistory history) {
         if (replica.status()
                 .filter(status -> status.role() == PartitionStatus.Role.OFFLINE)
                 .isPresent()) {
             return;
         }
         StoredLog log = replica.stored();
-        List<AckedRecord> acked = ghost.ackedInOrder();
+        List<AckedRecord> acked = history.ackedInOrder();
         Progress seen = progress.get(replica);
-        int from = seen != null && seen.lineage() == log.lineage() && seen.ghost() == ghost ? seen.acked() : 0;
+        int from = seen != null && seen.lineage() == log.lineage() && seen.history() == history ? seen.acked() : 0;
         for (AckedRecord record : acked.subList(from, acked.size())) {
-            if (record.offset() >= ghost.logStart()) { // lower offsets were deleted on request
-                look(replica, log, record, ghost);
+            if (record.offset() >= history.logStart()) { // lower offsets were deleted on request
+                verify(replica, log, record, history);
             }
         }
-        progress.put(replica, new Progress(log.lineage(), ghost, acked.size()));
+        progress.put(replica, new Progress(log.lineage(), history, acked.size()));
     }
 
-    private void look(ReplicaView replica, StoredLog log, AckedRecord record, PartitionGhost ghost) {
+    private void verify(ReplicaView replica, StoredLog log, AckedRecord record, PartitionHistory history) {
         check(
-                holds(log, record, ghost),
+                holds(log, record, history),
                 "%s of %s is not on broker %d, which holds %s there, begins at %d and ends at %d",
                 record,
                 replica.partition(),
@@ -114,11 +114,11 @@ public final class NoAckedLost implements Predicate, Witness {
     }
 
     /** Whether the log has the record, or compaction removed it in favour of a later one with its key. */
-    private static boolean holds(StoredLog log, AckedRecord record, PartitionGhost ghost) {
+    private static boolean holds(StoredLog log, AckedRecord record, PartitionHistory history) {
         return log.at(record.offset())
                 .filter(batch -> batch.recordAt(record.offset())
                         .map(found -> found.value() == record.value())
-                        .orElseGet(() -> ghost.isSuperseded(record.offset())))
+                        .orElseGet(() -> history.isSuperseded(record.offset())))
                 .isPresent();
     }
 }

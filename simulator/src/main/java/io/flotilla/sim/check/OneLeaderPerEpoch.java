@@ -21,8 +21,8 @@ public final class OneLeaderPerEpoch implements Predicate {
     private final Map<Epoch, Run> leaders = new TreeMap<>();
 
     @Override
-    public void afterEvent(ClusterView cluster, Touched touched) {
-        for (ReplicaView replica : touched.replicas()) {
+    public void afterEvent(ClusterView cluster, EventChanges changed) {
+        for (ReplicaView replica : changed.replicas()) {
             replica.status()
                     .filter(status -> status.role() == PartitionStatus.Role.LEADER)
                     .ifPresent(status -> note(replica, status.leaderEpoch()));

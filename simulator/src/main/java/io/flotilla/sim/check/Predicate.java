@@ -13,7 +13,7 @@ public interface Predicate {
     }
 
     /** Runs after every event, on the state that the event changed. Must be fast. */
-    default void afterEvent(ClusterView cluster, Touched touched) {}
+    default void afterEvent(ClusterView cluster, EventChanges changed) {}
 
     /** Runs after every 100 events and at the end of each phase; may scan whole logs. */
     default void wholeLogs(ClusterView cluster) {}

@@ -31,13 +31,15 @@ public final class ProducerState implements Predicate {
                 for (ReplicaView replica : cluster.replicas(partition)) {
                     Walk walk = walks.computeIfAbsent(ReplicaId.of(replica), Walk::new);
                     walk.follow(replica.stored());
-                    replica.log().filter(log -> Duty.hasSoundLog(replica)).ifPresent(log -> look(replica, log, walk));
+                    replica.log()
+                            .filter(log -> ActiveRole.hasHealthyLog(replica))
+                            .ifPresent(log -> verify(replica, log, walk));
                 }
             }
         }
     }
 
-    private void look(ReplicaView replica, PartitionLog log, Walk walk) {
+    private void verify(ReplicaView replica, PartitionLog log, Walk walk) {
         check(
                 log.producers().size() == walk.latest.size()
                         || (log.logStart() > 0 && log.producers().size() > walk.latest.size()),
@@ -59,7 +61,7 @@ public final class ProducerState implements Predicate {
                                         ? new SequenceCheckResult.Retry(batch.baseOffset())
                                         : new SequenceCheckResult.Duplicate(
                                                 batch.baseOffset(), batch.nextOffset() - 1)),
-                        "broker %d would take a retry of %s of %s, producer %d, sequence %d, for %s",
+                        "broker %d would classify a retry of %s of %s, producer %d, sequence %d, as %s",
                         replica.node().id(),
                         batch,
                         replica.partition(),
@@ -83,7 +85,7 @@ public final class ProducerState implements Predicate {
         }
 
         @Override
-        void forget() {
+        void reset() {
             cleaned = false;
             latest.clear();
         }
@@ -96,28 +98,29 @@ public final class ProducerState implements Predicate {
             }
             Deque<StoredBatch> before = latest.computeIfAbsent(batch.producerId(), id -> new ArrayDeque<>());
             StoredBatch last = before.peekLast();
-            boolean goesOn = last != null && last.producerEpoch() == batch.producerEpoch();
-            int due = goesOn ? (last.lastSequence() + 1) & Integer.MAX_VALUE : 0;
+            boolean sameEpoch = last != null && last.producerEpoch() == batch.producerEpoch();
+            int expected = sameEpoch ? (last.lastSequence() + 1) & Integer.MAX_VALUE : 0;
             boolean begins = last == null && (isTrimmed() || cleaned);
-            boolean leavesOut = cleaned && (!goesOn || batch.baseSequence() > due); // old empty batches are removed
+            boolean skipsCompacted =
+                    cleaned && (!sameEpoch || batch.baseSequence() > expected); // old empty batches are removed
             if (batch.records().stream().anyMatch(record -> record.value() < PublishedOnce.FIRST_VALUE)) {
                 javaProducers.add(batch.producerId());
             }
             boolean continues = javaProducers.contains(batch.producerId())
-                    ? batch.baseSequence() == due || begins || leavesOut
+                    ? batch.baseSequence() == expected || begins || skipsCompacted
                     : last == null || SparseSequence.of(batch.view()) > SparseSequence.of(last.view());
             check(
                     continues && (last == null || last.producerEpoch() <= batch.producerEpoch()),
-                    "broker %d holds %s of %s, producer %d epoch %d sequence %d, and %d was due after %s",
+                    "broker %d holds %s of %s, producer %d epoch %d sequence %d, and %d was expected after %s",
                     replica.node(),
                     batch,
                     replica.partition(),
                     batch.producerId(),
                     batch.producerEpoch(),
                     batch.baseSequence(),
-                    due,
+                    expected,
                     last);
-            if (!goesOn) {
+            if (!sameEpoch) {
                 before.clear();
             }
             before.addLast(batch);

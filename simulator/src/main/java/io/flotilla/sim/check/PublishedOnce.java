@@ -15,7 +15,7 @@ public final class PublishedOnce implements Predicate {
     public static final long FIRST_VALUE = 1_000_000_000_000L;
 
     private final Map<Long, Published> byValue = new HashMap<>();
-    private final Map<PartitionGhost, Scan> scans = new HashMap<>();
+    private final Map<PartitionHistory, Scan> scans = new HashMap<>();
 
     private static final class Published {
         final String source;
@@ -30,7 +30,7 @@ public final class PublishedOnce implements Predicate {
         }
     }
 
-    private record Location(PartitionId partition, PartitionGhost history, long offset) {
+    private record Location(PartitionId partition, PartitionHistory history, long offset) {
         @Override
         public String toString() {
             return "offset " + offset + " of " + partition;
@@ -64,7 +64,7 @@ public final class PublishedOnce implements Predicate {
     }
 
     private void scan(ClusterView cluster, PartitionId partition) {
-        PartitionGhost history = cluster.ghosts().of(partition);
+        PartitionHistory history = cluster.histories().of(partition);
         Scan scan = scans.computeIfAbsent(history, first -> new Scan());
         for (StoredBatch batch : history.committed().tailMap(scan.nextOffset).values()) {
             for (StoredRecord record : batch.records()) {

@@ -11,33 +11,33 @@ import java.util.List;
  */
 public final class QuorumSuperset implements Predicate {
     @Override
-    public void afterEvent(ClusterView cluster, Touched touched) {
-        if (touched.controller()) {
+    public void afterEvent(ClusterView cluster, EventChanges changed) {
+        if (changed.controller()) {
             for (PartitionId partition : cluster.partitions()) {
-                cluster.replicas(partition).forEach(replica -> look(cluster, replica));
+                cluster.replicas(partition).forEach(replica -> verify(cluster, replica));
             }
         } else {
-            touched.replicas().forEach(replica -> look(cluster, replica));
+            changed.replicas().forEach(replica -> verify(cluster, replica));
         }
     }
 
-    private void look(ClusterView cluster, ReplicaView replica) {
+    private void verify(ClusterView cluster, ReplicaView replica) {
         if (replica.leadsByController()) {
             replica.leadership()
                     .ifPresent(leader -> cluster.controller()
                             .partition(replica.partition())
-                            .ifPresent(state -> look(replica, leader, state)));
+                            .ifPresent(state -> verify(replica, leader, state)));
         }
     }
 
-    private void look(ReplicaView replica, LeaderState leader, PartitionState state) {
+    private void verify(ReplicaView replica, LeaderState leader, PartitionState state) {
         List<Integer> counted = leader.maximalIsr();
         boolean moves = !leader.committed().belowMinIsr();
         check(
                 counted.containsAll(leader.committed().isr())
                         && counted.containsAll(state.isr())
                         && (!moves || counted.containsAll(state.elr())),
-                "broker %d, leader of %s, counts %s; it knows isr %s, and committed are isr %s and elr %s",
+                "broker %d, leader of %s, has maximal isr %s and isr %s, but the committed isr is %s and elr %s",
                 replica.node().id(),
                 replica.partition(),
                 counted,

@@ -9,7 +9,7 @@ import io.flotilla.model.image.TopicImage;
  * On {@code synced} topics, an offset that a follower reports or a leader commits is already durable on that replica.
  * This is checked against the simulated disk, independently of the log's own state.
  */
-public final class ReportedIsStored implements Predicate, Witness {
+public final class ReportedIsStored implements Predicate, RunObserver {
     private final ClusterView cluster;
 
     public ReportedIsStored(ClusterView cluster) {
@@ -26,18 +26,18 @@ public final class ReportedIsStored implements Predicate, Witness {
                 .isPresent();
         node.replica(partition)
                 .filter(replica -> synced)
-                .ifPresent(replica -> look(replica, offset, "reports in epoch " + leaderEpoch));
+                .ifPresent(replica -> verify(replica, offset, "reports in epoch " + leaderEpoch));
     }
 
     @Override
     public void committed(ReplicaView leader, long from, long to) {
         if (leader.durability() == Durability.SYNCED) {
-            look(leader, to, "commits as leader");
+            verify(leader, to, "commits as leader");
         }
     }
 
     /** A log that was emptied has nothing on disk below its start. */
-    private void look(ReplicaView replica, long offset, String what) {
+    private void verify(ReplicaView replica, long offset, String what) {
         if (cluster.losses().isDestroyed(replica.node().id(), replica.partition())
                 || !cluster.losses().mustKeep(replica.partition())) {
             return;
@@ -46,7 +46,7 @@ public final class ReportedIsStored implements Predicate, Witness {
         long stored = Math.max(logStart, replica.surviving().end());
         check(
                 offset <= stored,
-                "broker %d %s all below %d of %s; a power loss leaves what is below %d",
+                "broker %d %s all below %d of %s; only offsets below %d are durable",
                 replica.node().id(),
                 what,
                 offset,

@@ -34,7 +34,7 @@ import io.flotilla.proto.v1.ElectLeadersRequest;
 import io.flotilla.proto.v1.ElectionType;
 import io.flotilla.proto.v1.PartitionReassignment;
 import io.flotilla.sim.node.Node;
-import io.flotilla.sim.node.NodeRunWiring;
+import io.flotilla.sim.node.NodeWiring;
 import io.flotilla.sim.world.World;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -58,7 +58,7 @@ public final class Operator {
     private final Map<String, Wanted> wanted = new TreeMap<>();
     private final Map<String, Integer> recreated = new TreeMap<>();
     /** For each topic name, the id of the last topic whose deletion was requested. */
-    private final Map<String, TopicId> condemned = new TreeMap<>();
+    private final Map<String, TopicId> deletedIds = new TreeMap<>();
 
     /**
      * A topic that should exist.
@@ -88,7 +88,7 @@ public final class Operator {
 
     /** Whether a topic that is being recreated has not been deleted yet, or not been created again. */
     public boolean isRecreating() {
-        return condemned.entrySet().stream()
+        return deletedIds.entrySet().stream()
                 .anyMatch(topic -> committed
                         .get()
                         .topics()
@@ -106,7 +106,7 @@ public final class Operator {
             submit(Command.newBuilder()
                     .setDeleteTopics(DeleteTopicsCommand.newBuilder()
                             .addTopics(TopicToRemove.newBuilder().setName(name).setId(Ids.bytes(topic.id())))));
-            condemned.put(name, topic.id());
+            deletedIds.put(name, topic.id());
             recreated.merge(name, 1, Integer::sum);
             return true;
         }
@@ -236,7 +236,7 @@ public final class Operator {
         command.setNowMs(world.nowNanos() / World.MS).setSeed(random.nextLong());
         Command made = command.build();
         for (Node node : nodes) {
-            NodeRunWiring run = node.run();
+            NodeWiring run = node.run();
             if (run != null) {
                 run.at(0, () -> run.submit(made));
             }

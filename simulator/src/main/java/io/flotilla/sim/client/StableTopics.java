@@ -4,7 +4,7 @@ import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.sim.check.ClusterView;
-import io.flotilla.sim.check.PartitionGhost;
+import io.flotilla.sim.check.PartitionHistory;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
@@ -38,9 +38,9 @@ public record StableTopics(ClusterView cluster, Operator operator) {
 
     /** Returns a lookup of the topic's partitions by number that omits those that may lose records from now on. */
     public IntFunction<Optional<PartitionId>> intactFromNow(String topic) {
-        List<PartitionGhost> histories = List.copyOf(cluster.ghosts().all().values());
+        List<PartitionHistory> histories = List.copyOf(cluster.histories().all().values());
         return number -> id(new PartitionName(topic, number))
                 .filter(id -> cluster.losses().mustKeep(id)
-                        && histories.contains(cluster.ghosts().of(id)));
+                        && histories.contains(cluster.histories().of(id)));
     }
 }

@@ -11,7 +11,7 @@ import java.util.Optional;
 final class TopicNames {
     private ClusterView view = ClusterView.EMPTY;
 
-    void know(ClusterView now) {
+    void update(ClusterView now) {
         view = now;
     }
 

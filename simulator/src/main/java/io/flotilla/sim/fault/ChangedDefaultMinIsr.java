@@ -14,18 +14,19 @@ final class ChangedDefaultMinIsr implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        List<String> topics = List.copyOf(site.image().topics().byName().keySet());
+    public boolean inject(FaultContext context) {
+        List<String> topics = List.copyOf(context.image().topics().byName().keySet());
         // The offsets topic inherits the default, and no fault changes its minimum.
-        if (topics.isEmpty() || site.around().settings().groupPartitions() > 0) {
+        if (topics.isEmpty() || context.env().settings().groupPartitions() > 0) {
             return false;
         }
-        site.operator().inheritMinIsr(topics.get(site.random().nextInt(topics.size())));
-        if (site.random().nextBoolean()) {
-            site.operator().setDefaultMinIsr(OptionalInt.of(RAISED_MIN_ISR));
-            site.healAfter(site.between(500, 4_000), () -> site.operator().setDefaultMinIsr(OptionalInt.empty()));
+        context.operator().inheritMinIsr(topics.get(context.random().nextInt(topics.size())));
+        if (context.random().nextBoolean()) {
+            context.operator().setDefaultMinIsr(OptionalInt.of(RAISED_MIN_ISR));
+            context.healAfter(
+                    context.between(500, 4_000), () -> context.operator().setDefaultMinIsr(OptionalInt.empty()));
         } else {
-            site.operator().setStaticMinIsr(RAISED_MIN_ISR);
+            context.operator().setStaticMinIsr(RAISED_MIN_ISR);
         }
         return true;
     }

@@ -12,17 +12,17 @@ final class ChangedMinIsr implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        List<TopicImage> topics = site.image().topics().byName().values().stream()
+    public boolean inject(FaultContext context) {
+        List<TopicImage> topics = context.image().topics().byName().values().stream()
                 .filter(topic -> !InternalTopics.contains(topic.name()))
                 .toList();
         if (topics.isEmpty()) {
             return false;
         }
-        TopicImage topic = topics.get(site.random().nextInt(topics.size()));
+        TopicImage topic = topics.get(context.random().nextInt(topics.size()));
         int replicas = topic.partitions().get(0).replicationFactor();
-        int minIsr = 1 + site.random().nextInt(replicas);
-        site.operator().setMinIsr(topic.name(), minIsr);
+        int minIsr = 1 + context.random().nextInt(replicas);
+        context.operator().setMinIsr(topic.name(), minIsr);
         return minIsr != topic.settings().minInsyncReplicas(replicas);
     }
 }

@@ -10,9 +10,11 @@ final class ChangedUser implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        site.operator()
-                .setUser("user-" + site.random().nextInt(USERS), site.random().nextInt(3) > 0);
+    public boolean inject(FaultContext context) {
+        context.operator()
+                .setUser(
+                        "user-" + context.random().nextInt(USERS),
+                        context.random().nextInt(3) > 0);
         return true;
     }
 }

@@ -8,8 +8,8 @@ final class ClockJump implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        site.victim().jumpClock(site.random().nextInt(240_000) - 120_000);
+    public boolean inject(FaultContext context) {
+        context.victim().jumpClock(context.random().nextInt(240_000) - 120_000);
         return true;
     }
 }

@@ -10,13 +10,13 @@ final class ControlledShutdown implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        Node node = site.victim();
+    public boolean inject(FaultContext context) {
+        Node node = context.victim();
         if (!node.running()) {
             return false;
         }
         node.shutDown();
-        site.healAfter(site.between(500, 15_000), () -> {
+        context.healAfter(context.between(500, 15_000), () -> {
             node.kill();
             node.start();
         });

@@ -8,7 +8,7 @@ final class ControllerElection implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        return site.around().metadata().log().electSomebody();
+    public boolean inject(FaultContext context) {
+        return context.env().metadata().log().electRandomLeader();
     }
 }

@@ -16,32 +16,32 @@ final class CrashedMachine implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        Node node = site.victim();
+    public boolean inject(FaultContext context) {
+        Node node = context.victim();
         if (!node.running()) {
             return false;
         }
-        boolean fast = site.random().nextBoolean();
-        long backNanos = fast ? site.between(10, 1_500) : site.between(1_000, 12_000);
-        if (site.random().nextBoolean()) {
+        boolean fast = context.random().nextBoolean();
+        long backNanos = fast ? context.between(10, 1_500) : context.between(1_000, 12_000);
+        if (context.random().nextBoolean()) {
             node.crash();
-            site.healAfter(backNanos, () -> startAgain(site, node));
+            context.healAfter(backNanos, () -> startAgain(context, node));
         } else {
             // If the faults end before this crash triggers, the node keeps running.
             node.crashBetweenWrites(
-                    site.random().nextInt(OPERATIONS_MAX),
-                    () -> site.healAfter(backNanos, () -> startAgain(site, node)));
+                    context.random().nextInt(OPERATIONS_MAX),
+                    () -> context.healAfter(backNanos, () -> startAgain(context, node)));
         }
         return true;
     }
 
     /** Restarts the node, and sometimes crashes it again during startup. */
-    private static void startAgain(Site site, Node node) {
+    private static void startAgain(FaultContext context, Node node) {
         node.start();
-        if (!site.isHealed() && site.random().nextInt(4) == 0) {
+        if (!context.isHealed() && context.random().nextInt(4) == 0) {
             node.crashBetweenWrites(
-                    site.random().nextInt(START_OPERATIONS_MAX),
-                    () -> site.healAfter(site.between(10, 1_500), node::start));
+                    context.random().nextInt(START_OPERATIONS_MAX),
+                    () -> context.healAfter(context.between(10, 1_500), node::start));
         }
     }
 }

@@ -10,18 +10,18 @@ final class CutLink implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        Links links = site.around().network().links();
-        int one = site.victim().id();
-        int other = site.anyPeer(one);
-        int ways = site.random().nextInt(4); // 0: outbound only, 1: inbound only
+    public boolean inject(FaultContext context) {
+        Links links = context.env().network().links();
+        int one = context.victim().id();
+        int other = context.anyPeer(one);
+        int ways = context.random().nextInt(4); // 0: outbound only, 1: inbound only
         if (ways != 1) {
             links.cut(one, other);
         }
         if (ways != 0) {
             links.cut(other, one);
         }
-        site.healAfter(site.between(100, 10_000), () -> {
+        context.healAfter(context.between(100, 10_000), () -> {
             if (ways != 1) {
                 links.join(one, other);
             }

@@ -14,8 +14,8 @@ final class DeletedRecords implements Fault {
         return "records-deleted";
     }
 
-    private static boolean isInternal(Site site, PartitionId partition) {
-        return site.image()
+    private static boolean isInternal(FaultContext context, PartitionId partition) {
+        return context.image()
                 .topics()
                 .withId(partition.topic())
                 .filter(topic -> InternalTopics.contains(topic.name()))
@@ -23,23 +23,23 @@ final class DeletedRecords implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        List<PartitionId> partitions = site.partitions().stream()
-                .filter(partition -> !isInternal(site, partition))
+    public boolean inject(FaultContext context) {
+        List<PartitionId> partitions = context.partitions().stream()
+                .filter(partition -> !isInternal(context, partition))
                 .toList();
         if (partitions.isEmpty()) {
             return false;
         }
-        PartitionId partition = partitions.get(site.random().nextInt(partitions.size()));
-        long share = site.random().nextInt(4) == 0 ? 1 : 2 + site.random().nextInt(6);
-        for (Node node : site.nodes()) {
+        PartitionId partition = partitions.get(context.random().nextInt(partitions.size()));
+        long share = context.random().nextInt(4) == 0 ? 1 : 2 + context.random().nextInt(6);
+        for (Node node : context.nodes()) {
             PartitionStatus status = node.replica(partition)
                     .filter(ReplicaView::leadsByController)
                     .flatMap(ReplicaView::status)
                     .orElse(null);
             if (status != null && status.highWatermark() > status.logStart()) {
                 long kept = (status.highWatermark() - status.logStart()) * (share - 1) / share;
-                return node.deleteRecords(partition, status.highWatermark() - kept, site.between(100, 10_000));
+                return node.deleteRecords(partition, status.highWatermark() - kept, context.between(100, 10_000));
             }
         }
         return false;

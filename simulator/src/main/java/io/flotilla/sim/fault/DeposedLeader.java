@@ -25,70 +25,72 @@ final class DeposedLeader implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        FailoverTwice.anyCast(site).ifPresent(cast -> new Scenario(site, cast.partition(), cast.leader()).start());
+    public boolean inject(FaultContext context) {
+        FailoverTwice.anyRoles(context)
+                .ifPresent(roles -> new Scenario(context, roles.partition(), roles.leader()).start());
         return false; // counted when the old leader reconnects
     }
 
     private static final class Scenario {
-        private final Site site;
+        private final FaultContext context;
         private final World world;
         private final PartitionId partition;
         private final Node leader;
         private final List<Node> others;
         private final int producer;
         private final long deadlineNanos;
-        private final List<CutWay> leaderCuts = new ArrayList<>();
-        private final List<CutWay> producerCuts = new ArrayList<>();
+        private final List<LinkCut> leaderCuts = new ArrayList<>();
+        private final List<LinkCut> producerCuts = new ArrayList<>();
 
-        Scenario(Site site, PartitionId partition, Node leader) {
-            this.site = site;
-            this.world = site.around().world();
+        Scenario(FaultContext context, PartitionId partition, Node leader) {
+            this.context = context;
+            this.world = context.env().world();
             this.partition = partition;
             this.leader = leader;
-            this.others = site.nodes().stream().filter(node -> node != leader).toList();
-            this.producer = site.clients()[0];
+            this.others =
+                    context.nodes().stream().filter(node -> node != leader).toList();
+            this.producer = context.clients()[0];
             this.deadlineNanos = world.nowNanos() + TIMEOUT_NANOS;
         }
 
         void start() {
             disconnectFromOthers(leader.id(), leaderCuts);
-            if (site.random().nextBoolean()) { // the producer retries batches that are already in the log
-                site.healAfter(
-                        site.between(500, 1_000),
-                        () -> site.around().network().wire().reset(producer, leader.id()));
+            if (context.random().nextBoolean()) { // the producer retries batches that are already in the log
+                context.healAfter(
+                        context.between(500, 1_000),
+                        () -> context.env().network().wire().reset(producer, leader.id()));
             }
-            site.healAfter(site.between(1_200, 1_800), this::isolateProducer);
+            context.healAfter(context.between(1_200, 1_800), this::isolateProducer);
         }
 
         private void isolateProducer() {
-            if (site.isHealed()) {
+            if (context.isHealed()) {
                 return;
             }
             disconnectFromOthers(producer, producerCuts);
-            producerCuts.add(CutWay.cut(site, producer, leader.id(), TIMEOUT_NANOS));
+            producerCuts.add(LinkCut.cut(context, producer, leader.id(), TIMEOUT_NANOS));
             reconnectAfterFailover();
         }
 
-        private void disconnectFromOthers(int host, List<CutWay> cuts) {
+        private void disconnectFromOthers(int host, List<LinkCut> cuts) {
             for (Node other : others) {
-                cuts.add(CutWay.cut(site, host, other.id(), TIMEOUT_NANOS));
-                cuts.add(CutWay.cut(site, other.id(), host, TIMEOUT_NANOS));
+                cuts.add(LinkCut.cut(context, host, other.id(), TIMEOUT_NANOS));
+                cuts.add(LinkCut.cut(context, other.id(), host, TIMEOUT_NANOS));
             }
         }
 
         private void reconnectAfterFailover() {
-            if (site.isHealed()) {
+            if (context.isHealed()) {
                 return;
             }
             if (successorHasCommitted()) {
-                site.struck(KIND);
+                context.countInjected(KIND);
             } else if (leader.running() && world.nowNanos() < deadlineNanos) {
                 world.at(POLL_NANOS, this::reconnectAfterFailover);
                 return;
             }
-            leaderCuts.forEach(CutWay::heal);
-            site.healAfter(site.between(1_000, 3_000), () -> producerCuts.forEach(CutWay::heal));
+            leaderCuts.forEach(LinkCut::heal);
+            context.healAfter(context.between(1_000, 3_000), () -> producerCuts.forEach(LinkCut::heal));
         }
 
         private boolean successorHasCommitted() {

@@ -12,57 +12,57 @@ final class DiskReplacement {
     private DiskReplacement() {}
 
     /** Replaces the disk with an empty one. */
-    static boolean byEmpty(Site site) {
-        Node node = site.victim();
-        return replace(site, node, drive(site, node), Optional.empty());
+    static boolean byEmpty(FaultContext context) {
+        Node node = context.victim();
+        return replace(context, node, drive(context, node), Optional.empty());
     }
 
     /**
      * Replaces the disk with a copy from an earlier incarnation. A directory records only which incarnations used it
      * (R6), so a copy from the same incarnation could not be detected.
      */
-    static boolean byOlder(Site site) {
-        Node node = site.victim();
+    static boolean byOlder(FaultContext context) {
+        Node node = context.victim();
         if (!node.running()) {
             return false;
         }
-        Drive drive = drive(site, node);
+        Drive drive = drive(context, node);
         Drive.Copy backup = drive.backup();
         IncarnationId run = node.incarnation();
-        site.around().world().at(site.between(200, 10_000), () -> {
-            if (!site.isHealed() && node.running() && node.incarnation().equals(run)) {
+        context.env().world().at(context.between(200, 10_000), () -> {
+            if (!context.isHealed() && node.running() && node.incarnation().equals(run)) {
                 node.kill();
-                site.healAfter(site.between(10, 1_000), node::start);
+                context.healAfter(context.between(10, 1_000), node::start);
             }
         });
-        site.around().world().at(site.between(10_000, 16_000), () -> {
+        context.env().world().at(context.between(10_000, 16_000), () -> {
             if (!node.incarnation().equals(run) && node.brokerEpoch() >= 0) {
-                if (replace(site, node, drive, Optional.of(backup))) {
-                    site.struck(RolledBackDisk.KIND);
+                if (replace(context, node, drive, Optional.of(backup))) {
+                    context.countInjected(RolledBackDisk.KIND);
                 }
             }
         });
         return false; // counted when the copy is restored
     }
 
-    private static Drive drive(Site site, Node node) {
-        return node.drives().get(site.random().nextInt(node.drives().size()));
+    private static Drive drive(FaultContext context, Node node) {
+        return node.drives().get(context.random().nextInt(node.drives().size()));
     }
 
-    private static boolean replace(Site site, Node node, Drive drive, Optional<Drive.Copy> by) {
-        List<PartitionId> assigned = site.losses().assigned(node.id());
-        boolean legal = assigned.stream().allMatch(partition -> site.losses().mayDestroy(node.id(), partition));
-        if (!legal || site.isHealed() || !node.running() || node.frozen()) {
+    private static boolean replace(FaultContext context, Node node, Drive drive, Optional<Drive.Copy> by) {
+        List<PartitionId> assigned = context.losses().assigned(node.id());
+        boolean legal = assigned.stream().allMatch(partition -> context.losses().mayDestroy(node.id(), partition));
+        if (!legal || context.isHealed() || !node.running() || node.frozen()) {
             return false;
         }
         node.kill();
-        assigned.forEach(partition -> site.losses().replace(node.id(), partition));
+        assigned.forEach(partition -> context.losses().replace(node.id(), partition));
         drive.replace(by);
-        drive.spoiled().stream()
+        drive.corrupted().stream()
                 .filter(assigned::contains)
-                .forEach(partition -> site.losses().spoil(node.id(), partition));
-        site.around().world().trace().say("fault", "replaces %s", drive);
-        site.healAfter(site.between(10, 6_000), node::start);
+                .forEach(partition -> context.losses().corrupt(node.id(), partition));
+        context.env().world().trace().say("fault", "replaces %s", drive);
+        context.healAfter(context.between(10, 6_000), node::start);
         return true;
     }
 }

@@ -10,12 +10,12 @@ final class ElectedPreferred implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        boolean moves = site.partitions().stream()
-                .flatMap(partition -> site.image().topics().partition(partition).stream())
+    public boolean inject(FaultContext context) {
+        boolean moves = context.partitions().stream()
+                .flatMap(partition -> context.image().topics().partition(partition).stream())
                 .anyMatch(ElectedPreferred::isLedByAnother);
         if (moves) {
-            site.operator().electPreferred();
+            context.operator().electPreferred();
         }
         return moves;
     }

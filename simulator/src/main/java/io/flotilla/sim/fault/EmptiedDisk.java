@@ -8,7 +8,7 @@ final class EmptiedDisk implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        return DiskReplacement.byEmpty(site);
+    public boolean inject(FaultContext context) {
+        return DiskReplacement.byEmpty(context);
     }
 }

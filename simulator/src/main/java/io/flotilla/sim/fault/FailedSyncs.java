@@ -11,9 +11,9 @@ final class FailedSyncs implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        return DiskTrouble.strike(site, drive -> {
-            if (site.random().nextBoolean()) {
+    public boolean inject(FaultContext context) {
+        return DiskFailure.inject(context, drive -> {
+            if (context.random().nextBoolean()) {
                 drive.failSyncs(true);
             } else {
                 drive.failNextSync();

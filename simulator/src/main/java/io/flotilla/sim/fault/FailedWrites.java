@@ -8,7 +8,7 @@ final class FailedWrites implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        return DiskTrouble.strike(site, drive -> drive.failWrites(true));
+    public boolean inject(FaultContext context) {
+        return DiskFailure.inject(context, drive -> drive.failWrites(true));
     }
 }

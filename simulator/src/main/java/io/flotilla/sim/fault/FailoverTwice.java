@@ -17,17 +17,17 @@ import java.util.Optional;
 final class FailoverTwice implements Fault {
     static final String KIND = "failover-twice";
 
-    private static final long LOOK_NANOS = 2 * World.MS;
-    private static final long PATIENCE_NANOS = 5 * World.SECOND;
+    private static final long POLL_NANOS = 2 * World.MS;
+    private static final long TIMEOUT_NANOS = 5 * World.SECOND;
 
     /**
      * @param behind the follower that is made to lag
      * @param ahead the follower that keeps up
      */
-    record Cast(PartitionId partition, Node leader, Node behind, Node ahead) {
+    record Roles(PartitionId partition, Node leader, Node behind, Node ahead) {
         /** Adds this delay to the link from the leader to the lagging follower; 0 removes it. */
-        void lag(Site site, long nanos) {
-            site.around().network().links().clog(leader.id(), behind.id(), nanos);
+        void lag(FaultContext context, long nanos) {
+            context.env().network().links().delay(leader.id(), behind.id(), nanos);
         }
     }
 
@@ -37,87 +37,89 @@ final class FailoverTwice implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        Cast cast = anyCast(site).orElse(null);
-        if (cast == null) {
+    public boolean inject(FaultContext context) {
+        Roles roles = anyRoles(context).orElse(null);
+        if (roles == null) {
             return false;
         }
-        cast.lag(site, site.between(300, 1_200));
-        boolean slow = site.random().nextBoolean();
+        roles.lag(context, context.between(300, 1_200));
+        boolean slow = context.random().nextBoolean();
         if (slow) {
-            cast.ahead().slowBy(10 + site.random().nextInt(90));
+            roles.ahead().slowBy(10 + context.random().nextInt(90));
         }
-        CutWay[] apart = new CutWay[2];
-        site.healAfter(site.between(200, 1_000), () -> {
-            cast.lag(site, 0);
-            if (!site.isHealed() && cast.leader().running()) {
+        LinkCut[] cuts = new LinkCut[2];
+        context.healAfter(context.between(200, 1_000), () -> {
+            roles.lag(context, 0);
+            if (!context.isHealed() && roles.leader().running()) {
                 if (!slow) {
-                    apart[0] = CutWay.cut(site, cast.behind().id(), cast.ahead().id(), PATIENCE_NANOS);
-                    apart[1] = CutWay.cut(site, cast.ahead().id(), cast.behind().id(), PATIENCE_NANOS);
+                    cuts[0] = LinkCut.cut(
+                            context, roles.behind().id(), roles.ahead().id(), TIMEOUT_NANOS);
+                    cuts[1] = LinkCut.cut(
+                            context, roles.ahead().id(), roles.behind().id(), TIMEOUT_NANOS);
                 }
-                cast.leader().kill();
-                site.healAfter(site.between(50, 1_000), cast.leader()::start);
-                awaitSuccessor(site, cast, apart, site.around().world().nowNanos() + PATIENCE_NANOS);
+                roles.leader().kill();
+                context.healAfter(context.between(50, 1_000), roles.leader()::start);
+                awaitSuccessor(context, roles, cuts, context.env().world().nowNanos() + TIMEOUT_NANOS);
             }
         });
         if (slow) {
-            site.healAfter(site.between(1_000, 4_000), () -> cast.ahead().slowBy(1));
+            context.healAfter(context.between(1_000, 4_000), () -> roles.ahead().slowBy(1));
         }
         return false; // counted when the second leader is killed
     }
 
     /** Picks a leader and two of its in-sync followers at random. */
-    static Optional<Cast> anyCast(Site site) {
-        return site.anyOf(casts(site));
+    static Optional<Roles> anyRoles(FaultContext context) {
+        return context.anyOf(candidates(context));
     }
 
-    private static List<Cast> casts(Site site) {
-        List<Cast> casts = new ArrayList<>();
-        for (PartitionId partition : site.partitions()) {
-            PartitionState state = site.image().topics().partition(partition).orElseThrow();
-            List<Node> members = site.nodes().stream()
+    private static List<Roles> candidates(FaultContext context) {
+        List<Roles> candidates = new ArrayList<>();
+        for (PartitionId partition : context.partitions()) {
+            PartitionState state = context.image().topics().partition(partition).orElseThrow();
+            List<Node> members = context.nodes().stream()
                     .filter(node -> node.running() && state.isr().contains(node.id()))
                     .toList();
             for (Node leader : members) {
                 for (Node behind : members) {
                     for (Node ahead : members) {
                         if (leader.id() == state.leader() && behind != leader && ahead != leader && ahead != behind) {
-                            casts.add(new Cast(partition, leader, behind, ahead));
+                            candidates.add(new Roles(partition, leader, behind, ahead));
                         }
                     }
                 }
             }
         }
-        return casts;
+        return candidates;
     }
 
-    private static void awaitSuccessor(Site site, Cast cast, CutWay[] apart, long untilNanos) {
-        World world = site.around().world();
-        boolean over = site.isHealed()
+    private static void awaitSuccessor(FaultContext context, Roles roles, LinkCut[] cuts, long untilNanos) {
+        World world = context.env().world();
+        boolean over = context.isHealed()
                 || world.nowNanos() > untilNanos
-                || !cast.behind().running();
-        boolean aheadLeads = leads(cast.ahead(), cast.partition());
+                || !roles.behind().running();
+        boolean aheadLeads = leads(roles.ahead(), roles.partition());
         if (over || aheadLeads) {
-            join(apart);
-        } else if (leads(cast.behind(), cast.partition()) && hasAppended(cast)) {
-            cast.behind().kill();
-            site.struck(KIND);
-            join(apart);
-            crashSometimes(site, cast.ahead());
-            site.healAfter(site.between(300, 3_000), () -> {
-                cast.behind().start();
-                crashSometimes(site, cast.behind());
+            join(cuts);
+        } else if (leads(roles.behind(), roles.partition()) && hasAppended(roles)) {
+            roles.behind().kill();
+            context.countInjected(KIND);
+            join(cuts);
+            crashSometimes(context, roles.ahead());
+            context.healAfter(context.between(300, 3_000), () -> {
+                roles.behind().start();
+                crashSometimes(context, roles.behind());
             });
         } else {
-            world.at(LOOK_NANOS, () -> awaitSuccessor(site, cast, apart, untilNanos));
+            world.at(POLL_NANOS, () -> awaitSuccessor(context, roles, cuts, untilNanos));
         }
     }
 
     /** Times the crash to fall near the node's truncation to the new leader's log. */
-    private static void crashSometimes(Site site, Node node) {
-        if (!site.isHealed() && site.random().nextBoolean()) {
-            site.healAfter(site.between(200, 2_500), () -> {
-                if (!site.isHealed()) {
+    private static void crashSometimes(FaultContext context, Node node) {
+        if (!context.isHealed() && context.random().nextBoolean()) {
+            context.healAfter(context.between(200, 2_500), () -> {
+                if (!context.isHealed()) {
                     node.crash();
                 }
                 node.start();
@@ -125,10 +127,10 @@ final class FailoverTwice implements Fault {
         }
     }
 
-    private static void join(CutWay[] apart) {
-        for (CutWay way : apart) {
-            if (way != null) {
-                way.heal();
+    private static void join(LinkCut[] cuts) {
+        for (LinkCut cut : cuts) {
+            if (cut != null) {
+                cut.heal();
             }
         }
     }
@@ -137,9 +139,9 @@ final class FailoverTwice implements Fault {
         return node.replica(partition).filter(ReplicaView::leadsByController).isPresent();
     }
 
-    private static boolean hasAppended(Cast cast) {
-        return cast.behind()
-                .replica(cast.partition())
+    private static boolean hasAppended(Roles roles) {
+        return roles.behind()
+                .replica(roles.partition())
                 .flatMap(ReplicaView::leadership)
                 .filter(leader -> leader.logEnd() > leader.epochStart())
                 .isPresent();

@@ -11,19 +11,19 @@ final class FalseRefusal implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        Links links = site.around().network().links();
-        int victim = site.victim().id();
-        boolean struck = false;
-        for (Node other : site.nodes()) {
-            if (other.id() != victim && site.random().nextInt(3) > 0) {
+    public boolean inject(FaultContext context) {
+        Links links = context.env().network().links();
+        int victim = context.victim().id();
+        boolean countInjected = false;
+        for (Node other : context.nodes()) {
+            if (other.id() != victim && context.random().nextInt(3) > 0) {
                 int from = other.id();
-                struck = true;
+                countInjected = true;
                 links.refuse(from, victim, true);
-                site.around().network().wire().reset(from, victim);
-                site.healAfter(site.between(200, 6_000), () -> links.refuse(from, victim, false));
+                context.env().network().wire().reset(from, victim);
+                context.healAfter(context.between(200, 6_000), () -> links.refuse(from, victim, false));
             }
         }
-        return struck;
+        return countInjected;
     }
 }

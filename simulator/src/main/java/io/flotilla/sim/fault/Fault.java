@@ -1,6 +1,6 @@
 package io.flotilla.sim.fault;
 
-/** One kind of fault. Stateless: it registers its own repair with the {@link Site}. */
+/** One kind of fault. Stateless: it registers its own repair with the {@link FaultContext}. */
 public interface Fault {
     /** A hyphenated name for the statistics. */
     String kind();
@@ -8,5 +8,5 @@ public interface Fault {
     /**
      * Injects the fault at a random target. Returns whether it took effect; one that takes effect later counts itself.
      */
-    boolean strike(Site site);
+    boolean inject(FaultContext context);
 }

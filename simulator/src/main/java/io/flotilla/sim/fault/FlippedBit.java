@@ -12,23 +12,23 @@ final class FlippedBit implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        Node node = site.victim();
-        List<PartitionId> held = site.losses().assigned(node.id());
+    public boolean inject(FaultContext context) {
+        Node node = context.victim();
+        List<PartitionId> held = context.losses().assigned(node.id());
         if (!node.running() || held.isEmpty()) {
             return false;
         }
-        PartitionId partition = held.get(site.random().nextInt(held.size()));
-        if (!site.losses().mayDestroy(node.id(), partition)) {
+        PartitionId partition = held.get(context.random().nextInt(held.size()));
+        if (!context.losses().mayDestroy(node.id(), partition)) {
             return false;
         }
         node.kill();
-        boolean flipped = node.drives().stream().anyMatch(drive -> drive.flipBit(partition, site.random()));
+        boolean flipped = node.drives().stream().anyMatch(drive -> drive.flipBit(partition, context.random()));
         if (flipped) {
-            site.losses().spoil(node.id(), partition);
-            site.around().world().trace().say("fault", "flips a bit of %s on %s", partition, node);
+            context.losses().corrupt(node.id(), partition);
+            context.env().world().trace().say("fault", "flips a bit of %s on %s", partition, node);
         }
-        site.healAfter(site.between(10, 4_000), node::start);
+        context.healAfter(context.between(10, 4_000), node::start);
         return flipped;
     }
 }

@@ -10,13 +10,13 @@ final class FrozenProcess implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        Node node = site.victim();
+    public boolean inject(FaultContext context) {
+        Node node = context.victim();
         if (!node.running() || node.frozen()) {
             return false;
         }
-        node.freeze(site.random().nextBoolean() ? site.between(50, 2_500) : site.between(2_500, 9_000));
-        site.healAfter(site.between(9_000, 9_000), node::thaw);
+        node.freeze(context.random().nextBoolean() ? context.between(50, 2_500) : context.between(2_500, 9_000));
+        context.healAfter(context.between(9_000, 9_000), node::thaw);
         return true;
     }
 }

@@ -11,11 +11,11 @@ final class FullDisk implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        Node node = site.victim();
-        Drive drive = node.drives().get(site.random().nextInt(node.drives().size()));
-        drive.fill(site.random().nextInt(3_000));
-        site.healAfter(site.between(500, 6_000), drive::repair);
+    public boolean inject(FaultContext context) {
+        Node node = context.victim();
+        Drive drive = node.drives().get(context.random().nextInt(node.drives().size()));
+        drive.fill(context.random().nextInt(3_000));
+        context.healAfter(context.between(500, 6_000), drive::repair);
         return true;
     }
 }

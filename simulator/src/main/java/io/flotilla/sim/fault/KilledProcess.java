@@ -10,14 +10,14 @@ final class KilledProcess implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        Node node = site.victim();
+    public boolean inject(FaultContext context) {
+        Node node = context.victim();
         if (!node.running()) {
             return false;
         }
         node.kill();
-        boolean fast = site.random().nextBoolean();
-        site.healAfter(fast ? site.between(10, 1_500) : site.between(1_000, 12_000), node::start);
+        boolean fast = context.random().nextBoolean();
+        context.healAfter(fast ? context.between(10, 1_500) : context.between(1_000, 12_000), node::start);
         return true;
     }
 }

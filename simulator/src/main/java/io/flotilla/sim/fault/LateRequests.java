@@ -19,28 +19,29 @@ final class LateRequests implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        int[] machines = Arrays.stream(site.clients()).filter(Groups::isMember).toArray();
+    public boolean inject(FaultContext context) {
+        int[] machines =
+                Arrays.stream(context.clients()).filter(Groups::isMember).toArray();
         if (machines.length == 0) {
             return false;
         }
-        int machine = machines[site.random().nextInt(machines.length)];
-        if (site.random().nextBoolean()) {
-            clog(site, machine, site.between(200, 1_500), true);
-            site.healAfter(site.between(2_000, 10_000), () -> clog(site, machine, 0, true));
+        int machine = machines[context.random().nextInt(machines.length)];
+        if (context.random().nextBoolean()) {
+            delay(context, machine, context.between(200, 1_500), true);
+            context.healAfter(context.between(2_000, 10_000), () -> delay(context, machine, 0, true));
         } else {
-            clog(site, machine, site.between(SESSION_MS, SESSION_MS + 3_000), false);
-            site.healAfter(site.between(500, 3_000), () -> clog(site, machine, 0, false));
+            delay(context, machine, context.between(SESSION_MS, SESSION_MS + 3_000), false);
+            context.healAfter(context.between(500, 3_000), () -> delay(context, machine, 0, false));
         }
         return true;
     }
 
-    private static void clog(Site site, int machine, long nanos, boolean bothWays) {
-        Links links = site.around().network().links();
-        for (Node node : site.nodes()) {
-            links.clog(machine, node.id(), nanos);
+    private static void delay(FaultContext context, int machine, long nanos, boolean bothWays) {
+        Links links = context.env().network().links();
+        for (Node node : context.nodes()) {
+            links.delay(machine, node.id(), nanos);
             if (bothWays) {
-                links.clog(node.id(), machine, nanos);
+                links.delay(node.id(), machine, nanos);
             }
         }
     }

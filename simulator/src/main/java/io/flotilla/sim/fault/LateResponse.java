@@ -34,18 +34,18 @@ final class LateResponse implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        site.anyOf(candidates(site)).ifPresent(roles -> new Sequence(site, roles).start());
+    public boolean inject(FaultContext context) {
+        context.anyOf(candidates(context)).ifPresent(roles -> new Sequence(context, roles).start());
         return false; // counted when the response arrives
     }
 
     /** The failover must be quick, so the active controller neither dies nor has its probes of the leader delayed. */
-    private static List<Roles> candidates(Site site) {
-        int controller = site.around().metadata().log().leader();
+    private static List<Roles> candidates(FaultContext context) {
+        int controller = context.env().metadata().log().leader();
         List<Roles> candidates = new ArrayList<>();
-        for (PartitionId partition : site.partitions()) {
-            PartitionState state = site.image().topics().partition(partition).orElseThrow();
-            List<Node> isr = new ArrayList<>(site.nodes());
+        for (PartitionId partition : context.partitions()) {
+            PartitionState state = context.image().topics().partition(partition).orElseThrow();
+            List<Node> isr = new ArrayList<>(context.nodes());
             isr.removeIf(node -> !node.running() || !state.isr().contains(node.id()));
             isr.sort(Comparator.comparingInt(node ->
                     node.id() == state.leader() ? -1 : state.replicaIds().indexOf(node.id())));
@@ -61,16 +61,16 @@ final class LateResponse implements Fault {
 
     /** The steps of one injection. Every hold ends by itself, so a step that times out undoes nothing. */
     private static final class Sequence {
-        private final Site site;
+        private final FaultContext context;
         private final World world;
         private final Wire wire;
         private final Roles roles;
         private long deadlineNanos;
 
-        Sequence(Site site, Roles roles) {
-            this.site = site;
-            this.world = site.around().world();
-            this.wire = site.around().network().wire();
+        Sequence(FaultContext context, Roles roles) {
+            this.context = context;
+            this.world = context.env().world();
+            this.wire = context.env().network().wire();
             this.roles = roles;
         }
 
@@ -93,7 +93,7 @@ final class LateResponse implements Fault {
         private void killLeader(Runnable deliver) {
             roles.leader().kill();
             wire.reset(roles.next().id(), roles.leader().id());
-            site.healAfter(site.between(2_000, 6_000), roles.leader()::start);
+            context.healAfter(context.between(2_000, 6_000), roles.leader()::start);
             await(() -> nextLeads(leader -> leader.reportedBy(roles.follower().id()) >= 0), () -> overtake(deliver));
         }
 
@@ -101,19 +101,19 @@ final class LateResponse implements Fault {
         private void overtake(Runnable deliver) {
             hold(roles.follower(), roles.next());
             await(() -> nextLeads(leader -> leader.logEnd() > leader.epochStart()), () -> {
-                site.struck(KIND);
+                context.countInjected(KIND);
                 deliver.run();
             });
         }
 
         private Runnable hold(Node client, Node server) {
             Runnable release = wire.holdResponses(client.id(), server.id());
-            site.healAfter(TIMEOUT_NANOS, release);
+            context.healAfter(TIMEOUT_NANOS, release);
             return release;
         }
 
         private void await(BooleanSupplier condition, Runnable then) {
-            if (site.isHealed() || world.nowNanos() > deadlineNanos) {
+            if (context.isHealed() || world.nowNanos() > deadlineNanos) {
                 return;
             }
             if (condition.getAsBoolean()) {

@@ -7,7 +7,7 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.sim.check.LossBudget;
 import io.flotilla.sim.check.NodeView;
-import io.flotilla.sim.check.Witness;
+import io.flotilla.sim.check.RunObserver;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,12 +23,12 @@ import java.util.stream.Stream;
  * has recovered once a later incarnation of its broker is electable. A partition has recovered once all of its replicas
  * have been in sync for a while; records committed from then on must be kept again.
  */
-public final class Losses implements LossBudget, Witness {
+public final class Losses implements LossBudget, RunObserver {
     /** Longer than any process pause, so that no stale response is still in flight. */
-    private static final long WHOLE_NANOS = 12 * World.SECOND;
+    private static final long RECOVERED_NANOS = 12 * World.SECOND;
 
     /** The cluster state that the accounting reads. */
-    public interface Sight {
+    public interface ClusterState {
         MetadataImage committed();
 
         /** The committed metadata at an earlier revision. */
@@ -40,7 +40,7 @@ public final class Losses implements LossBudget, Witness {
         boolean holdsAll(int node, PartitionId partition);
 
         /** Replaces the partition's committed history with its leader's current log. */
-        void beginAnew(PartitionId partition);
+        void reset(PartitionId partition);
     }
 
     private record Replica(PartitionId partition, int node) implements Comparable<Replica> {
@@ -51,17 +51,17 @@ public final class Losses implements LossBudget, Witness {
         }
     }
 
-    private final Sight sight;
+    private final ClusterState cluster;
     /** The metadata revision at which each replica was destroyed. */
     private final TreeMap<Replica, Long> destroyed = new TreeMap<>();
     /** The revision at which each replica of a {@code replicated} topic lost unsynced data. */
     private final TreeMap<Replica, Long> torn = new TreeMap<>();
     /** The revision at which each replica had a bit flipped, possibly still undetected. */
-    private final TreeMap<Replica, Long> spoiled = new TreeMap<>();
+    private final TreeMap<Replica, Long> corrupted = new TreeMap<>();
     /** Corrupt replicas that have since left the ISR without a restart; if they rejoin, they were rebuilt. */
-    private final TreeSet<Replica> left = new TreeSet<>();
+    private final TreeSet<Replica> leftIsr = new TreeSet<>();
 
-    private final TreeSet<PartitionId> given = new TreeSet<>();
+    private final TreeSet<PartitionId> suspended = new TreeSet<>();
     private final TreeSet<PartitionId> stalled = new TreeSet<>();
     /** The revision at which each node last lost a disk. Replicas assigned to it before it restarts are lost too. */
     private final Map<Integer, Long> diskLost = new TreeMap<>();
@@ -74,19 +74,19 @@ public final class Losses implements LossBudget, Witness {
 
     private final TreeSet<PartitionId> minIsrMoved = new TreeSet<>();
     /** For each partition, since when all replicas have been in sync and intact. */
-    private final Map<PartitionId, Long> wholeSince = new TreeMap<>();
+    private final Map<PartitionId, Long> healthySince = new TreeMap<>();
 
-    private long givenUp;
+    private long suspensions;
     /** The last revision processed. */
-    private long looked;
+    private long lastRevision;
 
-    public Losses(Sight sight) {
-        this.sight = sight;
+    public Losses(ClusterState cluster) {
+        this.cluster = cluster;
     }
 
     @Override
     public boolean mustKeep(PartitionId partition) {
-        return !given.contains(partition);
+        return !suspended.contains(partition);
     }
 
     @Override
@@ -101,7 +101,7 @@ public final class Losses implements LossBudget, Witness {
     private boolean isLeftWithoutCandidates(PartitionId partition) {
         return minIsrMoved.contains(partition)
                 && lost(partition).findAny().isPresent()
-                && sight.committed()
+                && cluster.committed()
                         .topics()
                         .partition(partition)
                         .filter(state -> !state.hasLeader()
@@ -116,19 +116,19 @@ public final class Losses implements LossBudget, Witness {
     }
 
     /** Whether an electable replica may have a corrupt batch, which only a scrub would detect and repair. */
-    public boolean mayServeDamage(PartitionId partition) {
-        return sight.committed()
+    public boolean mayServeCorruption(PartitionId partition) {
+        return cluster.committed()
                 .topics()
                 .partition(partition)
                 .filter(state -> Stream.concat(state.isr().stream(), state.elr().stream())
-                        .anyMatch(node -> spoiled.containsKey(new Replica(partition, node))))
+                        .anyMatch(node -> corrupted.containsKey(new Replica(partition, node))))
                 .isPresent();
     }
 
     @Override
     public boolean isDestroyed(int node, PartitionId partition) {
         Replica replica = new Replica(partition, node);
-        return destroyed.containsKey(replica) || spoiled.containsKey(replica) || torn.containsKey(replica);
+        return destroyed.containsKey(replica) || corrupted.containsKey(replica) || torn.containsKey(replica);
     }
 
     @Override
@@ -137,37 +137,39 @@ public final class Losses implements LossBudget, Witness {
     }
 
     /** How often a partition's losses exceeded its durability guarantee. */
-    public long givenUp() {
-        return givenUp;
+    public long suspensions() {
+        return suspensions;
     }
 
     /** Catches up with the metadata and the time, and clears the replicas that have recovered. */
-    public void look() {
-        MetadataImage image = sight.committed();
-        for (long revision = looked + 1; revision <= image.revision(); revision++) {
-            sight.at(revision).ifPresent(this::noteMinima);
+    public void update() {
+        MetadataImage image = cluster.committed();
+        for (long revision = lastRevision + 1; revision <= image.revision(); revision++) {
+            cluster.at(revision).ifPresent(this::recordMinIsr);
         }
-        looked = image.revision();
+        lastRevision = image.revision();
         Stream.of(destroyed, torn)
                 .forEach(lost ->
                         lost.entrySet().removeIf(entry -> isAssignedAfter(image, entry.getKey(), entry.getValue())));
         destroyed.entrySet().removeIf(entry -> isComplete(image, entry.getKey(), entry.getValue()));
         torn.entrySet().removeIf(entry -> isComplete(image, entry.getKey(), entry.getValue()));
-        spoiled.keySet().stream().filter(replica -> !isInSync(image, replica)).forEach(left::add);
-        spoiled.entrySet()
-                .removeIf(entry -> isMended(image, entry.getKey(), entry.getValue())
-                        && sight.holdsAll(entry.getKey().node(), entry.getKey().partition()));
+        corrupted.keySet().stream().filter(replica -> !isInSync(image, replica)).forEach(leftIsr::add);
+        corrupted
+                .entrySet()
+                .removeIf(entry -> isRepaired(image, entry.getKey(), entry.getValue())
+                        && cluster.holdsAll(
+                                entry.getKey().node(), entry.getKey().partition()));
         forEachPartition(image, (id, topic) -> {
             PartitionState state = topic.partition(id.partition()).orElseThrow();
             int minIsr = topic.settings().minInsyncReplicas(state.replicationFactor());
-            if (isWhole(id, state)) {
-                long since = wholeSince.computeIfAbsent(id, whole -> sight.nowNanos());
-                if (sight.nowNanos() - since >= WHOLE_NANOS) {
-                    trust(id, minIsr);
+            if (isHealthy(id, state)) {
+                long since = healthySince.computeIfAbsent(id, whole -> cluster.nowNanos());
+                if (cluster.nowNanos() - since >= RECOVERED_NANOS) {
+                    restoreGuarantee(id, minIsr);
                 }
             } else {
-                wholeSince.remove(id);
-                judge(id);
+                healthySince.remove(id);
+                checkBudget(id);
             }
         });
     }
@@ -189,7 +191,7 @@ public final class Losses implements LossBudget, Witness {
     }
 
     /** Runs for every revision, because one event may lower a minimum and restore it, with a loss in between. */
-    private void noteMinima(MetadataImage image) {
+    private void recordMinIsr(MetadataImage image) {
         forEachPartition(image, (id, topic) -> {
             PartitionState state = topic.partition(id.partition()).orElseThrow();
             int minimum = topic.settings().minInsyncReplicas(state.replicationFactor());
@@ -202,34 +204,34 @@ public final class Losses implements LossBudget, Witness {
         });
     }
 
-    private boolean isWhole(PartitionId partition, PartitionState state) {
+    private boolean isHealthy(PartitionId partition, PartitionState state) {
         return state.hasLeader()
                 && state.isr().size() == state.replicas().size()
                 && state.isr().stream().noneMatch(node -> isDestroyed(node, partition));
     }
 
     /** Restores the partition's guarantees, from its current contents. */
-    private void trust(PartitionId partition, int minIsr) {
+    private void restoreGuarantee(PartitionId partition, int minIsr) {
         lowestMinIsr.put(partition, minIsr);
         minIsrMoved.remove(partition);
         stalled.remove(partition);
-        if (given.remove(partition)) {
-            sight.beginAnew(partition);
+        if (suspended.remove(partition)) {
+            cluster.reset(partition);
         }
     }
 
     /** Marks the partition if its losses may leave no electable replica, even if the minimum was lowered only later. */
-    private void judge(PartitionId partition) {
+    private void checkBudget(PartitionId partition) {
         if (lost(partition).count() > lostMax(partition)) {
             stalled.add(partition);
             if (torn.keySet().stream().anyMatch(replica -> replica.partition().equals(partition))) {
-                giveUp(partition);
+                suspendGuarantee(partition);
             }
         }
     }
 
     private Stream<Replica> lost(PartitionId partition) {
-        return Stream.of(destroyed, spoiled, torn)
+        return Stream.of(destroyed, corrupted, torn)
                 .flatMap(kind -> kind.keySet().stream())
                 .distinct()
                 .filter(replica -> replica.partition().equals(partition) && isAssigned(replica));
@@ -239,10 +241,10 @@ public final class Losses implements LossBudget, Witness {
         return lowestMinIsr.getOrDefault(partition, 1) - 1;
     }
 
-    private void giveUp(PartitionId partition) {
-        wholeSince.remove(partition);
-        if (given.add(partition)) {
-            givenUp++;
+    private void suspendGuarantee(PartitionId partition) {
+        healthySince.remove(partition);
+        if (suspended.add(partition)) {
+            suspensions++;
         }
     }
 
@@ -257,15 +259,15 @@ public final class Losses implements LossBudget, Witness {
 
     /** The loss of a replica that has been reassigned away does not count. */
     private boolean isAssigned(Replica replica) {
-        return sight.committed()
+        return cluster.committed()
                 .topics()
                 .partition(replica.partition())
                 .filter(state -> state.replica(replica.node()).isPresent())
                 .isPresent();
     }
 
-    private boolean isMended(MetadataImage image, Replica replica, long since) {
-        return left.contains(replica) ? isInSync(image, replica) : isComplete(image, replica, since);
+    private boolean isRepaired(MetadataImage image, Replica replica, long since) {
+        return leftIsr.contains(replica) ? isInSync(image, replica) : isComplete(image, replica, since);
     }
 
     /** Whether a later incarnation of the broker is in the ISR, or is unfenced and in the ELR. */
@@ -305,7 +307,7 @@ public final class Losses implements LossBudget, Witness {
 
     /** Whether all guarantees still hold if the node's replica is destroyed now, in addition to the current losses. */
     boolean mayDestroy(int node, PartitionId partition) {
-        PartitionState state = sight.committed().topics().partition(partition).orElse(null);
+        PartitionState state = cluster.committed().topics().partition(partition).orElse(null);
         if (state == null || state.replica(node).isEmpty()) {
             return true;
         }
@@ -315,20 +317,20 @@ public final class Losses implements LossBudget, Witness {
 
     /** Records that the disk with the node's replica was replaced. */
     void replace(int node, PartitionId partition) {
-        diskLost.put(node, sight.committed().revision());
+        diskLost.put(node, cluster.committed().revision());
         replaced.add(partition);
         destroy(node, partition);
     }
 
     private void destroy(int node, PartitionId partition) {
-        MetadataImage image = sight.committed();
+        MetadataImage image = cluster.committed();
         TopicImage topic = image.topics().withId(partition.topic()).orElse(null);
         if (topic == null) {
             return;
         }
         destroyed.put(new Replica(partition, node), image.revision());
-        wholeSince.remove(partition);
-        judge(partition);
+        healthySince.remove(partition);
+        checkBudget(partition);
         if (topic.settings().durability() == Durability.REPLICATED) {
             stalled.add(partition);
             tear(node, partition, image);
@@ -339,18 +341,18 @@ public final class Losses implements LossBudget, Witness {
      * Records a corrupt batch in the node's replica. Recovery detects it only above the recovery point; if it was
      * synced, the replica is then not electable until it is rebuilt.
      */
-    void spoil(int node, PartitionId partition) {
+    void corrupt(int node, PartitionId partition) {
         replaced.add(partition);
         Replica replica = new Replica(partition, node);
-        spoiled.put(replica, sight.committed().revision());
-        left.remove(replica);
-        judge(partition);
+        corrupted.put(replica, cluster.committed().revision());
+        leftIsr.remove(replica);
+        checkBudget(partition);
     }
 
     /** The partitions assigned to the node in the metadata, whether or not its disks hold them. */
     List<PartitionId> assigned(int node) {
         List<PartitionId> assigned = new ArrayList<>();
-        forEachPartition(sight.committed(), (id, topic) -> {
+        forEachPartition(cluster.committed(), (id, topic) -> {
             if (topic.partition(id.partition()).orElseThrow().replica(node).isPresent()) {
                 assigned.add(id);
             }
@@ -361,12 +363,12 @@ public final class Losses implements LossBudget, Witness {
     /** After a restart, rejoining the ISR no longer proves that a corrupt replica was rebuilt. */
     @Override
     public void ending(NodeView node) {
-        left.removeIf(replica -> replica.node() == node.id());
+        leftIsr.removeIf(replica -> replica.node() == node.id());
     }
 
     @Override
     public void ended(NodeView node, boolean powerLost) {
-        MetadataImage image = sight.committed();
+        MetadataImage image = cluster.committed();
         forEachPartition(image, (id, topic) -> {
             if (topic.settings().durability() == Durability.REPLICATED
                     && topic.partition(id.partition())
@@ -386,7 +388,7 @@ public final class Losses implements LossBudget, Witness {
 
     private void tear(int node, PartitionId partition, MetadataImage image) {
         torn.put(new Replica(partition, node), image.revision());
-        wholeSince.remove(partition);
-        judge(partition);
+        healthySince.remove(partition);
+        checkBudget(partition);
     }
 }

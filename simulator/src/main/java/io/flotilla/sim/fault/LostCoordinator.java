@@ -21,8 +21,8 @@ final class LostCoordinator implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        List<PartitionState> places = site.image()
+    public boolean inject(FaultContext context) {
+        List<PartitionState> places = context.image()
                 .topics()
                 .named(InternalTopics.CONSUMER_OFFSETS)
                 .map(topic -> List.copyOf(topic.partitions()))
@@ -30,15 +30,15 @@ final class LostCoordinator implements Fault {
         if (places.isEmpty()) {
             return false;
         }
-        int leader = places.get(site.random().nextInt(places.size())).leader();
-        for (Node node : site.nodes()) {
+        int leader = places.get(context.random().nextInt(places.size())).leader();
+        for (Node node : context.nodes()) {
             if (node.id() == leader && node.running()) {
                 List<Node> others =
-                        site.nodes().stream().filter(other -> other != node).toList();
-                if (site.random().nextBoolean()) {
-                    cutOff(site, node, others);
+                        context.nodes().stream().filter(other -> other != node).toList();
+                if (context.random().nextBoolean()) {
+                    cutOff(context, node, others);
                 } else {
-                    loseBehindSlowLinks(site, node, others);
+                    loseBehindSlowLinks(context, node, others);
                 }
                 return true;
             }
@@ -46,24 +46,24 @@ final class LostCoordinator implements Fault {
         return false;
     }
 
-    private static void cutOff(Site site, Node node, List<Node> others) {
-        long nanos = site.between(9_000, 13_000);
-        IntStream members = Arrays.stream(site.clients()).filter(Groups::isMember);
+    private static void cutOff(FaultContext context, Node node, List<Node> others) {
+        long nanos = context.between(9_000, 13_000);
+        IntStream members = Arrays.stream(context.clients()).filter(Groups::isMember);
         IntStream.concat(others.stream().mapToInt(Node::id), members).forEach(host -> {
-            CutWay.cut(site, node.id(), host, nanos);
-            CutWay.cut(site, host, node.id(), nanos);
+            LinkCut.cut(context, node.id(), host, nanos);
+            LinkCut.cut(context, host, node.id(), nanos);
         });
     }
 
-    private static void loseBehindSlowLinks(Site site, Node node, List<Node> others) {
-        Links links = site.around().network().links();
-        long lateNanos = site.between(200, 1_000);
-        others.forEach(other -> links.clog(node.id(), other.id(), lateNanos));
-        site.healAfter(2 * lateNanos + site.between(0, 1_000), () -> {
-            others.forEach(other -> links.clog(node.id(), other.id(), 0));
-            if (!site.isHealed() && node.running()) {
+    private static void loseBehindSlowLinks(FaultContext context, Node node, List<Node> others) {
+        Links links = context.env().network().links();
+        long lateNanos = context.between(200, 1_000);
+        others.forEach(other -> links.delay(node.id(), other.id(), lateNanos));
+        context.healAfter(2 * lateNanos + context.between(0, 1_000), () -> {
+            others.forEach(other -> links.delay(node.id(), other.id(), 0));
+            if (!context.isHealed() && node.running()) {
                 node.powerOff();
-                site.healAfter(site.between(500, 5_000), () -> {
+                context.healAfter(context.between(500, 5_000), () -> {
                     node.powerOn();
                     node.start();
                 });

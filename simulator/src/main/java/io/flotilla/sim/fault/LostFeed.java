@@ -20,16 +20,17 @@ final class LostFeed implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        Node node = site.victim();
+    public boolean inject(FaultContext context) {
+        Node node = context.victim();
         if (!node.running()) {
             return false;
         }
-        MetadataLog log = site.around().metadata().log();
-        log.behave(LogFaults.lagging(site.random(), LAG_NANOS_MAX));
-        site.healAfter(site.between(1_500, 6_000), () -> log.behave(LogFaults.none()));
-        site.healAfter(
-                site.between(200, 2_500), () -> site.around().network().wire().reset(node.id(), node.id()));
+        MetadataLog log = context.env().metadata().log();
+        log.setFaults(LogFaults.lagging(context.random(), LAG_NANOS_MAX));
+        context.healAfter(context.between(1_500, 6_000), () -> log.setFaults(LogFaults.none()));
+        context.healAfter(
+                context.between(200, 2_500),
+                () -> context.env().network().wire().reset(node.id(), node.id()));
         return true;
     }
 }

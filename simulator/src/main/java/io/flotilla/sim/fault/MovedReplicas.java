@@ -21,24 +21,25 @@ final class MovedReplicas implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        PartitionId partition = site.anyPartition().orElse(null);
+    public boolean inject(FaultContext context) {
+        PartitionId partition = context.anyPartition().orElse(null);
         if (partition == null) {
             return false;
         }
-        PartitionState state = site.image().topics().partition(partition).orElseThrow();
-        boolean cancels = state.plan().reassigns() && site.random().nextInt(3) == 0;
-        List<Integer> target = cancels ? List.of() : drawn(site, state.replicationFactor());
+        PartitionState state = context.image().topics().partition(partition).orElseThrow();
+        boolean cancels = state.plan().reassigns() && context.random().nextInt(3) == 0;
+        List<Integer> target = cancels ? List.of() : drawn(context, state.replicationFactor());
         String topic =
-                site.image().topics().withId(partition.topic()).orElseThrow().name();
-        site.operator().reassign(topic, partition.partition(), target);
+                context.image().topics().withId(partition.topic()).orElseThrow().name();
+        context.operator().reassign(topic, partition.partition(), target);
         return !target.equals(state.replicaIds());
     }
 
-    private static List<Integer> drawn(Site site, int replicas) {
-        List<Integer> all = new ArrayList<>(site.nodes().stream().map(Node::id).toList());
-        Collections.shuffle(all, site.random());
-        int change = site.random().nextInt(4) == 0 ? site.random().nextInt(3) - 1 : 0;
+    private static List<Integer> drawn(FaultContext context, int replicas) {
+        List<Integer> all =
+                new ArrayList<>(context.nodes().stream().map(Node::id).toList());
+        Collections.shuffle(all, context.random());
+        int change = context.random().nextInt(4) == 0 ? context.random().nextInt(3) - 1 : 0;
         return List.copyOf(all.subList(0, Math.max(REPLICAS_MIN, Math.min(all.size(), replicas + change))));
     }
 }

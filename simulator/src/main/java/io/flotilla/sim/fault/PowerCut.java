@@ -10,15 +10,15 @@ final class PowerCut implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        int count = site.random().nextInt(3) == 0
-                ? site.nodes().size()
-                : 1 + site.random().nextInt(2);
+    public boolean inject(FaultContext context) {
+        int count = context.random().nextInt(3) == 0
+                ? context.nodes().size()
+                : 1 + context.random().nextInt(2);
         for (int i = 0; i < count; i++) {
-            Node node = count == site.nodes().size() ? site.nodes().get(i) : site.victim();
+            Node node = count == context.nodes().size() ? context.nodes().get(i) : context.victim();
             if (node.running()) {
                 node.powerOff();
-                site.healAfter(site.between(50, 8_000), () -> {
+                context.healAfter(context.between(50, 8_000), () -> {
                     node.powerOn();
                     node.start();
                 });

@@ -14,15 +14,16 @@ final class RecreatedTopic implements Fault {
 
     /** Skips the first topic, so that one topic lasts for the whole run. */
     @Override
-    public boolean strike(Site site) {
-        List<String> names = site.image().topics().byName().keySet().stream()
+    public boolean inject(FaultContext context) {
+        List<String> names = context.image().topics().byName().keySet().stream()
                 .filter(topic -> !InternalTopics.contains(topic))
                 .skip(1)
                 .toList();
         if (names.isEmpty()) {
             return false;
         }
-        String name = names.get(site.random().nextInt(names.size()));
-        return site.operator().recreated(name) < TIMES_MAX && site.operator().recreate(name, site.between(0, 3_000));
+        String name = names.get(context.random().nextInt(names.size()));
+        return context.operator().recreated(name) < TIMES_MAX
+                && context.operator().recreate(name, context.between(0, 3_000));
     }
 }

@@ -8,10 +8,10 @@ final class ResetConnections implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        int one = site.victim().id();
-        int other = site.anyPeer(one);
-        site.around().network().wire().reset(one, other);
+    public boolean inject(FaultContext context) {
+        int one = context.victim().id();
+        int other = context.anyPeer(one);
+        context.env().network().wire().reset(one, other);
         return true;
     }
 }

@@ -16,8 +16,8 @@ import java.util.List;
 final class RestartedJoiner implements Fault {
     static final String KIND = "joiner-restarted";
 
-    private static final long LOOK_NANOS = 2 * World.MS;
-    private static final long PATIENCE_NANOS = 10 * World.SECOND;
+    private static final long POLL_NANOS = 2 * World.MS;
+    private static final long TIMEOUT_NANOS = 10 * World.SECOND;
 
     @Override
     public String kind() {
@@ -25,48 +25,48 @@ final class RestartedJoiner implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        int controller = site.around().metadata().log().leader();
-        List<Node> joiners = site.nodes().stream()
+    public boolean inject(FaultContext context) {
+        int controller = context.env().metadata().log().leader();
+        List<Node> joiners = context.nodes().stream()
                 .filter(node -> node.running() && node.id() != controller)
                 .toList();
         if (joiners.isEmpty()) {
             return false;
         }
-        Node joiner = joiners.get(site.random().nextInt(joiners.size()));
+        Node joiner = joiners.get(context.random().nextInt(joiners.size()));
         joiner.kill();
-        site.healAfter(site.between(300, 2_500), () -> {
+        context.healAfter(context.between(300, 2_500), () -> {
             joiner.start();
-            if (!site.isHealed()) {
-                slowDownProposals(site, joiner, controller);
-                awaitProposal(site, joiner, controller, site.around().world().nowNanos() + PATIENCE_NANOS);
+            if (!context.isHealed()) {
+                slowDownProposals(context, joiner, controller);
+                awaitProposal(context, joiner, controller, context.env().world().nowNanos() + TIMEOUT_NANOS);
             }
         });
         return false; // counted when the broker restarts during a proposal
     }
 
-    private static void slowDownProposals(Site site, Node joiner, int controller) {
-        Links links = site.around().network().links();
-        for (Node leader : site.nodes()) {
+    private static void slowDownProposals(FaultContext context, Node joiner, int controller) {
+        Links links = context.env().network().links();
+        for (Node leader : context.nodes()) {
             if (leader != joiner && leader.id() != controller) {
-                links.clog(leader.id(), controller, site.between(50, 300));
-                site.healAfter(PATIENCE_NANOS, () -> links.clog(leader.id(), controller, 0));
+                links.delay(leader.id(), controller, context.between(50, 300));
+                context.healAfter(TIMEOUT_NANOS, () -> links.delay(leader.id(), controller, 0));
             }
         }
     }
 
-    private static void awaitProposal(Site site, Node joiner, int controller, long untilNanos) {
-        World world = site.around().world();
-        if (site.isHealed() || world.nowNanos() > untilNanos || !joiner.running()) {
+    private static void awaitProposal(FaultContext context, Node joiner, int controller, long untilNanos) {
+        World world = context.env().world();
+        if (context.isHealed() || world.nowNanos() > untilNanos || !joiner.running()) {
             return;
         }
-        List<Node> leaders = site.nodes().stream()
+        List<Node> leaders = context.nodes().stream()
                 .filter(node -> node.id() != controller && proposes(node, joiner.id()))
                 .toList();
         if (leaders.isEmpty()) {
-            world.at(LOOK_NANOS, () -> awaitProposal(site, joiner, controller, untilNanos));
+            world.at(POLL_NANOS, () -> awaitProposal(context, joiner, controller, untilNanos));
         } else {
-            restart(site, joiner, leaders, controller);
+            restart(context, joiner, leaders, controller);
         }
     }
 
@@ -80,37 +80,37 @@ final class RestartedJoiner implements Fault {
         return leader.maximalIsr().contains(broker) && !leader.committed().isr().contains(broker);
     }
 
-    private static void restart(Site site, Node joiner, List<Node> leaders, int controller) {
+    private static void restart(FaultContext context, Node joiner, List<Node> leaders, int controller) {
         long epoch = joiner.brokerEpoch();
-        if (site.random().nextBoolean()) {
+        if (context.random().nextBoolean()) {
             joiner.kill();
         } else {
             joiner.crash();
         }
-        site.struck(KIND);
-        List<CutWay> proposals = new ArrayList<>();
+        context.countInjected(KIND);
+        List<LinkCut> proposals = new ArrayList<>();
         for (Node leader : leaders) {
-            proposals.add(CutWay.cut(site, leader.id(), controller, site.between(2_000, 4_000)));
-            CutWay.cut(site, joiner.id(), leader.id(), site.between(2_000, 5_000));
+            proposals.add(LinkCut.cut(context, leader.id(), controller, context.between(2_000, 4_000)));
+            LinkCut.cut(context, joiner.id(), leader.id(), context.between(2_000, 5_000));
         }
-        site.healAfter(site.between(1, 50), () -> {
+        context.healAfter(context.between(1, 50), () -> {
             joiner.start();
-            awaitService(site, joiner.id(), epoch, proposals);
+            awaitService(context, joiner.id(), epoch, proposals);
         });
     }
 
     /** Releases the proposals once a later incarnation of the broker is unfenced. */
-    private static void awaitService(Site site, int broker, long epoch, List<CutWay> proposals) {
-        boolean serves = site.image()
+    private static void awaitService(FaultContext context, int broker, long epoch, List<LinkCut> proposals) {
+        boolean serves = context.image()
                 .brokers()
                 .broker(broker)
                 .filter(BrokerRegistration::eligible)
                 .filter(later -> later.epoch() > epoch)
                 .isPresent();
         if (serves) {
-            proposals.forEach(CutWay::heal);
-        } else if (proposals.stream().anyMatch(CutWay::isCut)) {
-            site.around().world().at(LOOK_NANOS, () -> awaitService(site, broker, epoch, proposals));
+            proposals.forEach(LinkCut::heal);
+        } else if (proposals.stream().anyMatch(LinkCut::isCut)) {
+            context.env().world().at(POLL_NANOS, () -> awaitService(context, broker, epoch, proposals));
         }
     }
 }

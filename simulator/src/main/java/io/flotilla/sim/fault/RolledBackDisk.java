@@ -10,7 +10,7 @@ final class RolledBackDisk implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        return DiskReplacement.byOlder(site);
+    public boolean inject(FaultContext context) {
+        return DiskReplacement.byOlder(context);
     }
 }

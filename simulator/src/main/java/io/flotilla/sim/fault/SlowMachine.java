@@ -10,10 +10,10 @@ final class SlowMachine implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        Node node = site.victim();
-        node.slowBy(5 + site.random().nextInt(200));
-        site.healAfter(site.between(500, 8_000), () -> node.slowBy(1));
+    public boolean inject(FaultContext context) {
+        Node node = context.victim();
+        node.slowBy(5 + context.random().nextInt(200));
+        context.healAfter(context.between(500, 8_000), () -> node.slowBy(1));
         return true;
     }
 }

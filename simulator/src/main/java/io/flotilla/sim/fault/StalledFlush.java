@@ -26,39 +26,41 @@ final class StalledFlush implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        if (site.nodes().stream().flatMap(node -> node.drives().stream()).anyMatch(Drive::isStalled)) {
+    public boolean inject(FaultContext context) {
+        if (context.nodes().stream().flatMap(node -> node.drives().stream()).anyMatch(Drive::isStalled)) {
             return false;
         }
-        FailoverTwice.anyCast(site).ifPresent(cast -> new Scenario(site, cast.partition(), cast.leader()).start());
+        FailoverTwice.anyRoles(context)
+                .ifPresent(roles -> new Scenario(context, roles.partition(), roles.leader()).start());
         return false; // counted when the log is truncated
     }
 
     private static final class Scenario {
-        private final Site site;
+        private final FaultContext context;
         private final PartitionId partition;
         private final Node leader;
         private final List<Node> others;
-        private final List<CutWay> cuts = new ArrayList<>();
+        private final List<LinkCut> cuts = new ArrayList<>();
         private long lastLogEnd;
         private boolean finished;
 
-        Scenario(Site site, PartitionId partition, Node leader) {
-            this.site = site;
+        Scenario(FaultContext context, PartitionId partition, Node leader) {
+            this.context = context;
             this.partition = partition;
             this.leader = leader;
-            this.others = site.nodes().stream().filter(node -> node != leader).toList();
+            this.others =
+                    context.nodes().stream().filter(node -> node != leader).toList();
         }
 
         void start() {
-            site.around().world().trace().say("fault", "stalls the flushes of %s, leader of %s", leader, partition);
+            context.env().world().trace().say("fault", "stalls the flushes of %s, leader of %s", leader, partition);
             for (Node other : others) {
-                cuts.add(CutWay.cut(site, leader.id(), other.id(), TIMEOUT_NANOS));
-                cuts.add(CutWay.cut(site, other.id(), leader.id(), TIMEOUT_NANOS));
+                cuts.add(LinkCut.cut(context, leader.id(), other.id(), TIMEOUT_NANOS));
+                cuts.add(LinkCut.cut(context, other.id(), leader.id(), TIMEOUT_NANOS));
             }
             setInboundLatency(LATENCY_NANOS);
             leader.drives().forEach(drive -> drive.stallFlushes(true));
-            site.healAfter(TIMEOUT_NANOS, this::finish);
+            context.healAfter(TIMEOUT_NANOS, this::finish);
             awaitTruncation();
         }
 
@@ -68,14 +70,14 @@ final class StalledFlush implements Fault {
             if (finished || log == null) {
                 finish();
             } else if (log.logEnd() < lastLogEnd) {
-                site.struck(KIND);
+                context.countInjected(KIND);
                 finish();
             } else {
                 lastLogEnd = log.logEnd();
                 if (hasSuccessor()) {
-                    cuts.forEach(CutWay::heal);
+                    cuts.forEach(LinkCut::heal);
                 }
-                site.around().world().at(POLL_NANOS, this::awaitTruncation);
+                context.env().world().at(POLL_NANOS, this::awaitTruncation);
             }
         }
 
@@ -88,14 +90,14 @@ final class StalledFlush implements Fault {
         private void finish() {
             if (!finished) {
                 finished = true;
-                cuts.forEach(CutWay::heal);
+                cuts.forEach(LinkCut::heal);
                 setInboundLatency(0);
                 leader.drives().forEach(drive -> drive.stallFlushes(false));
             }
         }
 
         private void setInboundLatency(long nanos) {
-            others.forEach(other -> site.around().network().links().clog(other.id(), leader.id(), nanos));
+            others.forEach(other -> context.env().network().links().delay(other.id(), leader.id(), nanos));
         }
     }
 }

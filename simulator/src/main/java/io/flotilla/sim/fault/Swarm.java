@@ -20,7 +20,7 @@ public final class Swarm {
             new FrozenProcess(),
             new CutLink(),
             new IsolatedNode(),
-            new CloggedLink(),
+            new DelayedLink(),
             new ResetConnections(),
             new FalseRefusal(),
             new SlowMachine(),
@@ -32,7 +32,7 @@ public final class Swarm {
             new RolledBackDisk(),
             new FlippedBit(),
             new ControllerElection(),
-            new CarelessLog(),
+            new UnreliableMetadataLog(),
             new ControlledShutdown(),
             new RecreatedTopic(),
             new ChangedMinIsr());
@@ -44,39 +44,39 @@ public final class Swarm {
      * @param runsOneIn one in this many runs has the fault
      * @param pauseMsMax longest time between two injections
      */
-    private record Aside(Fault fault, String stream, int runsOneIn, int pauseMsMax) {}
+    private record Independent(Fault fault, String stream, int runsOneIn, int pauseMsMax) {}
 
-    private static final List<Aside> ASIDE = List.of(
-            new Aside(new DeletedRecords(), "deletions", 3, 8_000),
-            new Aside(new SpoiledLeader(), "spoiled leaders", 2, 12_000),
-            new Aside(new RestartedJoiner(), "restarted joiners", 3, 15_000),
-            new Aside(new FailoverTwice(), "failovers twice", 3, 15_000),
-            new Aside(new SpoiledTail(), "spoiled tails", 4, 25_000),
-            new Aside(new LostFeed(), "lost feeds", 4, 12_000),
-            new Aside(new LateRequests(), "late requests", 3, 15_000),
-            new Aside(new LostCoordinator(), "lost coordinators", 3, 20_000),
-            new Aside(new LateResponse(), "late answers", 3, 10_000),
-            new Aside(new MovedReplicas(), "moved replicas", 3, 12_000),
-            new Aside(new ElectedPreferred(), "preferred leaders", 3, 8_000),
-            new Aside(new SpoiledCut(), "spoiled cuts", 4, 15_000),
-            new Aside(new ChangedDefaultMinIsr(), "cluster defaults", 4, 12_000),
-            new Aside(new DeposedLeader(), "deposed leaders", 4, 25_000),
-            new Aside(new StalledFlush(), "stalled flushes 68", 8, 4_000),
-            new Aside(new UnheardRun(), "unheard runs", 2, 6_000),
-            new Aside(new ChangedUser(), "users", 8, 8_000),
-            new Aside(new WrongClock(), "wrong clocks", 4, 30_000));
+    private static final List<Independent> INDEPENDENT = List.of(
+            new Independent(new DeletedRecords(), "deletions", 3, 8_000),
+            new Independent(new CorruptLeader(), "spoiled leaders", 2, 12_000),
+            new Independent(new RestartedJoiner(), "restarted joiners", 3, 15_000),
+            new Independent(new FailoverTwice(), "failovers twice", 3, 15_000),
+            new Independent(new CorruptTail(), "spoiled tails", 4, 25_000),
+            new Independent(new LostFeed(), "lost feeds", 4, 12_000),
+            new Independent(new LateRequests(), "late requests", 3, 15_000),
+            new Independent(new LostCoordinator(), "lost coordinators", 3, 20_000),
+            new Independent(new LateResponse(), "late answers", 3, 10_000),
+            new Independent(new MovedReplicas(), "moved replicas", 3, 12_000),
+            new Independent(new ElectedPreferred(), "preferred leaders", 3, 8_000),
+            new Independent(new CorruptTruncation(), "spoiled cuts", 4, 15_000),
+            new Independent(new ChangedDefaultMinIsr(), "cluster defaults", 4, 12_000),
+            new Independent(new DeposedLeader(), "deposed leaders", 4, 25_000),
+            new Independent(new StalledFlush(), "stalled flushes 68", 8, 4_000),
+            new Independent(new UnregisteredIncarnation(), "unheard runs", 2, 6_000),
+            new Independent(new ChangedUser(), "users", 8, 8_000),
+            new Independent(new WrongClock(), "wrong clocks", 4, 30_000));
 
-    private final Site site;
+    private final FaultContext context;
     private final Random random;
 
     private final List<Fault> chosen = new ArrayList<>();
     private final long pauseMsMax;
-    private boolean resting;
-    private boolean over;
+    private boolean paused;
+    private boolean ended;
 
-    public Swarm(Site site) {
-        this.site = site;
-        this.random = site.around().world().random("swarm");
+    public Swarm(FaultContext context) {
+        this.context = context;
+        this.random = context.env().world().random("swarm");
         while (chosen.size() < KINDS_MIN) {
             chosen.clear();
             ALL.stream().filter(fault -> random.nextBoolean()).forEach(chosen::add);
@@ -86,52 +86,52 @@ public final class Swarm {
 
     /** The names of all fault kinds. */
     public static List<String> kinds() {
-        return Stream.concat(ALL.stream(), ASIDE.stream().map(Aside::fault))
+        return Stream.concat(ALL.stream(), INDEPENDENT.stream().map(Independent::fault))
                 .map(Fault::kind)
                 .toList();
     }
 
     /** Starts injecting faults, until {@link #end}. */
     public void begin() {
-        site.around().world().at(0, this::strike);
-        for (Aside aside : ASIDE) {
-            Random own = site.around().world().random(aside.stream());
-            if (own.nextInt(aside.runsOneIn()) == 0) {
-                strikeAside(aside, own);
+        context.env().world().at(0, this::inject);
+        for (Independent independent : INDEPENDENT) {
+            Random own = context.env().world().random(independent.stream());
+            if (own.nextInt(independent.runsOneIn()) == 0) {
+                injectIndependently(independent, own);
             }
         }
     }
 
-    private void strikeAside(Aside aside, Random own) {
-        site.around().world().at((1 + own.nextLong(aside.pauseMsMax())) * World.MS, () -> {
-            if (!over) {
-                strikeOnce(aside.fault());
-                strikeAside(aside, own);
+    private void injectIndependently(Independent independent, Random own) {
+        context.env().world().at((1 + own.nextLong(independent.pauseMsMax())) * World.MS, () -> {
+            if (!ended) {
+                injectOnce(independent.fault());
+                injectIndependently(independent, own);
             }
         });
     }
 
-    private void strike() {
-        if (over) {
+    private void inject() {
+        if (ended) {
             return;
         }
-        strikeOnce(chosen.get(random.nextInt(chosen.size())));
-        site.around().world().at((1 + random.nextLong(pauseMsMax)) * World.MS, this::strike);
+        injectOnce(chosen.get(random.nextInt(chosen.size())));
+        context.env().world().at((1 + random.nextLong(pauseMsMax)) * World.MS, this::inject);
     }
 
-    private void strikeOnce(Fault fault) {
-        if (!resting && fault.strike(site)) {
-            site.struck(fault.kind());
+    private void injectOnce(Fault fault) {
+        if (!paused && fault.inject(context)) {
+            context.countInjected(fault.kind());
         }
     }
 
     /** Suspends or resumes fault injection. */
-    public void rest(boolean rests) {
-        resting = rests;
+    public void setPaused(boolean pause) {
+        paused = pause;
     }
 
     /** Stops fault injection permanently. */
     public void end() {
-        over = true;
+        ended = true;
     }
 }

@@ -15,16 +15,16 @@ final class WrongClock implements Fault {
     }
 
     @Override
-    public boolean strike(Site site) {
-        if (site.nodes().stream().anyMatch(node -> node.skewMs() > YEAR_MS / 2)) {
+    public boolean inject(FaultContext context) {
+        if (context.nodes().stream().anyMatch(node -> node.skewMs() > YEAR_MS / 2)) {
             return false;
         }
-        Node node = site.victim();
+        Node node = context.victim();
         node.jumpClock(YEAR_MS);
-        site.healAfter(site.between(3_000, 30_000), () -> node.jumpClock(-YEAR_MS));
-        if (site.random().nextBoolean() && node.running()) {
+        context.healAfter(context.between(3_000, 30_000), () -> node.jumpClock(-YEAR_MS));
+        if (context.random().nextBoolean() && node.running()) {
             node.kill();
-            site.healAfter(site.between(10, 1_500), node::start);
+            context.healAfter(context.between(10, 1_500), node::start);
         }
         return true;
     }

@@ -2,7 +2,7 @@ package io.flotilla.sim.gateway;
 
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.sim.check.PublishedOnce;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.client.StableTopics;
 import io.flotilla.sim.rpc.StubClient;
 import io.flotilla.sim.world.World;
@@ -20,11 +20,11 @@ public final class GatewayClients {
     private final List<Publisher> publishers;
     private final StreamReader reader;
 
-    public GatewayClients(Load load, StableTopics topics, PublishedOnce history) {
+    public GatewayClients(ClientContext context, StableTopics topics, PublishedOnce history) {
         this.publishers = List.of(
-                new Publisher(load, topics, history, FIRST_HOST, /* usesToken= */ true),
-                new Publisher(load, topics, history, FIRST_HOST + 1, /* usesToken= */ false));
-        this.reader = new StreamReader(load, topics, FIRST_HOST + 2);
+                new Publisher(context, topics, history, FIRST_HOST, /* usesToken= */ true),
+                new Publisher(context, topics, history, FIRST_HOST + 1, /* usesToken= */ false));
+        this.reader = new StreamReader(context, topics, FIRST_HOST + 2);
     }
 
     /** True for a quarter of the seeds. */

@@ -20,7 +20,7 @@ import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.sim.check.AckedRecord;
 import io.flotilla.sim.check.PublishedOnce;
 import io.flotilla.sim.check.Violation;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.client.StableTopics;
 import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.rpc.StubClient;
@@ -48,7 +48,7 @@ final class Publisher {
     /** At this request sequence, the producer epoch of the batches changes. */
     private static final int EPOCH_SEQUENCES = 1 << 17;
 
-    private final Load load;
+    private final ClientContext context;
     private final StableTopics topics;
     private final PublishedOnce history;
     private final String name;
@@ -78,16 +78,16 @@ final class Publisher {
     /** @param intact the partitions whose acknowledgements can be checked */
     private record Request(PublishRequest message, long firstValue, IntFunction<Optional<PartitionId>> intact) {}
 
-    Publisher(Load load, StableTopics topics, PublishedOnce history, int host, boolean usesToken) {
-        this.load = load;
+    Publisher(ClientContext context, StableTopics topics, PublishedOnce history, int host, boolean usesToken) {
+        this.context = context;
         this.topics = topics;
         this.history = history;
         this.usesToken = usesToken;
         this.name = "publisher" + host;
-        this.client = new StubClient(load.wire(), load.bootstrap(), host, name);
+        this.client = new StubClient(context.wire(), context.bootstrap(), host, name);
         this.random = client.random();
-        this.topic = load.names().get(random.nextInt(load.names().size())).topic();
-        this.partitions = GatewayClients.partitionsOf(topic, load.names()).size();
+        this.topic = context.names().get(random.nextInt(context.names().size())).topic();
+        this.partitions = GatewayClients.partitionsOf(topic, context.names()).size();
         this.sequence = random.nextBoolean() ? 0 : EPOCH_SEQUENCES - random.nextInt(300);
         this.nextValue = host * PublishedOnce.FIRST_VALUE;
         client.within(3_000, this::tick);
@@ -162,7 +162,7 @@ final class Publisher {
             String source = name + (usesToken ? " token " + token : " call " + calls);
             values(request).forEach(value -> history.sent(source, value));
             int timeoutMs = finishing ? 0 : 1 + random.nextInt(random.nextInt(4) == 0 ? 500 : 15_000);
-            load.world()
+            context.world()
                     .trace()
                     .say(
                             name,
@@ -209,7 +209,7 @@ final class Publisher {
         }
         if (response.hasError()) {
             FlotillaError error = Errors.ofMessage(response.getError());
-            load.world().trace().say(name, "values from %d failed: %s", request.firstValue(), error);
+            context.world().trace().say(name, "values from %d failed: %s", request.firstValue(), error);
             checkRejection(request, IntStream.range(0, partitions), response.getError());
             if (usesToken) {
                 if (isPermanent(response.getError())) {
@@ -236,8 +236,8 @@ final class Publisher {
                     .orElseThrow()
                     .settings()
                     .durability();
-            load.judge()
-                    .witness()
+            context.checks()
+                    .observer()
                     .acked(
                             partition,
                             new AckedRecord(
@@ -245,7 +245,7 @@ final class Publisher {
                                     result.getOffset(),
                                     -1,
                                     durability,
-                                    load.world().nowNanos()));
+                                    context.world().nowNanos()));
         });
     }
 
@@ -273,7 +273,7 @@ final class Publisher {
 
     private boolean mayHaveRemovedRecords(PartitionId partition) {
         return TopicPlan.isCompacted(topic)
-                || load.judge().ghosts().of(partition).logStart() > 0;
+                || context.checks().histories().of(partition).logStart() > 0;
     }
 
     private void onClose(Optional<FlotillaError> error) {

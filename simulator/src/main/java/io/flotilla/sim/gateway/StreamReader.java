@@ -8,9 +8,9 @@ import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.StreamServiceGrpc;
-import io.flotilla.sim.check.PartitionGhost;
+import io.flotilla.sim.check.PartitionHistory;
 import io.flotilla.sim.check.Violation;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.client.StableTopics;
 import io.flotilla.sim.rpc.StubClient;
 import java.util.List;
@@ -28,7 +28,7 @@ import java.util.stream.LongStream;
  * Follows one topic with Read calls, each resuming from next_offsets, and checks that none skips or repeats a record.
  */
 final class StreamReader {
-    private final Load load;
+    private final ClientContext context;
     private final StableTopics topics;
     private final String name;
     private final StubClient client;
@@ -42,13 +42,14 @@ final class StreamReader {
     private boolean finishing;
     private long records;
 
-    StreamReader(Load load, StableTopics topics, int host) {
-        this.load = load;
+    StreamReader(ClientContext context, StableTopics topics, int host) {
+        this.context = context;
         this.topics = topics;
         this.name = "reader" + host;
-        this.client = new StubClient(load.wire(), load.bootstrap(), host, name);
-        this.topic =
-                load.names().get(client.random().nextInt(load.names().size())).topic();
+        this.client = new StubClient(context.wire(), context.bootstrap(), host, name);
+        this.topic = context.names()
+                .get(client.random().nextInt(context.names().size()))
+                .topic();
         this.intact = topics.intactFromNow(topic);
         client.within(10_000, this::read);
     }
@@ -85,7 +86,8 @@ final class StreamReader {
             long value = record.getValue().asReadOnlyByteBuffer().getLong();
             // A response names neither the leader nor its high watermark.
             intact.apply(record.getPartition())
-                    .ifPresent(id -> load.judge().witness().served(id, -1, record.getOffset(), value, Long.MAX_VALUE));
+                    .ifPresent(id ->
+                            context.checks().observer().served(id, -1, record.getOffset(), value, Long.MAX_VALUE));
         }
         nextOffsets.putAll(response.getNextOffsetsMap());
         nextOffsets.forEach((partition, next) -> checkAdvance(partition, expected.getOrDefault(partition, 0L), next));
@@ -93,7 +95,7 @@ final class StreamReader {
 
     private void checkAdvance(int partition, long from, long to) {
         intact.apply(partition).ifPresent(id -> {
-            PartitionGhost history = load.judge().ghosts().of(id);
+            PartitionHistory history = context.checks().histories().of(id);
             long firstRequired = positioned.contains(partition) ? from : Math.max(from, history.logStart());
             if (to < from || !LongStream.range(firstRequired, to).allMatch(history::isSuperseded)) {
                 throw new Violation("ReadInOrder", name + " moved from offset " + from + " to " + to + " of " + id);
@@ -114,7 +116,7 @@ final class StreamReader {
 
     private boolean isRetained(int partition, long offset) {
         return intact.apply(partition)
-                .filter(id -> offset >= load.judge().ghosts().of(id).logStart())
+                .filter(id -> offset >= context.checks().histories().of(id).logStart())
                 .isPresent();
     }
 
@@ -125,7 +127,7 @@ final class StreamReader {
 
     /** Describes a partition that is not read to its end. One unreadable partition can block the whole call. */
     Optional<String> unfinished(List<PartitionName> readable, ToLongFunction<PartitionName> end) {
-        List<Integer> partitions = GatewayClients.partitionsOf(topic, load.names());
+        List<Integer> partitions = GatewayClients.partitionsOf(topic, context.names());
         if (!GatewayClients.partitionsOf(topic, readable).equals(partitions)) {
             return Optional.empty();
         }

@@ -12,7 +12,7 @@ import io.flotilla.broker.group.request.OffsetCommit;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.rpc.ApiCalls;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +36,8 @@ final class ClassicConsumer extends KafkaMember {
     private GenerationsFence.@Nullable Plan plan;
     private GenerationsFence.@Nullable Plan earlierPlan;
 
-    ClassicConsumer(Load load, GenerationsFence fence, MemberId id) {
-        super(load, id);
+    ClassicConsumer(ClientContext context, GenerationsFence fence, MemberId id) {
+        super(context, id);
         this.fence = fence;
         this.instanceId = Optional.of("instance-" + id.host()).filter(name -> id.host() % 2 == 0);
     }
@@ -110,7 +110,7 @@ final class ClassicConsumer extends KafkaMember {
 
     private void commit(GenerationsFence.Plan under) {
         var entry = new OffsetCommit.Entry(
-                new NamedTopic(load.names().get(0).topic(), Optional.empty()),
+                new NamedTopic(context.names().get(0).topic(), Optional.empty()),
                 0,
                 OptionalLong.of(0),
                 OptionalInt.empty(),

@@ -6,28 +6,28 @@ package io.flotilla.sim.group;
  */
 final class CommitsByOwners implements GroupPredicate {
     @Override
-    public void committed(GroupPage page, GroupLine line) {
-        if (line instanceof GroupLine.Offset commit && !commit.removed() && !isCoordinatorWrite(page, commit)) {
+    public void committed(GroupHistory history, GroupRecord record) {
+        if (record instanceof GroupRecord.Offset commit && !commit.removed() && !isCoordinatorWrite(history, commit)) {
             check(
-                    page.members().containsKey(commit.author()),
-                    "%s is committed by %s, which is no member of %s: %s",
+                    history.members().containsKey(commit.author()),
+                    "%s is committed by %s, which is not a member of %s: %s",
                     commit,
                     commit.author(),
-                    page.group(),
-                    page.members().keySet());
+                    history.group(),
+                    history.members().keySet());
             check(
-                    page.othersWith(commit.partition(), commit.author()).isEmpty(),
+                    history.othersWith(commit.partition(), commit.author()).isEmpty(),
                     "%s is committed by %s, and %s has the partition",
                     commit,
                     commit.author(),
-                    page.othersWith(commit.partition(), commit.author()));
+                    history.othersWith(commit.partition(), commit.author()));
         }
     }
 
-    private static boolean isCoordinatorWrite(GroupPage page, GroupLine.Offset commit) {
-        long before = page.offset(commit.partition());
-        return before == GroupPage.NONE
+    private static boolean isCoordinatorWrite(GroupHistory history, GroupRecord.Offset commit) {
+        long before = history.offset(commit.partition());
+        return before == GroupHistory.NONE
                 ? commit.offset() == 0 && commit.author().isEmpty()
-                : commit.offset() == before && page.members().isEmpty();
+                : commit.offset() == before && history.members().isEmpty();
     }
 }

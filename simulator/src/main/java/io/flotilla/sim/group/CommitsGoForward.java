@@ -16,13 +16,13 @@ final class CommitsGoForward implements GroupPredicate {
     }
 
     @Override
-    public void committed(GroupPage page, GroupLine line) {
-        if (line instanceof GroupLine.Offset commit
+    public void committed(GroupHistory history, GroupRecord record) {
+        if (record instanceof GroupRecord.Offset commit
                 && !commit.removed()
                 && !commit.late()
                 && whole.test(commit.partition())) {
-            long before = page.offset(commit.partition());
-            check(commit.offset() >= before, "%s is committed, and %d was", commit, before);
+            long before = history.offset(commit.partition());
+            check(commit.offset() >= before, "%s is committed after offset %d", commit, before);
         }
     }
 }

@@ -29,29 +29,29 @@ final class ConsumeAcks implements GroupPredicate {
     }
 
     /** The call that a member serves; empty for a Java consumer. */
-    Optional<ConsumeStream> streamOf(GroupLine.Member member) {
+    Optional<ConsumeStream> streamOf(GroupRecord.Member member) {
         return Optional.ofNullable(streams.get(member.clientId()));
     }
 
     @Override
-    public void committed(GroupPage page, GroupLine line) {
-        if (line instanceof GroupLine.Offset commit && checked.test(commit.partition())) {
-            Optional.ofNullable(page.members().get(commit.author()))
+    public void committed(GroupHistory history, GroupRecord record) {
+        if (record instanceof GroupRecord.Offset commit && checked.test(commit.partition())) {
+            Optional.ofNullable(history.members().get(commit.author()))
                     .flatMap(this::streamOf)
-                    .ifPresent(stream -> checkCommit(page, stream, commit));
-        } else if (line instanceof GroupLine.Member member && !member.removed()) {
-            GroupLine.Member before = page.members().getOrDefault(member.id(), member);
+                    .ifPresent(stream -> checkCommit(history, stream, commit));
+        } else if (record instanceof GroupRecord.Member member && !member.removed()) {
+            GroupRecord.Member before = history.members().getOrDefault(member.id(), member);
             streamOf(member)
                     .ifPresent(stream -> before.held().stream()
                             .filter(partition -> !member.held().contains(partition) && checked.test(partition))
                             .forEach(partition ->
-                                    checkCommitted(page, stream, partition, stream.delivered, "released")));
+                                    checkCommitted(history, stream, partition, stream.delivered, "released")));
         }
     }
 
-    private void checkCommit(GroupPage page, ConsumeStream stream, GroupLine.Offset commit) {
+    private void checkCommit(GroupHistory history, ConsumeStream stream, GroupRecord.Offset commit) {
         PartitionId partition = commit.partition();
-        long start = Math.max(page.offset(partition), logStart.applyAsLong(partition));
+        long start = Math.max(history.offset(partition), logStart.applyAsLong(partition));
         long acknowledged = stream.acknowledged.getOrDefault(partition, 0L);
         check(
                 commit.offset() <= Math.max(start, acknowledged),
@@ -63,30 +63,34 @@ final class ConsumeAcks implements GroupPredicate {
     }
 
     private void checkCommitted(
-            GroupPage page, ConsumeStream stream, PartitionId partition, Map<PartitionId, Long> ends, String action) {
+            GroupHistory history,
+            ConsumeStream stream,
+            PartitionId partition,
+            Map<PartitionId, Long> ends,
+            String action) {
         long end = ends.getOrDefault(partition, 0L);
         check(
-                end <= committedSince(page, partition, stream.openedNanos).getMax(),
+                end <= committedSince(history, partition, stream.openedNanos).getMax(),
                 "the gateway of %s %s %s at offset %d, but %d is committed",
                 stream.clientId,
                 action,
                 partition,
                 end,
-                page.offset(partition));
+                history.offset(partition));
     }
 
     @Override
-    public void confirmed(GroupPage page, ConsumeStream stream, PartitionId partition) {
-        checkCommitted(page, stream, partition, stream.confirmed, "confirmed");
+    public void confirmed(GroupHistory history, ConsumeStream stream, PartitionId partition) {
+        checkCommitted(history, stream, partition, stream.confirmed, "confirmed");
     }
 
     /** A record may be delivered again if the committed offset expired or a Java consumer moved it back. */
     @Override
-    public void delivered(GroupPage page, ConsumeStream stream, PartitionId partition, long offset) {
+    public void delivered(GroupHistory history, ConsumeStream stream, PartitionId partition, long offset) {
         long sinceNanos = offset < stream.confirmed.getOrDefault(partition, 0L)
-                ? passedNanos(page, stream, partition, offset)
+                ? passedNanos(history, stream, partition, offset)
                 : stream.openedNanos;
-        long committed = committedSince(page, partition, sinceNanos).getMin();
+        long committed = committedSince(history, partition, sinceNanos).getMin();
         check(
                 offset >= committed,
                 "%s received offset %d of %s after %d was committed",
@@ -97,18 +101,18 @@ final class ConsumeAcks implements GroupPredicate {
     }
 
     /** When a commit during the call first passed the offset. */
-    private static long passedNanos(GroupPage page, ConsumeStream stream, PartitionId partition, long offset) {
-        return page.stands(partition).stream()
+    private static long passedNanos(GroupHistory history, ConsumeStream stream, PartitionId partition, long offset) {
+        return history.commits(partition).stream()
                 .filter(commit -> commit.sinceNanos() >= stream.openedNanos && commit.offset() > offset)
-                .mapToLong(GroupPage.Stand::sinceNanos)
+                .mapToLong(GroupHistory.Commit::sinceNanos)
                 .findFirst()
                 .orElse(stream.openedNanos);
     }
 
     /** The committed offsets in effect at or after the given time; a missing one counts as 0. */
-    private static LongSummaryStatistics committedSince(GroupPage page, PartitionId partition, long nanos) {
+    private static LongSummaryStatistics committedSince(GroupHistory history, PartitionId partition, long nanos) {
         LongSummaryStatistics offsets = new LongSummaryStatistics();
-        for (GroupPage.Stand commit : Lists.reverse(page.stands(partition))) {
+        for (GroupHistory.Commit commit : Lists.reverse(history.commits(partition))) {
             offsets.accept(Math.max(0, commit.offset()));
             if (commit.sinceNanos() <= nanos) {
                 return offsets;

@@ -6,22 +6,23 @@ import java.util.List;
 /** An offset fetch returns the offset that was committed when it was sent, or one committed since. */
 final class FetchedOffsetsCurrent implements GroupPredicate {
     @Override
-    public void told(GroupPage page, PartitionId partition, GroupPage.Stand told, boolean steady) {
-        List<GroupPage.Stand> stands = page.stands(partition);
-        int last = stands.size() - 1;
-        while (last >= 0 && stands.get(last).sinceNanos() > told.sinceNanos()) {
+    public void fetched(GroupHistory history, PartitionId partition, GroupHistory.Commit fetched, boolean steady) {
+        List<GroupHistory.Commit> commits = history.commits(partition);
+        int last = commits.size() - 1;
+        while (last >= 0 && commits.get(last).sinceNanos() > fetched.sinceNanos()) {
             last--;
         }
-        long then = last < 0 ? GroupPage.NONE : stands.get(last).offset();
-        boolean known = then == told.offset()
-                || stands.subList(last + 1, stands.size()).stream().anyMatch(stand -> stand.offset() == told.offset());
+        long then = last < 0 ? GroupHistory.NONE : commits.get(last).offset();
+        boolean known = then == fetched.offset()
+                || commits.subList(last + 1, commits.size()).stream()
+                        .anyMatch(earlier -> earlier.offset() == fetched.offset());
         check(
-                known || (!steady && told.offset() > then),
-                "%s of %s is told to be committed to %d; it was to %d when that was asked for, and then to %s",
+                known || (!steady && fetched.offset() > then),
+                "the offset fetch for %s of %s returned %d; %d was committed at the request, and later %s",
                 partition,
-                page.group(),
-                told.offset(),
+                history.group(),
+                fetched.offset(),
                 then,
-                stands.subList(last + 1, stands.size()));
+                commits.subList(last + 1, commits.size()));
     }
 }

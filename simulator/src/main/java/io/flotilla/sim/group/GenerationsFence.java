@@ -16,7 +16,7 @@ import java.util.function.BooleanSupplier;
  * out an older one nor accepts commits under it. No member gets two assignments in one generation. One thread.
  */
 final class GenerationsFence {
-    private final BooleanSupplier judged;
+    private final BooleanSupplier checked;
     private final List<Plan> plans = new ArrayList<>();
 
     /** When each plan first reached a member, which proves that it was committed by then. */
@@ -25,9 +25,9 @@ final class GenerationsFence {
     /** An assignment that a leader made. */
     record Plan(int number, int generation, List<String> members, long madeNanos) {}
 
-    /** @param judged whether the group's offsets partition has lost no data */
-    GenerationsFence(BooleanSupplier judged) {
-        this.judged = judged;
+    /** @param checked whether the group's offsets partition has lost no data */
+    GenerationsFence(BooleanSupplier checked) {
+        this.checked = checked;
     }
 
     ByteString newPlan(Generation generation, long nowNanos) {
@@ -71,7 +71,7 @@ final class GenerationsFence {
     }
 
     private void check(boolean holds, String violation) {
-        if (!holds && judged.getAsBoolean()) {
+        if (!holds && checked.getAsBoolean()) {
             throw new Violation("GenerationsFence", violation);
         }
     }

@@ -19,8 +19,8 @@ import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.RecordReader;
-import io.flotilla.sim.client.ClientRunWiring;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
+import io.flotilla.sim.client.ClientWiring;
 import io.flotilla.sim.world.Delays;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
@@ -45,76 +45,76 @@ final class GroupMember implements Member {
     private static final long SEARCH_MS = 60_000;
     private static final int POLL_MS_MAX = 5_000;
 
-    private final Load load;
-    private final GroupJudge judge;
+    private final ClientContext context;
+    private final GroupChecker checker;
     private final String group;
     private final String memberId;
     private final Random random;
     private final OsProcess process;
-    private final ClientRunWiring client;
+    private final ClientWiring client;
     private final FetchBuffer buffer = new FetchBuffer();
     private final Fetcher fetcher;
     private final GroupCore core;
     private final PollDeadline polls = new PollDeadline(POLL_MS_MAX * World.MS);
-    private final TreeMap<GroupPartition, Holding> holdings = new TreeMap<>();
-    private GroupSnapshot shown = GroupSnapshot.NONE;
-    private GroupSnapshot followed = GroupSnapshot.NONE;
+    private final TreeMap<GroupPartition, OwnedPartition> assignment = new TreeMap<>();
+    private GroupSnapshot published = GroupSnapshot.NONE;
+    private GroupSnapshot applied = GroupSnapshot.NONE;
     private long generations;
     private int openCommits;
     private boolean stalled;
     private final LateWorkers lateWorkers;
 
-    GroupMember(Load load, GroupJudge judge, MemberId id) {
-        this.load = load;
-        this.judge = judge;
+    GroupMember(ClientContext context, GroupChecker checker, MemberId id) {
+        this.context = context;
+        this.checker = checker;
         this.group = id.group();
         this.memberId = id.toString();
-        this.random = load.world().random("member " + memberId);
-        this.process =
-                new OsProcess(load.world(), id.host(), new Delays(load.world().random("delays " + memberId)), () -> 0);
+        this.random = context.world().random("member " + memberId);
+        this.process = new OsProcess(
+                context.world(), id.host(), new Delays(context.world().random("delays " + memberId)), () -> 0);
         this.lateWorkers = new LateWorkers(process, memberId, this::commitLate);
-        this.client = new ClientRunWiring(process, load.wire(), load.bootstrap(), random, this::advance);
+        this.client = new ClientWiring(process, context.wire(), context.bootstrap(), random, this::advance);
         var transport = client.fetches();
-        var lookup = new OffsetLookup(client.metadata(), transport, ClientRunWiring.RETRIES, random);
+        var lookup = new OffsetLookup(client.metadata(), transport, ClientWiring.RETRIES, random);
         this.fetcher = new Fetcher(
                 new FetchSettings(
                         new FetchSettings.Sizes(1, 4_000, 64 << 10),
                         500,
                         FetchSettings.ResetPolicy.EARLIEST,
                         (int) SEARCH_MS,
-                        new FetchSettings.Pauses(ClientRunWiring.RETRIES, ClientRunWiring.RECONNECTS)),
+                        new FetchSettings.Pauses(ClientWiring.RETRIES, ClientWiring.RECONNECTS)),
                 new Fetcher.Ports(client.metadata(), transport, buffer, lookup, random));
         GroupSettings settings = new GroupSettings(
                 group,
                 new GroupSettings.Place(Optional.empty(), "", ""),
                 Optional.empty(),
                 POLL_MS_MAX,
-                ClientRunWiring.RETRIES);
+                ClientWiring.RETRIES);
         this.core = new GroupCore(
                 settings,
                 memberId,
                 new GroupCore.Ports(
-                        new RepeatingProxy(process, client, memberId), this::brokers, polls, this::show, random));
+                        new RepeatingProxy(process, client, memberId), this::brokers, polls, this::onSnapshot, random));
         process.at(0, () -> client.thread().execute(this::subscribe));
-        process.at(random.nextInt(COMMIT_MS_MAX) * World.MS, this::commitNowAndThen);
+        process.at(random.nextInt(COMMIT_MS_MAX) * World.MS, this::commitPeriodically);
     }
 
     private List<Endpoint> brokers() {
         List<Endpoint> all = new ArrayList<>(client.metadata().view().endpoints());
-        all.addAll(load.bootstrap());
+        all.addAll(context.bootstrap());
         return all;
     }
 
     private void subscribe() {
         Set<String> topics = new TreeSet<>();
-        load.names().forEach(name -> topics.add(name.topic()));
+        context.names().forEach(name -> topics.add(name.topic()));
         core.membership().subscribe(new GroupSubscription(topics, Optional.empty()));
     }
 
     private long advance(long nowNanos) {
         long wait = Math.min(core.advance(nowNanos), fetcher.advance(nowNanos));
-        if (followed != shown && !stalled) {
-            follow(shown);
+        if (applied != published && !stalled) {
+            apply(published);
             wait = 0;
         }
         for (FetchEvent event = stalled ? null : buffer.take(); event != null; event = buffer.take()) {
@@ -130,82 +130,82 @@ final class GroupMember implements Member {
      * The core publishes a snapshot at once, but the application may apply it later. A member that lost its session
      * counts as removed, so its ownership ends immediately.
      */
-    private void show(GroupSnapshot snapshot) {
-        if (snapshot.incarnation() != shown.incarnation()) {
-            holdings.values().forEach(holding -> judge.ends(group, memberId, holding.id));
+    private void onSnapshot(GroupSnapshot snapshot) {
+        if (snapshot.incarnation() != published.incarnation()) {
+            assignment.values().forEach(owned -> checker.ends(group, memberId, owned.id));
         }
-        shown = snapshot;
+        published = snapshot;
     }
 
-    private void follow(GroupSnapshot snapshot) {
-        if (snapshot.incarnation() != followed.incarnation()) {
-            List.copyOf(holdings.keySet()).forEach(this::drop);
+    private void apply(GroupSnapshot snapshot) {
+        if (snapshot.incarnation() != applied.incarnation()) {
+            List.copyOf(assignment.keySet()).forEach(this::drop);
         }
-        followed = snapshot;
+        applied = snapshot;
         if (snapshot.idle()) {
             core.membership().rejoin();
         }
         NavigableSet<GroupPartition> target = snapshot.target();
-        if (target != null && endAllBut(target)) {
+        if (target != null && revokeAllBut(target)) {
             begin(target);
-            tell();
+            reportOwned();
         }
     }
 
-    private void tell() {
-        core.membership().own(followed.incarnation(), followed.revision(), List.copyOf(holdings.keySet()));
+    private void reportOwned() {
+        core.membership().own(applied.incarnation(), applied.revision(), List.copyOf(assignment.keySet()));
     }
 
     private void begin(NavigableSet<GroupPartition> target) {
         for (GroupPartition partition : target) {
-            if (!holdings.containsKey(partition)) {
-                Holding fresh = new Holding(new PartitionId(
+            if (!assignment.containsKey(partition)) {
+                OwnedPartition fresh = new OwnedPartition(new PartitionId(
                         partition.topic().orElseThrow(), partition.name().partition()));
-                judge.begins(group, memberId, fresh.id);
-                holdings.put(partition, fresh);
+                checker.begins(group, memberId, fresh.id);
+                assignment.put(partition, fresh);
                 find(partition, fresh);
             }
         }
     }
 
-    private void find(GroupPartition partition, Holding holding) {
-        holding.generation = ++generations;
-        long askedNanos = load.world().nowNanos();
-        fetcher.await(partition.name(), holding.generation, partition.topic().orElse(null));
+    private void find(GroupPartition partition, OwnedPartition owned) {
+        owned.generation = ++generations;
+        long requestedNanos = context.world().nowNanos();
+        fetcher.await(partition.name(), owned.generation, partition.topic().orElse(null));
         core.offsets().ask(Set.of(partition), SEARCH_MS, new GroupTransport.ResponseListener<>() {
             @Override
-            public void onResponse(GroupTransport.Offsets answer) {
-                GroupTransport.Committed committed = answer.committed().get(partition);
-                long offset = committed == null ? GroupPage.NONE : committed.offset();
-                if (holdings.get(partition) == holding && !holding.ending) {
-                    judge.told(group, holding.id, offset, askedNanos);
-                    holding.position = Math.max(0, offset);
-                    holding.committed = offset;
-                    fetcher.place(partition.name(), holding.generation, offset, -1);
+            public void onResponse(GroupTransport.Offsets response) {
+                GroupTransport.Committed committed = response.committed().get(partition);
+                long offset = committed == null ? GroupHistory.NONE : committed.offset();
+                if (assignment.get(partition) == owned && !owned.revoking) {
+                    checker.fetched(group, owned.id, offset, requestedNanos);
+                    owned.position = Math.max(0, offset);
+                    owned.committed = offset;
+                    fetcher.place(partition.name(), owned.generation, offset, -1);
                 }
             }
 
             @Override
             public void failed(FlotillaError error) {
-                if (holdings.get(partition) == holding && !holding.ending) {
-                    again(partition, holding);
+                if (assignment.get(partition) == owned && !owned.revoking) {
+                    refetch(partition, owned);
                 }
             }
         });
     }
 
     /** Discards the records fetched after a corrupt batch or an error, and fetches again after a pause. */
-    private void again(GroupPartition partition, Holding holding) {
-        holding.generation = ++generations;
+    private void refetch(GroupPartition partition, OwnedPartition owned) {
+        owned.generation = ++generations;
         fetcher.unassign(partition.name());
         process.at(
                 (100 + random.nextInt(400)) * World.MS,
                 () -> client.thread().execute(() -> {
-                    if (holdings.get(partition) == holding && !holding.ending) {
-                        if (holding.position == GroupPage.NONE) {
-                            find(partition, holding);
+                    if (assignment.get(partition) == owned && !owned.revoking) {
+                        if (owned.position == GroupHistory.NONE) {
+                            find(partition, owned);
                         } else {
-                            fetcher.assign(partition.name(), holding.generation, holding.position);
+                            fetcher.assign(partition.name(), owned.generation, owned.position);
                             fetcher.pin(partition.name(), partition.topic().orElse(null));
                         }
                     }
@@ -216,44 +216,44 @@ final class GroupMember implements Member {
      * Revokes the partitions outside the target, and returns whether that is complete. Like the real consumer, it
      * starts new partitions only afterwards.
      */
-    private boolean endAllBut(NavigableSet<GroupPartition> target) {
+    private boolean revokeAllBut(NavigableSet<GroupPartition> target) {
         Set<GroupPartition> over = new TreeSet<>();
-        holdings.forEach((partition, holding) -> {
-            if (!target.contains(partition) && !holding.ending) {
-                holding.ending = true;
+        assignment.forEach((partition, owned) -> {
+            if (!target.contains(partition) && !owned.revoking) {
+                owned.revoking = true;
                 fetcher.unassign(partition.name());
                 over.add(partition);
             }
         });
         if (!over.isEmpty()) {
-            int life = followed.incarnation();
+            int life = applied.incarnation();
             commit(over, () -> {
-                if (life == followed.incarnation()) {
-                    over.forEach(partition -> lateWorkers.goOn(partition, holdings.get(partition)));
+                if (life == applied.incarnation()) {
+                    over.forEach(partition -> lateWorkers.onRevoked(partition, assignment.get(partition)));
                     over.forEach(this::drop);
-                    follow(followed);
+                    apply(applied);
                 }
             });
         }
-        return holdings.values().stream().noneMatch(holding -> holding.ending);
+        return assignment.values().stream().noneMatch(owned -> owned.revoking);
     }
 
     private void drop(GroupPartition partition) {
-        Holding holding = holdings.remove(partition);
-        if (holding != null) {
+        OwnedPartition owned = assignment.remove(partition);
+        if (owned != null) {
             fetcher.unassign(partition.name());
-            judge.ends(group, memberId, holding.id);
+            checker.ends(group, memberId, owned.id);
         }
     }
 
     // ---- records -------------------------------------------------------------------------------------------------
 
     private void take(FetchEvent event) {
-        for (Map.Entry<GroupPartition, Holding> held : holdings.entrySet()) {
-            Holding holding = held.getValue();
-            boolean meant = held.getKey().name().equals(event.partition()) && holding.generation == event.generation();
-            if (meant && !holding.ending) {
-                take(event, held.getKey(), holding);
+        for (Map.Entry<GroupPartition, OwnedPartition> held : assignment.entrySet()) {
+            OwnedPartition owned = held.getValue();
+            boolean current = held.getKey().name().equals(event.partition()) && owned.generation == event.generation();
+            if (current && !owned.revoking) {
+                take(event, held.getKey(), owned);
                 break;
             }
         }
@@ -262,27 +262,27 @@ final class GroupMember implements Member {
         }
     }
 
-    private void take(FetchEvent event, GroupPartition partition, Holding holding) {
+    private void take(FetchEvent event, GroupPartition partition, OwnedPartition owned) {
         if (event instanceof FetchEvent.Region region) {
             if (BatchCheck.storedRegion(region.batches().duplicate()) == null) {
-                read(region, holding);
+                read(region, owned);
             } else {
-                again(partition, holding); // a corrupt disk; drop the response
+                refetch(partition, owned); // a corrupt disk; drop the response
             }
         } else if (event instanceof FetchEvent.Positioned positioned) {
-            holding.position = positioned.offset();
+            owned.position = positioned.offset();
         } else if (event instanceof FetchEvent.Failed) {
-            again(partition, holding);
+            refetch(partition, owned);
         }
     }
 
-    private void read(FetchEvent.Region region, Holding holding) {
+    private void read(FetchEvent.Region region, OwnedPartition owned) {
         for (BatchView batch : BatchRegion.of(region.batches().duplicate())) {
             RecordReader records = RecordReader.of(batch);
             while (records.next()) {
-                if (records.offset() >= holding.position) {
-                    judge.read(group, holding.id, records.offset());
-                    holding.position = records.offset() + 1;
+                if (records.offset() >= owned.position) {
+                    checker.read(group, owned.id, records.offset());
+                    owned.position = records.offset() + 1;
                 }
             }
         }
@@ -290,28 +290,28 @@ final class GroupMember implements Member {
 
     // ---- commits -------------------------------------------------------------------------------------------------
 
-    private void commitNowAndThen() {
+    private void commitPeriodically() {
         client.thread().execute(() -> {
             if (openCommits == 0 && !stalled) {
                 Set<GroupPartition> own = new TreeSet<>();
-                holdings.forEach((partition, holding) -> {
-                    if (!holding.ending) {
+                assignment.forEach((partition, owned) -> {
+                    if (!owned.revoking) {
                         own.add(partition);
                     }
                 });
                 commit(own, () -> {});
             }
         });
-        process.at((100 + random.nextInt(COMMIT_MS_MAX)) * World.MS, this::commitNowAndThen);
+        process.at((100 + random.nextInt(COMMIT_MS_MAX)) * World.MS, this::commitPeriodically);
     }
 
     /** Commits the partitions' uncommitted positions, then runs {@code then} on the client's thread. */
     private void commit(Set<GroupPartition> partitions, Runnable then) {
         Map<GroupPartition, GroupTransport.Committed> offsets = new TreeMap<>();
         for (GroupPartition partition : partitions) {
-            Holding holding = holdings.get(partition);
-            if (holding != null && holding.position > Math.max(0, holding.committed)) {
-                offsets.put(partition, new GroupTransport.Committed(holding.position, OptionalInt.empty(), memberId));
+            OwnedPartition owned = assignment.get(partition);
+            if (owned != null && owned.position > Math.max(0, owned.committed)) {
+                offsets.put(partition, new GroupTransport.Committed(owned.position, OptionalInt.empty(), memberId));
             }
         }
         if (offsets.isEmpty()) {
@@ -319,7 +319,7 @@ final class GroupMember implements Member {
             return;
         }
         openCommits++;
-        core.commits().commit(followed.incarnation(), offsets, COMMIT_TIMEOUT_MS, failures -> {
+        core.commits().commit(applied.incarnation(), offsets, COMMIT_TIMEOUT_MS, failures -> {
             openCommits--;
             offsets.forEach((partition, committed) -> {
                 if (!failures.containsKey(partition)) {
@@ -333,18 +333,17 @@ final class GroupMember implements Member {
     private void acknowledged(GroupPartition partition, long offset) {
         PartitionId id = new PartitionId(
                 partition.topic().orElseThrow(), partition.name().partition());
-        judge.acknowledged(group, id, offset, memberId);
-        Holding holding = holdings.get(partition);
-        if (holding != null) {
-            holding.committed = Math.max(holding.committed, offset);
+        checker.acknowledged(group, id, offset, memberId);
+        OwnedPartition owned = assignment.get(partition);
+        if (owned != null) {
+            owned.committed = Math.max(owned.committed, offset);
         }
     }
 
     private void commitLate(GroupPartition partition, GroupTransport.Committed offset) {
         client.thread().execute(() -> {
-            if (!holdings.containsKey(partition)) {
-                core.commits()
-                        .commit(followed.incarnation(), Map.of(partition, offset), COMMIT_TIMEOUT_MS, failures -> {});
+            if (!assignment.containsKey(partition)) {
+                core.commits().commit(applied.incarnation(), Map.of(partition, offset), COMMIT_TIMEOUT_MS, failures -> {});
             }
         });
     }
@@ -354,7 +353,7 @@ final class GroupMember implements Member {
     @Override
     public Set<PartitionId> reads() {
         Set<PartitionId> read = new TreeSet<>();
-        holdings.values().stream().filter(holding -> !holding.ending).forEach(holding -> read.add(holding.id));
+        assignment.values().stream().filter(owned -> !owned.revoking).forEach(owned -> read.add(owned.id));
         return read;
     }
 
@@ -366,8 +365,8 @@ final class GroupMember implements Member {
     @Override
     public void kill() {
         process.end();
-        load.wire().ended(process);
-        List.copyOf(holdings.keySet()).forEach(this::drop);
+        context.wire().ended(process);
+        List.copyOf(assignment.keySet()).forEach(this::drop);
     }
 
     @Override
@@ -379,7 +378,7 @@ final class GroupMember implements Member {
     @Override
     public void stall(long nanos) {
         stalled = true;
-        polls.left(load.world().nowNanos());
+        polls.left(context.world().nowNanos());
         process.at(nanos, () -> {
             stalled = false;
             polls.entered();
@@ -392,8 +391,8 @@ final class GroupMember implements Member {
         process.at(
                 0,
                 () -> client.thread()
-                        .execute(() -> commit(new TreeSet<>(holdings.keySet()), () -> {
-                            List.copyOf(holdings.keySet()).forEach(this::drop);
+                        .execute(() -> commit(new TreeSet<>(assignment.keySet()), () -> {
+                            List.copyOf(assignment.keySet()).forEach(this::drop);
                             core.membership().leave(this::kill);
                         })));
     }

@@ -15,7 +15,7 @@ interface GroupPredicate {
     }
 
     /** A record was committed; it is not applied to the history yet. */
-    default void committed(GroupPage page, GroupLine line) {}
+    default void committed(GroupHistory history, GroupRecord record) {}
 
     /**
      * A member starts to read a partition.
@@ -23,34 +23,36 @@ interface GroupPredicate {
      * @param others the members that still consider themselves its owner
      * @param steady whether the history includes everything that a coordinator may have exposed
      */
-    default void begins(GroupPage page, String member, PartitionId partition, Set<String> others, boolean steady) {}
+    default void begins(
+            GroupHistory history, String member, PartitionId partition, Set<String> others, boolean steady) {}
 
     /**
      * A member's offset commit was acknowledged.
      *
      * @param steady whether the history includes everything that a coordinator may have exposed
      */
-    default void acknowledged(GroupPage page, PartitionId partition, GroupPage.Stand commit, boolean steady) {}
+    default void acknowledged(
+            GroupHistory history, PartitionId partition, GroupHistory.Commit commit, boolean steady) {}
 
     /**
      * An offset fetch returned.
      *
-     * @param told the offset, with the time of the request
+     * @param fetched the offset, with the time of the request
      * @param steady whether the history includes everything that a coordinator may have exposed
      */
-    default void told(GroupPage page, PartitionId partition, GroupPage.Stand told, boolean steady) {}
+    default void fetched(GroupHistory history, PartitionId partition, GroupHistory.Commit fetched, boolean steady) {}
 
     /** A member read the record at the offset. */
-    default void read(GroupPage page, PartitionId partition, long offset, long logStart) {}
+    default void read(GroupHistory history, PartitionId partition, long offset, long logStart) {}
 
     /** A Consume call received a record, and the history is current. */
-    default void delivered(GroupPage page, ConsumeStream stream, PartitionId partition, long offset) {}
+    default void delivered(GroupHistory history, ConsumeStream stream, PartitionId partition, long offset) {}
 
     /** A Consume call's confirmed offset advanced, and the history is current. */
-    default void confirmed(GroupPage page, ConsumeStream stream, PartitionId partition) {}
+    default void confirmed(GroupHistory history, ConsumeStream stream, PartitionId partition) {}
 
     /** Runs after the faults are healed and the load has stopped. */
-    default void healed(GroupPage page) {}
+    default void healed(GroupHistory history) {}
 
     /** Throws unless {@code holds}; {@code what} is a format string for the values. */
     default void check(boolean holds, String what, @Nullable Object... values) {

@@ -2,7 +2,7 @@ package io.flotilla.sim.group;
 
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,33 +28,33 @@ public final class Groups {
     private static final int FIRST_POLL_MS_MAX = 15_000;
 
     private static final int HOST = 200;
-    private static final int ONLOOKER_HOST = 300;
+    private static final int MONITOR_HOST = 300;
     private static final int LIFE_MS_MAX = 30_000;
     /** In one of this many runs, a monitoring client polls the groups' offsets. */
-    private static final int WATCHED_ONE_IN = 2;
+    private static final int MONITORED_ONE_IN = 2;
     /** In one of this many runs, members are also restarted gracefully at short intervals. */
     private static final int RESTARTED_ONE_IN = 3;
 
     private static final int RESTART_MS_MAX = 6_000;
-    private static final long LOOK_NANOS = 20 * World.MS;
+    private static final long POLL_NANOS = 20 * World.MS;
 
-    private final Load load;
-    private final GroupJudge judge;
+    private final ClientContext context;
+    private final GroupChecker checker;
     private final GenerationsFence fence;
     private final Random random;
     private final boolean withStubs;
-    private final List<Place> places = new ArrayList<>();
-    private int onlookers;
-    private boolean troubled = true;
+    private final List<Slot> slots = new ArrayList<>();
+    private int monitors;
+    private boolean faultsEnabled = true;
 
     /** A host that runs successive incarnations of one member. */
-    private static final class Place {
+    private static final class Slot {
         final String group;
         final int host;
         int life;
         Member member;
 
-        Place(String group, int host, Member first) {
+        Slot(String group, int host, Member first) {
             this.group = group;
             this.host = host;
             this.member = first;
@@ -62,47 +62,49 @@ public final class Groups {
     }
 
     /** @param withStubs whether two thirds of the members use StreamService.Consume */
-    public Groups(Load load, GroupJudge judge, boolean withStubs) {
+    public Groups(ClientContext context, GroupChecker checker, boolean withStubs) {
         this.withStubs = withStubs;
-        this.load = load;
-        this.judge = judge;
-        this.fence = new GenerationsFence(() -> judge.isJudged(CLASSIC));
-        this.random = load.world().random("groups");
+        this.context = context;
+        this.checker = checker;
+        this.fence = new GenerationsFence(() -> checker.isChecked(CLASSIC));
+        this.random = context.world().random("groups");
         int groups = 1 + random.nextInt(2);
         for (int number = 0; number < groups; number++) {
             int members = 2 + random.nextInt(3);
             for (int i = 0; i < members; i++) {
-                begin("group" + number, HOST + places.size());
+                begin("group" + number, HOST + slots.size());
             }
         }
-        if (load.world().random("kafka members").nextInt(KAFKA_ONE_IN) == 0) {
+        if (context.world().random("kafka members").nextInt(KAFKA_ONE_IN) == 0) {
             for (int i = 0; i < 2 * KAFKA_MEMBERS; i++) {
-                begin(i < KAFKA_MEMBERS ? CLASSIC : POLLING, HOST + places.size());
+                begin(i < KAFKA_MEMBERS ? CLASSIC : POLLING, HOST + slots.size());
             }
         }
-        if (load.world().random("onlookers").nextInt(WATCHED_ONE_IN) == 0) {
-            for (; onlookers < groups; onlookers++) {
-                new Onlooker(load, judge, "group" + onlookers, ONLOOKER_HOST + onlookers);
+        if (context.world().random("onlookers").nextInt(MONITORED_ONE_IN) == 0) {
+            for (; monitors < groups; monitors++) {
+                new OffsetMonitor(context, checker, "group" + monitors, MONITOR_HOST + monitors);
             }
         }
-        Random restarts = load.world().random("restarts of members");
+        Random restarts = context.world().random("restarts of members");
         if (restarts.nextInt(RESTARTED_ONE_IN) == 0) {
             restartLater(restarts);
         }
     }
 
     private void begin(String group, int host) {
-        Place place = new Place(group, host, start(new MemberId(group, host, 0)));
-        places.add(place);
-        troubleLater(place);
+        Slot slot = new Slot(group, host, start(new MemberId(group, host, 0)));
+        slots.add(slot);
+        scheduleFault(slot);
     }
 
     private Member start(MemberId id) {
         return switch (id.group()) {
-            case CLASSIC -> new ClassicConsumer(load, fence, id);
+            case CLASSIC -> new ClassicConsumer(context, fence, id);
             case POLLING -> migrating(id);
             default ->
-                withStubs && random.nextInt(3) > 0 ? new StubMember(load, judge, id) : new GroupMember(load, judge, id);
+                withStubs && random.nextInt(3) > 0
+                        ? new StubMember(context, checker, id)
+                        : new GroupMember(context, checker, id);
         };
     }
 
@@ -113,9 +115,9 @@ public final class Groups {
     private Member migrating(MemberId id) {
         boolean alwaysPolls = id.host() % KAFKA_MEMBERS == 0;
         if (!alwaysPolls && id.life() % 2 == 0) {
-            return new MigratingConsumer(load, judge, id);
+            return new MigratingConsumer(context, checker, id);
         }
-        var member = new PollingMember(load, judge, id);
+        var member = new PollingMember(context, checker, id);
         if (id.life() == 0) {
             member.stall(member.random.nextInt(FIRST_POLL_MS_MAX) * World.MS);
         }
@@ -130,27 +132,27 @@ public final class Groups {
     /** The hosts of the members and the monitoring clients. */
     public int[] hosts() {
         return IntStream.concat(
-                        IntStream.range(HOST, HOST + places.size()),
-                        IntStream.range(ONLOOKER_HOST, ONLOOKER_HOST + onlookers))
+                        IntStream.range(HOST, HOST + slots.size()),
+                        IntStream.range(MONITOR_HOST, MONITOR_HOST + monitors))
                 .toArray();
     }
 
     public static boolean isMember(int host) {
-        return host >= HOST && host < ONLOOKER_HOST;
+        return host >= HOST && host < MONITOR_HOST;
     }
 
     // ---- member faults ----------------------------------------------------------------------------------------------
 
-    private void troubleLater(Place place) {
-        load.world().at((2_000 + random.nextInt(LIFE_MS_MAX)) * World.MS, () -> trouble(place));
+    private void scheduleFault(Slot slot) {
+        context.world().at((2_000 + random.nextInt(LIFE_MS_MAX)) * World.MS, () -> injectFault(slot));
     }
 
-    private void trouble(Place place) {
-        if (!troubled) {
+    private void injectFault(Slot slot) {
+        if (!faultsEnabled) {
             return;
         }
         long nanos = (500 + random.nextInt(9_500)) * World.MS;
-        Member member = place.member;
+        Member member = slot.member;
         int kind = random.nextInt(8);
         switch (kind) {
             case 0, 1 -> member.kill();
@@ -158,51 +160,51 @@ public final class Groups {
             case 3 -> member.stall(nanos);
             default -> member.freeze(nanos);
         }
-        load.world().at(nanos, () -> {
+        context.world().at(nanos, () -> {
             if (kind == 2 && member.isAlive()) { // the member has not finished leaving
-                reviveOnceGone(place, member, 0);
+                restartOnceStopped(slot, member, 0);
             } else {
-                revive(place);
+                restart(slot);
             }
-            troubleLater(place);
+            scheduleFault(slot);
         });
     }
 
     /** Restarts a member as soon as it has left, so that its partitions move back right after they were reassigned. */
     private void restartLater(Random restarts) {
-        load.world().at((500 + restarts.nextInt(RESTART_MS_MAX)) * World.MS, () -> {
-            if (troubled) {
-                Place place = places.get(restarts.nextInt(places.size()));
-                place.member.leave();
-                reviveOnceGone(place, place.member, restarts.nextInt(500) * World.MS);
+        context.world().at((500 + restarts.nextInt(RESTART_MS_MAX)) * World.MS, () -> {
+            if (faultsEnabled) {
+                Slot slot = slots.get(restarts.nextInt(slots.size()));
+                slot.member.leave();
+                restartOnceStopped(slot, slot.member, restarts.nextInt(500) * World.MS);
                 restartLater(restarts);
             }
         });
     }
 
-    private void reviveOnceGone(Place place, Member going, long pauseNanos) {
+    private void restartOnceStopped(Slot slot, Member going, long pauseNanos) {
         if (going.isAlive()) {
-            load.world().at(LOOK_NANOS, () -> reviveOnceGone(place, going, pauseNanos));
+            context.world().at(POLL_NANOS, () -> restartOnceStopped(slot, going, pauseNanos));
         } else {
-            load.world().at(pauseNanos, () -> revive(place));
+            context.world().at(pauseNanos, () -> restart(slot));
         }
     }
 
-    private void revive(Place place) {
-        if (!place.member.isAlive()) {
-            place.life++;
-            place.member = start(new MemberId(place.group, place.host, place.life));
+    private void restart(Slot slot) {
+        if (!slot.member.isAlive()) {
+            slot.life++;
+            slot.member = start(new MemberId(slot.group, slot.host, slot.life));
         }
     }
 
     /** Stops injecting member faults; those in progress run out. */
     public void heal() {
-        troubled = false;
+        faultsEnabled = false;
     }
 
     /** Kills all members, at the end of a run. */
     public void kill() {
-        places.forEach(place -> place.member.kill());
+        slots.forEach(slot -> slot.member.kill());
     }
 
     // ---- the end -------------------------------------------------------------------------------------------------
@@ -216,10 +218,11 @@ public final class Groups {
      */
     public Optional<String> unsettled(List<PartitionId> expected, ToLongFunction<PartitionId> end) {
         TreeMap<String, List<Member>> groups = new TreeMap<>();
-        places.forEach(place ->
-                groups.computeIfAbsent(place.group, none -> new ArrayList<>()).add(place.member));
+        slots.forEach(slot ->
+                groups.computeIfAbsent(slot.group, none -> new ArrayList<>()).add(slot.member));
         for (String group : groups.keySet()) {
-            boolean works = judge.placeOf(group).filter(expected::contains).isPresent();
+            boolean works =
+                    checker.offsetsPartitionOf(group).filter(expected::contains).isPresent();
             Optional<String> missing =
                     works ? unsettled(group, groups.get(group), subscribed(expected), end) : Optional.empty();
             if (missing.isPresent()) {
@@ -231,8 +234,8 @@ public final class Groups {
 
     private Set<PartitionId> subscribed(List<PartitionId> expected) {
         Set<PartitionId> subscribed = new TreeSet<>();
-        for (PartitionName name : load.names()) {
-            judge.find(name).filter(expected::contains).ifPresent(subscribed::add);
+        for (PartitionName name : context.names()) {
+            checker.find(name).filter(expected::contains).ifPresent(subscribed::add);
         }
         return subscribed;
     }
@@ -258,7 +261,7 @@ public final class Groups {
             if (count != 1) {
                 return Optional.of(count + " members of " + group + " read " + partition);
             }
-            long committed = judge.committed(group, partition).orElse(Long.MAX_VALUE);
+            long committed = checker.committed(group, partition).orElse(Long.MAX_VALUE);
             if (committed < end.applyAsLong(partition) && !group.equals(POLLING)) {
                 return Optional.of(group + " has committed " + partition + " to " + committed + " of "
                         + end.applyAsLong(partition));

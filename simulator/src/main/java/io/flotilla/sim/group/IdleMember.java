@@ -7,8 +7,8 @@ import io.flotilla.client.internal.group.GroupSnapshot;
 import io.flotilla.client.internal.group.GroupSubscription;
 import io.flotilla.client.internal.group.PollDeadline;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.sim.client.ClientRunWiring;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
+import io.flotilla.sim.client.ClientWiring;
 import io.flotilla.sim.world.Delays;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
@@ -21,36 +21,36 @@ import java.util.TreeSet;
 final class IdleMember {
     private static final int POLL_MS_MAX = 5_000;
 
-    private final Load load;
-    private final GroupJudge judge;
+    private final ClientContext context;
+    private final GroupChecker checker;
     private final MemberId id;
     private final OsProcess process;
-    private final ClientRunWiring client;
+    private final ClientWiring client;
     private final GroupCore core;
     private Set<PartitionId> owned = Set.of();
     private int life;
 
-    IdleMember(Load load, GroupJudge judge, MemberId id) {
-        this.load = load;
-        this.judge = judge;
+    IdleMember(ClientContext context, GroupChecker checker, MemberId id) {
+        this.context = context;
+        this.checker = checker;
         this.id = id;
-        Random random = load.world().random("member " + id);
-        this.process =
-                new OsProcess(load.world(), id.host(), new Delays(load.world().random("delays " + id)), () -> 0);
-        this.client = new ClientRunWiring(process, load.wire(), load.bootstrap(), random, this::advance);
+        Random random = context.world().random("member " + id);
+        this.process = new OsProcess(
+                context.world(), id.host(), new Delays(context.world().random("delays " + id)), () -> 0);
+        this.client = new ClientWiring(process, context.wire(), context.bootstrap(), random, this::advance);
         GroupSettings settings = new GroupSettings(
                 id.group(),
                 new GroupSettings.Place(Optional.empty(), "", ""),
                 Optional.empty(),
                 POLL_MS_MAX,
-                ClientRunWiring.RETRIES);
+                ClientWiring.RETRIES);
         PollDeadline polls = new PollDeadline(POLL_MS_MAX * World.MS);
         this.core = new GroupCore(
                 settings,
                 id.toString(),
-                new GroupCore.Ports(client.groups(), load::bootstrap, polls, this::onSnapshot, random));
+                new GroupCore.Ports(client.groups(), context::bootstrap, polls, this::onSnapshot, random));
         Set<String> topics = new TreeSet<>();
-        load.names().forEach(name -> topics.add(name.topic()));
+        context.names().forEach(name -> topics.add(name.topic()));
         client.thread().execute(() -> core.membership().subscribe(new GroupSubscription(topics, Optional.empty())));
     }
 
@@ -76,10 +76,10 @@ final class IdleMember {
                 next.add(new PartitionId(each.topic().orElseThrow(), each.name().partition())));
         owned.stream()
                 .filter(each -> !next.contains(each))
-                .forEach(each -> judge.ends(id.group(), id.toString(), each));
+                .forEach(each -> checker.ends(id.group(), id.toString(), each));
         next.stream()
                 .filter(each -> !owned.contains(each))
-                .forEach(each -> judge.begins(id.group(), id.toString(), each));
+                .forEach(each -> checker.begins(id.group(), id.toString(), each));
         owned = next;
     }
 
@@ -89,7 +89,7 @@ final class IdleMember {
 
     void kill() {
         process.end();
-        load.wire().ended(process);
+        context.wire().ended(process);
         own(Set.of());
     }
 }

@@ -1,7 +1,7 @@
 package io.flotilla.sim.group;
 
 import io.flotilla.model.call.CallContext;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.rpc.ApiCalls;
 import io.flotilla.sim.world.Delays;
 import io.flotilla.sim.world.OsProcess;
@@ -12,7 +12,7 @@ import java.util.Random;
 abstract class KafkaMember implements Member {
     static final CallContext CALLER = CallContext.internal("kafka-member");
 
-    final Load load;
+    final ClientContext context;
     final MemberId id;
     final Random random;
     final OsProcess process;
@@ -20,13 +20,13 @@ abstract class KafkaMember implements Member {
     private long stalledUntilNanos;
     private boolean leaving;
 
-    KafkaMember(Load load, MemberId id) {
-        this.load = load;
+    KafkaMember(ClientContext context, MemberId id) {
+        this.context = context;
         this.id = id;
-        this.random = load.world().random("member " + id);
-        this.process =
-                new OsProcess(load.world(), id.host(), new Delays(load.world().random("delays " + id)), () -> 0);
-        this.client = load.wire().apiCalls().new Client(load.wire(), load.bootstrap(), process, random);
+        this.random = context.world().random("member " + id);
+        this.process = new OsProcess(
+                context.world(), id.host(), new Delays(context.world().random("delays " + id)), () -> 0);
+        this.client = context.wire().apiCalls().new Client(context.wire(), context.bootstrap(), process, random);
         process.at(0, this::step);
     }
 
@@ -52,7 +52,7 @@ abstract class KafkaMember implements Member {
     }
 
     long nowNanos() {
-        return load.world().nowNanos();
+        return context.world().nowNanos();
     }
 
     @Override
@@ -63,7 +63,7 @@ abstract class KafkaMember implements Member {
     @Override
     public void kill() {
         process.end();
-        load.wire().ended(process);
+        context.wire().ended(process);
     }
 
     @Override

@@ -32,9 +32,9 @@ final class LateWorkers {
     }
 
     /** Called when the partition is revoked. */
-    void goOn(GroupPartition partition, @Nullable Holding holding) {
+    void onRevoked(GroupPartition partition, @Nullable OwnedPartition holding) {
         if (exist && holding != null && holding.position > 0) {
-            Committed done = new Committed(holding.position, OptionalInt.empty(), memberId + GroupLine.LATE);
+            Committed done = new Committed(holding.position, OptionalInt.empty(), memberId + GroupRecord.LATE);
             process.at(random.nextInt(WORK_MS_MAX) * World.MS, () -> commits.accept(partition, done));
         }
     }

@@ -13,13 +13,13 @@ final class LiveOffsetsKept implements GroupPredicate {
     }
 
     @Override
-    public void committed(GroupPage page, GroupLine line) {
-        if (line.removed()
-                && !(line instanceof GroupLine.Member)
-                && !page.members().isEmpty()) {
-            boolean deleted = line instanceof GroupLine.Offset offset
+    public void committed(GroupHistory history, GroupRecord record) {
+        if (record.removed()
+                && !(record instanceof GroupRecord.Member)
+                && !history.members().isEmpty()) {
+            boolean deleted = record instanceof GroupRecord.Offset offset
                     && !topics.test(offset.partition().topic());
-            check(deleted, "%s, and the group has %s", line, page.members().keySet());
+            check(deleted, "%s, and the group has %s", record, history.members().keySet());
         }
     }
 }

@@ -12,7 +12,7 @@ import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.rpc.ApiCalls;
 import io.flotilla.sim.world.World;
 import java.nio.ByteBuffer;
@@ -34,7 +34,7 @@ final class MigratingConsumer extends KafkaMember {
     private static final String PROTOCOL = "round-robin";
     private static final int SESSION_MS = 4_000;
 
-    private final GroupJudge judge;
+    private final GroupChecker checker;
     private final Set<PartitionId> believed = new TreeSet<>();
     private Map<String, List<Integer>> owned = Map.of();
     private String memberId = "";
@@ -42,9 +42,9 @@ final class MigratingConsumer extends KafkaMember {
     private @Nullable Generation generation;
     private boolean synced;
 
-    MigratingConsumer(Load load, GroupJudge judge, MemberId id) {
-        super(load, id);
-        this.judge = judge;
+    MigratingConsumer(ClientContext context, GroupChecker checker, MemberId id) {
+        super(context, id);
+        this.checker = checker;
     }
 
     @Override
@@ -87,7 +87,7 @@ final class MigratingConsumer extends KafkaMember {
     /** Version 1, without user data. Owned partitions are encoded as an assignment's are. */
     private ByteString subscription() {
         List<String> topics =
-                load.names().stream().map(PartitionName::topic).distinct().toList();
+                context.names().stream().map(PartitionName::topic).distinct().toList();
         ByteBuffer bytes = ByteBuffer.allocate(1 << 10).putShort((short) 1).putInt(topics.size());
         topics.forEach(topic -> bytes.putShort((short) topic.length()).put(topic.getBytes(StandardCharsets.US_ASCII)));
         ByteString partitions = ConsumerProtocol.assignment(owned);
@@ -113,8 +113,8 @@ final class MigratingConsumer extends KafkaMember {
         for (int index = 0; index < members.size(); index++) {
             ClassicMember member = members.get(index);
             Map<String, List<Integer>> share = new TreeMap<>();
-            for (int next = index; next < load.names().size(); next += members.size()) {
-                PartitionName name = load.names().get(next);
+            for (int next = index; next < context.names().size(); next += members.size()) {
+                PartitionName name = context.names().get(next);
                 if (members.stream().noneMatch(other -> !other.equals(member) && owns(other, name))) {
                     share.computeIfAbsent(name.topic(), topic -> new ArrayList<>())
                             .add(name.partition());
@@ -159,16 +159,16 @@ final class MigratingConsumer extends KafkaMember {
 
     private void own(Map<String, List<Integer>> next) {
         owned = next;
-        Set<PartitionId> judged = new TreeSet<>();
-        names(next).forEach(name -> judge.checked(name).ifPresent(judged::add));
+        Set<PartitionId> checked = new TreeSet<>();
+        names(next).forEach(name -> checker.checked(name).ifPresent(checked::add));
         believed.stream()
-                .filter(each -> !judged.contains(each))
-                .forEach(each -> judge.ends(id.group(), memberId, each));
-        judged.stream()
+                .filter(each -> !checked.contains(each))
+                .forEach(each -> checker.ends(id.group(), memberId, each));
+        checked.stream()
                 .filter(each -> !believed.contains(each))
-                .forEach(each -> judge.begins(id.group(), memberId, each));
+                .forEach(each -> checker.begins(id.group(), memberId, each));
         believed.clear();
-        believed.addAll(judged);
+        believed.addAll(checked);
     }
 
     private static List<PartitionName> names(Map<String, List<Integer>> partitions) {
@@ -184,7 +184,7 @@ final class MigratingConsumer extends KafkaMember {
     @Override
     public Set<PartitionId> reads() {
         Set<PartitionId> partitions = new TreeSet<>();
-        names(owned).forEach(name -> judge.find(name).ifPresent(partitions::add));
+        names(owned).forEach(name -> checker.find(name).ifPresent(partitions::add));
         return partitions;
     }
 

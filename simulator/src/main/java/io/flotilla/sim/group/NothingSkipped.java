@@ -10,13 +10,13 @@ final class NothingSkipped implements GroupPredicate {
     private final Map<String, Map<PartitionId, Long>> ends = new TreeMap<>();
 
     @Override
-    public void read(GroupPage page, PartitionId partition, long offset, long logStart) {
-        Map<PartitionId, Long> group = ends.computeIfAbsent(page.group(), none -> new TreeMap<>());
+    public void read(GroupHistory history, PartitionId partition, long offset, long logStart) {
+        Map<PartitionId, Long> group = ends.computeIfAbsent(history.group(), none -> new TreeMap<>());
         long end = group.getOrDefault(partition, 0L);
         check(
                 offset <= Math.max(end, logStart),
-                "%s reads offset %d of %s, and nobody has read %d",
-                page.group(),
+                "%s reads offset %d of %s, but no member has read %d",
+                history.group(),
                 offset,
                 partition,
                 end);

@@ -10,15 +10,15 @@ import java.util.TreeSet;
  */
 final class OneOwner implements GroupPredicate {
     @Override
-    public void committed(GroupPage page, GroupLine line) {
-        if (line instanceof GroupLine.Member member && !member.removed()) {
+    public void committed(GroupHistory history, GroupRecord record) {
+        if (record instanceof GroupRecord.Member member && !member.removed()) {
             for (PartitionId partition : member.held()) {
-                TreeSet<String> others = page.othersWith(partition, member.id());
+                TreeSet<String> others = history.othersWith(partition, member.id());
                 check(
                         others.isEmpty(),
                         "%s of %s is given %s, which %s has",
                         member.id(),
-                        page.group(),
+                        history.group(),
                         partition,
                         others);
             }
@@ -26,14 +26,14 @@ final class OneOwner implements GroupPredicate {
     }
 
     @Override
-    public void begins(GroupPage page, String member, PartitionId partition, Set<String> others, boolean steady) {
+    public void begins(GroupHistory history, String member, PartitionId partition, Set<String> others, boolean steady) {
         TreeSet<String> unfenced = new TreeSet<>(others);
-        unfenced.retainAll(page.members().keySet());
+        unfenced.retainAll(history.members().keySet());
         check(
                 unfenced.isEmpty() || !steady,
-                "%s of %s begins with %s, which %s has not given up",
+                "%s of %s starts to read %s, which %s has not revoked",
                 member,
-                page.group(),
+                history.group(),
                 partition,
                 unfenced);
     }

@@ -6,7 +6,7 @@ import io.flotilla.broker.group.request.NamedPartitions;
 import io.flotilla.broker.group.request.NamedTopic;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.rpc.ApiCalls;
 import java.util.List;
 import java.util.Optional;
@@ -15,14 +15,14 @@ import java.util.TreeSet;
 
 /** A KIP-848 consumer. As Kafka's does, it sends all fields after an error, and otherwise only what has changed. */
 final class PollingMember extends KafkaMember {
-    private final GroupJudge judge;
+    private final GroupChecker checker;
     private final Set<PartitionId> owned = new TreeSet<>();
     private int epoch;
     private boolean reportsOwned = true;
 
-    PollingMember(Load load, GroupJudge judge, MemberId id) {
-        super(load, id);
-        this.judge = judge;
+    PollingMember(ClientContext context, GroupChecker checker, MemberId id) {
+        super(context, id);
+        this.checker = checker;
     }
 
     @Override
@@ -49,7 +49,7 @@ final class PollingMember extends KafkaMember {
                 id.toString(),
                 memberEpoch,
                 new ConsumerHeartbeat.Options(Optional.empty(), Optional.empty(), "", 5_000, "", ""),
-                Optional.of(load.names().stream().map(name -> name.topic()).toList())
+                Optional.of(context.names().stream().map(name -> name.topic()).toList())
                         .filter(topics -> memberEpoch == ConsumerHeartbeat.JOIN),
                 Optional.empty(),
                 Optional.of(reported).filter(partitions -> reportsOwned));
@@ -69,10 +69,10 @@ final class PollingMember extends KafkaMember {
     private void own(Set<PartitionId> next) {
         owned.stream()
                 .filter(each -> !next.contains(each))
-                .forEach(each -> judge.ends(id.group(), id.toString(), each));
+                .forEach(each -> checker.ends(id.group(), id.toString(), each));
         next.stream()
                 .filter(each -> !owned.contains(each))
-                .forEach(each -> judge.begins(id.group(), id.toString(), each));
+                .forEach(each -> checker.begins(id.group(), id.toString(), each));
         owned.clear();
         owned.addAll(next);
     }

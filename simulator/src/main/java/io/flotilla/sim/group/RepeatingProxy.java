@@ -4,7 +4,7 @@ import io.flotilla.client.internal.group.GroupPartition;
 import io.flotilla.client.internal.group.GroupTransport;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
-import io.flotilla.sim.client.ClientRunWiring;
+import io.flotilla.sim.client.ClientWiring;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
 import java.util.Collection;
@@ -22,7 +22,7 @@ final class RepeatingProxy implements GroupTransport {
     private static final int PAUSE_MS_MAX = 500;
 
     private final OsProcess process;
-    private final ClientRunWiring client;
+    private final ClientWiring client;
     private final GroupTransport transport;
     private final Random random;
     private final boolean repeats;
@@ -30,7 +30,7 @@ final class RepeatingProxy implements GroupTransport {
 
     private record Request(Committer author, Map<GroupPartition, Committed> offsets) {}
 
-    RepeatingProxy(OsProcess process, ClientRunWiring client, String memberId) {
+    RepeatingProxy(OsProcess process, ClientWiring client, String memberId) {
         this.process = process;
         this.client = client;
         this.transport = client.groups();
@@ -51,14 +51,15 @@ final class RepeatingProxy implements GroupTransport {
             process.at(
                     random.nextInt(PAUSE_MS_MAX) * World.MS,
                     () -> client.thread()
-                            .execute(() -> transport.commit(call, before.author(), before.offsets(), new Nobody())));
+                            .execute(() ->
+                                    transport.commit(call, before.author(), before.offsets(), new IgnoredResponse())));
         }
     }
 
     /** Ignores the response to a resent commit. */
-    private static final class Nobody implements ResponseListener<CommitErrors> {
+    private static final class IgnoredResponse implements ResponseListener<CommitErrors> {
         @Override
-        public void onResponse(CommitErrors answer) {}
+        public void onResponse(CommitErrors response) {}
 
         @Override
         public void failed(FlotillaError error) {}

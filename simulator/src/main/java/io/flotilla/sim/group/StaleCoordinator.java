@@ -4,7 +4,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.Violation;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.net.Links;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.world.World;
@@ -23,21 +23,22 @@ public final class StaleCoordinator {
     private static final String GROUP = "stale";
     private static final MemberId FIRST = new MemberId(GROUP, 200, 0);
     private static final MemberId SECOND = new MemberId(GROUP, 201, 0);
-    private static final int ONLOOKER_HOST = 300;
+    private static final int MONITOR_HOST = 300;
     private static final long POLL_NANOS = 100 * World.MS;
     private static final long RESPONSE_NANOS = 2 * World.SECOND;
     private static final long TIMEOUT_NANOS = 40 * World.SECOND;
 
-    private final Load load;
-    private final GroupJudge judge;
+    private final ClientContext context;
+    private final GroupChecker checker;
     private final ClusterView cluster;
     private final Links links;
     private final LongConsumer runUntil;
 
     /** @param runUntil runs the simulation up to the given time */
-    public StaleCoordinator(Load load, GroupJudge judge, ClusterView cluster, Links links, LongConsumer runUntil) {
-        this.load = load;
-        this.judge = judge;
+    public StaleCoordinator(
+            ClientContext context, GroupChecker checker, ClusterView cluster, Links links, LongConsumer runUntil) {
+        this.context = context;
+        this.checker = checker;
         this.cluster = cluster;
         this.links = links;
         this.runUntil = runUntil;
@@ -49,36 +50,38 @@ public final class StaleCoordinator {
 
     /** Runs the scenario on a healthy cluster, then heals the network and stops its clients. */
     public void run() {
-        IdleMember first = new IdleMember(load, judge, FIRST);
+        IdleMember first = new IdleMember(context, checker, FIRST);
         await("the first member's assignment", first::hasPartitions);
         runFor(RESPONSE_NANOS);
-        PartitionId offsets = judge.placeOf(GROUP).orElseThrow();
+        PartitionId offsets = checker.offsetsPartitionOf(GROUP).orElseThrow();
         int coordinator = cluster.controller()
                 .image()
                 .topics()
                 .partition(offsets)
                 .orElseThrow()
                 .leader();
-        load.world().trace().say("fault", "isolates coordinator %d", coordinator);
+        context.world().trace().say("fault", "isolates coordinator %d", coordinator);
         cluster.nodes().forEach(node -> disconnect(coordinator, node.id()));
         cluster.nodes().stream()
                 .filter(node -> node.id() != coordinator)
                 .forEach(node -> disconnect(FIRST.host(), node.id()));
         disconnect(coordinator, SECOND.host());
 
-        Member second = new GroupMember(load, judge, SECOND);
-        await("a commit at the new coordinator", () -> judge.commits() > 0 && judge.isSteady(offsets));
+        Member second = new GroupMember(context, checker, SECOND);
+        await("a commit at the new coordinator", () -> checker.commits() > 0 && checker.isSteady(offsets));
 
         List<Endpoint> bootstrap = List.of(Node.clientEndpoint(coordinator));
-        Load stale = new Load(load.world(), load.wire(), bootstrap, load.names(), load.judge());
-        Onlooker onlooker = new Onlooker(stale, judge, GROUP, ONLOOKER_HOST);
+        ClientContext staleContext =
+                new ClientContext(context.world(), context.wire(), bootstrap, context.names(), context.checks());
+        OffsetMonitor monitor = new OffsetMonitor(staleContext, checker, GROUP, MONITOR_HOST);
         first.kill();
-        IdleMember rejoined = new IdleMember(stale, judge, FIRST); // same id and epoch 0, as after a session timeout
+        IdleMember rejoined =
+                new IdleMember(staleContext, checker, FIRST); // same id and epoch 0, as after a session timeout
         runFor(RESPONSE_NANOS);
 
         links.heal();
         runFor(RESPONSE_NANOS);
-        onlooker.kill();
+        monitor.kill();
         rejoined.kill();
         second.kill();
     }
@@ -89,9 +92,9 @@ public final class StaleCoordinator {
     }
 
     private void await(String what, BooleanSupplier condition) {
-        long deadlineNanos = load.world().nowNanos() + TIMEOUT_NANOS;
+        long deadlineNanos = context.world().nowNanos() + TIMEOUT_NANOS;
         while (!condition.getAsBoolean()) {
-            if (load.world().nowNanos() > deadlineNanos) {
+            if (context.world().nowNanos() > deadlineNanos) {
                 throw new Violation("Liveness", "timed out waiting for " + what + " in group " + GROUP);
             }
             runFor(POLL_NANOS);
@@ -99,6 +102,6 @@ public final class StaleCoordinator {
     }
 
     private void runFor(long nanos) {
-        runUntil.accept(load.world().nowNanos() + nanos);
+        runUntil.accept(context.world().nowNanos() + nanos);
     }
 }

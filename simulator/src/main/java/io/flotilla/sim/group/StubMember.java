@@ -11,7 +11,7 @@ import io.flotilla.proto.v1.RecordAck;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.Subscribe;
 import io.flotilla.sim.check.Violation;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.rpc.StubClient;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 final class StubMember implements Member {
     private static final int ACK_TIMEOUT_MS = 5_000;
 
-    private final Load load;
-    private final GroupJudge judge;
+    private final ClientContext context;
+    private final GroupChecker checker;
     private final MemberId id;
     private final StubClient client;
     private final Random random;
@@ -45,11 +45,11 @@ final class StubMember implements Member {
     /** @param last whether the record is the last one of its delivery */
     private record Delivered(long deliveryId, PartitionName partition, long offset, boolean last) {}
 
-    StubMember(Load load, GroupJudge judge, MemberId id) {
-        this.load = load;
-        this.judge = judge;
+    StubMember(ClientContext context, GroupChecker checker, MemberId id) {
+        this.context = context;
+        this.checker = checker;
         this.id = id;
-        this.client = new StubClient(load.wire(), load.bootstrap(), id.host(), "member " + id);
+        this.client = new StubClient(context.wire(), context.bootstrap(), id.host(), "member " + id);
         this.random = client.random();
         subscribeLater();
         client.within(1_000, this::process);
@@ -60,7 +60,7 @@ final class StubMember implements Member {
     }
 
     private void process() {
-        if (subscription != null && !leaving && load.world().nowNanos() >= stalledUntilNanos) {
+        if (subscription != null && !leaving && context.world().nowNanos() >= stalledUntilNanos) {
             subscription.acknowledgeSome();
         }
         client.within(1_200, this::process);
@@ -68,8 +68,8 @@ final class StubMember implements Member {
 
     /** One Consume call. */
     private final class Subscription {
-        private final ConsumeStream history =
-                new ConsumeStream(id.group(), id + "." + ++calls, load.world().nowNanos());
+        private final ConsumeStream history = new ConsumeStream(
+                id.group(), id + "." + ++calls, context.world().nowNanos());
         private final Deque<Delivered> unacknowledged = new ArrayDeque<>();
         private final Deque<Delivered> unconfirmed = new ArrayDeque<>();
         private final Set<PartitionName> assigned = new LinkedHashSet<>();
@@ -78,12 +78,12 @@ final class StubMember implements Member {
         private final StubClient.Call<ConsumeRequest> call;
 
         Subscription() {
-            judge.opened(history);
+            checker.opened(history);
             call = client.call(StreamServiceGrpc.getConsumeMethod(), history.clientId, this::onResponse, this::onClose);
             call.send(ConsumeRequest.newBuilder()
                     .setSubscribe(Subscribe.newBuilder()
                             .setGroup(id.group())
-                            .addAllTopics(load.names().stream()
+                            .addAllTopics(context.names().stream()
                                     .map(PartitionName::topic)
                                     .distinct()
                                     .toList())
@@ -102,7 +102,7 @@ final class StubMember implements Member {
                             .forEach(number -> assigned.add(new PartitionName(topic.getTopic(), number)));
                 }
                 lastOffsets.keySet().retainAll(assigned);
-                load.world().trace().say(history.clientId, "is assigned %s", assigned);
+                context.world().trace().say(history.clientId, "is assigned %s", assigned);
             }
             for (int i = 0; i < response.getRecordsCount(); i++) {
                 ConsumedRecord record = response.getRecords(i);
@@ -118,10 +118,10 @@ final class StubMember implements Member {
             unacknowledged.add(record);
             check(unacknowledged.size() <= maxUnacked, record, "exceeds max_unacked_records");
             Long previous = lastOffsets.put(record.partition(), record.offset());
-            judge.checked(record.partition()).ifPresent(partition -> {
+            checker.checked(record.partition()).ifPresent(partition -> {
                 check(assigned.contains(record.partition()), record, "is not assigned");
                 check(previous == null || previous < record.offset(), record, "is out of order");
-                judge.delivered(history, partition, record.offset());
+                checker.delivered(history, partition, record.offset());
             });
         }
 
@@ -136,7 +136,7 @@ final class StubMember implements Member {
             for (int i = 0; i < count; i++) {
                 Delivered record = unacknowledged.remove();
                 unconfirmed.add(record);
-                judge.checked(record.partition())
+                checker.checked(record.partition())
                         .ifPresent(partition -> history.acknowledged.put(partition, record.offset() + 1));
                 rest.put(record.partition(), record.offset());
                 if (record.last() && !byRecord) {
@@ -144,7 +144,7 @@ final class StubMember implements Member {
                     rest.clear();
                 }
             }
-            load.world().trace().say(history.clientId, "acknowledges delivery %d and %s", wholeDelivery, rest);
+            context.world().trace().say(history.clientId, "acknowledges delivery %d and %s", wholeDelivery, rest);
             call.send(ConsumeRequest.newBuilder().setAck(wholeDelivery).build());
             rest.forEach((partition, offset) -> call.send(ConsumeRequest.newBuilder()
                     .setAckRecord(RecordAck.newBuilder()
@@ -158,15 +158,17 @@ final class StubMember implements Member {
             unacknowledged.stream()
                     .takeWhile(record -> record.deliveryId() <= deliveryId)
                     .forEach(record -> check(
-                            judge.checked(record.partition()).isEmpty(), record, "is confirmed but not acknowledged"));
+                            checker.checked(record.partition()).isEmpty(),
+                            record,
+                            "is confirmed but not acknowledged"));
             while (!unconfirmed.isEmpty() && unconfirmed.element().deliveryId() <= deliveryId) {
                 confirm(unconfirmed.remove());
             }
         }
 
         private void confirm(Delivered record) {
-            judge.checked(record.partition())
-                    .ifPresent(partition -> judge.confirmed(history, partition, record.offset() + 1));
+            checker.checked(record.partition())
+                    .ifPresent(partition -> checker.confirmed(history, partition, record.offset() + 1));
         }
 
         private void onClose(Optional<FlotillaError> error) {
@@ -192,7 +194,7 @@ final class StubMember implements Member {
     public Set<PartitionId> reads() {
         Set<PartitionId> partitions = new TreeSet<>();
         if (subscription != null) {
-            subscription.assigned.forEach(name -> judge.find(name).ifPresent(partitions::add));
+            subscription.assigned.forEach(name -> checker.find(name).ifPresent(partitions::add));
         }
         return partitions;
     }
@@ -215,7 +217,7 @@ final class StubMember implements Member {
 
     @Override
     public void stall(long nanos) {
-        stalledUntilNanos = load.world().nowNanos() + nanos;
+        stalledUntilNanos = context.world().nowNanos() + nanos;
     }
 
     @Override

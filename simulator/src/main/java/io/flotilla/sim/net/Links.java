@@ -14,24 +14,24 @@ public final class Links {
     private static final int SLOW_ONE_IN = 40;
     private static final int SLOW_MICROS_MAX = 40_000;
 
-    private record Way(int from, int to) implements Comparable<Way> {
+    private record Link(int from, int to) implements Comparable<Link> {
         @Override
-        public int compareTo(Way other) {
+        public int compareTo(Link other) {
             return from != other.from ? Integer.compare(from, other.from) : Integer.compare(to, other.to);
         }
     }
 
     private final Random random;
-    private final TreeSet<Integer> dark = new TreeSet<>();
+    private final TreeSet<Integer> poweredOff = new TreeSet<>();
     /** For each link, the number of faults that currently cut it. */
-    private final Map<Way, Integer> cuts = new TreeMap<>();
+    private final Map<Link, Integer> cuts = new TreeMap<>();
 
-    private final Map<Way, Long> clogNanos = new TreeMap<>();
+    private final Map<Link, Long> extraDelayNanos = new TreeMap<>();
     /** Links on which a firewall refuses new connections. */
-    private final TreeSet<Way> refusals = new TreeSet<>();
+    private final TreeSet<Link> refusals = new TreeSet<>();
 
     /** From the host that connects to the host that listens. */
-    private final TreeSet<Way> dropped = new TreeSet<>();
+    private final TreeSet<Link> dropped = new TreeSet<>();
 
     /** @param random used only by the network */
     public Links(Random random) {
@@ -40,9 +40,9 @@ public final class Links {
 
     /** Whether a packet sent now would arrive. A host always reaches itself. */
     public boolean isOpen(int from, int to) {
-        return !dark.contains(from)
-                && !dark.contains(to)
-                && (from == to || cuts.isEmpty() || !cuts.containsKey(new Way(from, to)));
+        return !poweredOff.contains(from)
+                && !poweredOff.contains(to)
+                && (from == to || cuts.isEmpty() || !cuts.containsKey(new Link(from, to)));
     }
 
     public boolean isOpenBothWays(int one, int other) {
@@ -51,60 +51,60 @@ public final class Links {
 
     /** Cuts one direction. Cuts are counted, so each needs its own {@link #join}. */
     public void cut(int from, int to) {
-        cuts.merge(new Way(from, to), 1, Integer::sum);
+        cuts.merge(new Link(from, to), 1, Integer::sum);
     }
 
     /** Undoes one cut. */
     public void join(int from, int to) {
-        cuts.computeIfPresent(new Way(from, to), (way, count) -> count > 1 ? count - 1 : null);
+        cuts.computeIfPresent(new Link(from, to), (way, count) -> count > 1 ? count - 1 : null);
     }
 
     /** Whether the host is powered off. */
-    public boolean isDark(int host) {
-        return dark.contains(host);
+    public boolean isPoweredOff(int host) {
+        return poweredOff.contains(host);
     }
 
     public void power(int host, boolean on) {
         if (on) {
-            dark.remove(host);
+            poweredOff.remove(host);
         } else {
-            dark.add(host);
+            poweredOff.add(host);
         }
     }
 
     /** Adds this delay to one direction; 0 removes it. */
-    public void clog(int from, int to, long nanos) {
+    public void delay(int from, int to, long nanos) {
         if (nanos > 0) {
-            clogNanos.put(new Way(from, to), nanos);
+            extraDelayNanos.put(new Link(from, to), nanos);
         } else {
-            clogNanos.remove(new Way(from, to));
+            extraDelayNanos.remove(new Link(from, to));
         }
     }
 
     /** Starts or stops refusing new connections in one direction, although the server is listening. */
     public void refuse(int from, int to, boolean refused) {
         if (refused) {
-            refusals.add(new Way(from, to));
+            refusals.add(new Link(from, to));
         } else {
-            refusals.remove(new Way(from, to));
+            refusals.remove(new Link(from, to));
         }
     }
 
     /** Drops the packets of connections opened by {@code client}, as a firewall does. The server's own still work. */
     public void drop(int client, int server, boolean drop) {
         if (drop) {
-            dropped.add(new Way(client, server));
+            dropped.add(new Link(client, server));
         } else {
-            dropped.remove(new Way(client, server));
+            dropped.remove(new Link(client, server));
         }
     }
 
     public boolean drops(int client, int server) {
-        return !dropped.isEmpty() && dropped.contains(new Way(client, server));
+        return !dropped.isEmpty() && dropped.contains(new Link(client, server));
     }
 
     public boolean refuses(int from, int to) {
-        return !refusals.isEmpty() && refusals.contains(new Way(from, to));
+        return !refusals.isEmpty() && refusals.contains(new Link(from, to));
     }
 
     /** How long a packet sent now takes. */
@@ -114,13 +114,13 @@ public final class Links {
         }
         boolean slow = random.nextInt(SLOW_ONE_IN) == 0;
         long micros = slow ? random.nextInt(SLOW_MICROS_MAX) : 30 + random.nextInt(600);
-        return micros * MICRO + (clogNanos.isEmpty() ? 0 : clogNanos.getOrDefault(new Way(from, to), 0L));
+        return micros * MICRO + (extraDelayNanos.isEmpty() ? 0 : extraDelayNanos.getOrDefault(new Link(from, to), 0L));
     }
 
     /** Clears all cuts, delays and firewall rules. */
     public void heal() {
         cuts.clear();
-        clogNanos.clear();
+        extraDelayNanos.clear();
         refusals.clear();
         dropped.clear();
     }

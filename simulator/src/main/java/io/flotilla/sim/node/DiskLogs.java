@@ -98,7 +98,7 @@ final class DiskLogs {
         }
         SimulatedView view = certain ? disk.stored() : disk.seen();
         List<SimulatedView.File> segments = segments(view, folder, certain);
-        StoredLog log = last == null ? read(view, folder, segments) : readOn(view, folder, last, segments);
+        StoredLog log = last == null ? read(view, folder, segments) : readAppended(view, folder, last, segments);
         known.put(source, new Read(changeCount, segments, log));
         return log;
     }
@@ -121,7 +121,7 @@ final class DiskLogs {
     }
 
     /** Parses only the new bytes, if the earlier ones are unchanged. */
-    private StoredLog readOn(SimulatedView view, String folder, Read last, List<SimulatedView.File> segments) {
+    private StoredLog readAppended(SimulatedView view, String folder, Read last, List<SimulatedView.File> segments) {
         if (!onlyGrew(last.segments(), segments)) {
             return read(view, folder, segments);
         }
@@ -219,10 +219,10 @@ final class DiskLogs {
      */
     private static long mergedEnd(SimulatedView view, String folder, String name) {
         String offset = name.endsWith(MERGED) ? name.substring(0, name.length() - MERGED.length()) : "";
-        byte[] note = offset.isEmpty() || view.names(folder).contains(offset + CLEANED)
+        byte[] marker = offset.isEmpty() || view.names(folder).contains(offset + CLEANED)
                 ? new byte[0]
                 : view.content(folder + "/" + name, CRC_BYTES);
-        return note.length == Long.BYTES ? ByteBuffer.wrap(note).getLong() : -1;
+        return marker.length == Long.BYTES ? ByteBuffer.wrap(marker).getLong() : -1;
     }
 
     private static long baseOf(SimulatedView.File segment) {

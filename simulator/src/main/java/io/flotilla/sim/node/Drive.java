@@ -29,12 +29,12 @@ public final class Drive {
     /** Whether it was ever replaced or corrupted. */
     private boolean altered;
 
-    private final TreeSet<PartitionId> spoiled = new TreeSet<>();
+    private final TreeSet<PartitionId> corrupted = new TreeSet<>();
     private final List<Runnable> stalledFlushes = new ArrayList<>();
     private boolean stalled;
 
     /** A snapshot of a disk, with the partitions that were corrupt on it. */
-    public record Copy(SimulatedDisk disk, Set<PartitionId> spoiled) {}
+    public record Copy(SimulatedDisk disk, Set<PartitionId> corrupted) {}
 
     Drive(String name) {
         this.name = name;
@@ -60,20 +60,20 @@ public final class Drive {
     /** Replaces the disk with an empty one or an earlier copy; only while the node is down. */
     public void replace(Optional<Copy> earlier) {
         altered = true;
-        spoiled.clear();
-        earlier.ifPresent(copy -> spoiled.addAll(copy.spoiled()));
+        corrupted.clear();
+        earlier.ifPresent(copy -> corrupted.addAll(copy.corrupted()));
         disk = earlier.map(copy -> copy.disk().copy()).orElseGet(() -> new SimulatedDisk(name));
         logs = new DiskLogs(disk);
     }
 
     /** A snapshot of its current contents. */
     public Copy backup() {
-        return new Copy(disk.copy(), new TreeSet<>(spoiled));
+        return new Copy(disk.copy(), new TreeSet<>(corrupted));
     }
 
     /** Partitions with a flipped bit on this disk, or on the disk that it was copied from. */
-    public Set<PartitionId> spoiled() {
-        return Collections.unmodifiableSet(spoiled);
+    public Set<PartitionId> corrupted() {
+        return Collections.unmodifiableSet(corrupted);
     }
 
     /** Wraps the flusher's thread so that {@link #stallFlushes} applies to it. */
@@ -141,7 +141,7 @@ public final class Drive {
      * simulates a reboot, which discards the data that was only in the page cache.
      */
     void used(Random random) {
-        if (disk.isForgetful()) {
+        if (disk.hasDroppedWrites()) {
             disk.crash(random);
         }
         failing = broken;
@@ -190,7 +190,7 @@ public final class Drive {
      *
      * @return false if there is nothing to corrupt
      */
-    public boolean flipBitBehind(PartitionId partition, long offset, Random random) {
+    public boolean flipBitFrom(PartitionId partition, long offset, Random random) {
         String folder = logs.folders().get(partition);
         if (folder == null) {
             return false;
@@ -240,7 +240,7 @@ public final class Drive {
 
     private void flip(PartitionId partition, String path, int position, int bit) {
         altered = true;
-        spoiled.add(partition);
+        corrupted.add(partition);
         disk.flipBit(path, position, bit);
         logs.onBitFlip(path, position);
     }

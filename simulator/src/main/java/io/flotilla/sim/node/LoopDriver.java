@@ -28,11 +28,11 @@ final class LoopDriver {
     /** Stops the thread, as a blocking write does, or resumes it. */
     void block(boolean block) {
         blocked = block;
-        look();
+        schedule();
     }
 
     /** Schedules an iteration if the loop has queued tasks, and a wakeup for its next timer. */
-    void look() {
+    void schedule() {
         if (blocked) {
             return;
         }

@@ -9,7 +9,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.sim.check.NodeView;
 import io.flotilla.sim.check.ReplicaView;
-import io.flotilla.sim.check.Witness;
+import io.flotilla.sim.check.RunObserver;
 import io.flotilla.sim.rpc.Wire;
 import io.flotilla.sim.world.Delays;
 import io.flotilla.sim.world.World;
@@ -31,25 +31,25 @@ public final class Node implements NodeView {
 
     private static final IncarnationId NEVER_RAN = new IncarnationId(new UUID(0, 0));
 
-    private final Surroundings around;
+    private final Environment env;
     private final int id;
     private final Random random;
     private final Delays delays;
     private final List<Drive> drives = new ArrayList<>();
     private final TreeMap<PartitionId, Replica> replicas = new TreeMap<>();
-    private @Nullable NodeRunWiring run;
+    private @Nullable NodeWiring run;
     private IncarnationId incarnation = NEVER_RAN;
     private long skewMs;
     private long exits;
     private long cleanings;
     private boolean leaving;
 
-    public Node(Surroundings around, int id) {
-        this.around = around;
+    public Node(Environment env, int id) {
+        this.env = env;
         this.id = id;
-        this.random = around.world().random("node" + id);
-        this.delays = new Delays(around.world().random("delays" + id));
-        for (int number = 0; number < around.settings().disks(); number++) {
+        this.random = env.world().random("node" + id);
+        this.delays = new Delays(env.world().random("delays" + id));
+        for (int number = 0; number < env.settings().disks(); number++) {
             drives.add(new Drive("node" + id + "/disk" + number));
         }
     }
@@ -68,15 +68,15 @@ public final class Node implements NodeView {
 
     /** Starts the process, unless it is running or the machine is powered off. */
     public void start() {
-        if (run == null && !around.network().links().isDark(id)) {
+        if (run == null && !env.network().links().isPoweredOff(id)) {
             drives.forEach(drive -> drive.used(random));
             incarnation = new IncarnationId(new UUID(random.nextLong(), random.nextLong()));
             leaving = false;
             say("starts");
-            NodeRunWiring begun = new NodeRunWiring(this);
-            run = begun;
-            begun.begin();
-            around.watch().touches().node(this);
+            NodeWiring started = new NodeWiring(this);
+            run = started;
+            started.begin();
+            env.watch().changeCollector().node(this);
         }
     }
 
@@ -85,18 +85,18 @@ public final class Node implements NodeView {
         if (end(false)) {
             say("is killed");
             drives.forEach(drive -> drive.disk().kill());
-            around.watch().witness().ended(this, false);
+            env.watch().observer().ended(this, false);
         }
     }
 
     /** Cuts the power: part of the unsynced data is lost, and peers get no connection reset. */
     public void powerOff() {
         boolean ran = end(true);
-        around.network().links().power(id, false);
+        env.network().links().power(id, false);
         say("has no power");
         drives.forEach(drive -> drive.disk().crash(random));
         if (ran) {
-            around.watch().witness().ended(this, true);
+            env.watch().observer().ended(this, true);
         }
     }
 
@@ -105,7 +105,7 @@ public final class Node implements NodeView {
         if (end(false)) {
             say("crashes");
             drives.forEach(drive -> drive.disk().crash(random));
-            around.watch().witness().ended(this, true);
+            env.watch().observer().ended(this, true);
         }
     }
 
@@ -115,7 +115,7 @@ public final class Node implements NodeView {
      * @param afterwards runs after the crash
      */
     public void crashBetweenWrites(int operations, Runnable afterwards) {
-        NodeRunWiring present = run;
+        NodeWiring present = run;
         if (present == null) {
             afterwards.run();
             return;
@@ -123,52 +123,52 @@ public final class Node implements NodeView {
         Runnable crash = () -> {
             if (run == present) {
                 crash();
-                around.world().at(0, afterwards);
+                env.world().at(0, afterwards);
             }
         };
         drives.get(random.nextInt(drives.size())).failPowerAfter(operations, crash);
-        around.world().at(WRITES_NANOS, crash);
+        env.world().at(WRITES_NANOS, crash);
     }
 
     public void powerOn() {
-        if (around.network().links().isDark(id)) {
-            around.network().links().power(id, true);
-            around.network().wire().rebooted(id);
+        if (env.network().links().isPoweredOff(id)) {
+            env.network().links().power(id, true);
+            env.network().wire().rebooted(id);
         }
     }
 
-    private boolean end(boolean dark) {
-        NodeRunWiring ended = run;
+    private boolean end(boolean poweredOff) {
+        NodeWiring ended = run;
         if (ended == null) {
             return false;
         }
-        around.watch().witness().ending(this);
+        env.watch().observer().ending(this);
         run = null;
         ended.process().end();
-        if (dark) {
-            around.network().links().power(id, false);
+        if (poweredOff) {
+            env.network().links().power(id, false);
         }
-        around.network().wire().ended(ended.process());
-        around.metadata().log().ended(id);
-        around.watch().touches().node(this);
+        env.network().wire().ended(ended.process());
+        env.metadata().log().ended(id);
+        env.watch().changeCollector().node(this);
         return true;
     }
 
     /** The process halts itself, and is restarted after a delay, as by a supervisor. */
-    void exit(NodeRunWiring who, String reason) {
-        around.world().at(0, () -> {
-            if (run == who) {
+    void exit(NodeWiring caller, String reason) {
+        env.world().at(0, () -> {
+            if (run == caller) {
                 exits++;
                 say("exits: " + reason);
                 kill();
-                around.world().at((500 + random.nextInt(2_000)) * World.MS, this::start);
+                env.world().at((500 + random.nextInt(2_000)) * World.MS, this::start);
             }
         });
     }
 
     /** The process has completed a graceful shutdown. */
-    void stopped(NodeRunWiring who) {
-        if (run == who) {
+    void stopped(NodeWiring caller) {
+        if (run == caller) {
             say("has stopped");
             end(false);
             drives.forEach(drive -> drive.disk().kill());
@@ -177,7 +177,7 @@ public final class Node implements NodeView {
 
     /** Requests a graceful shutdown. */
     public void shutDown() {
-        NodeRunWiring present = run;
+        NodeWiring present = run;
         if (present != null && !leaving) {
             leaving = true;
             say("is asked to stop");
@@ -187,7 +187,7 @@ public final class Node implements NodeView {
 
     /** Stops the process for a while, as SIGSTOP does. */
     public void freeze(long nanos) {
-        NodeRunWiring present = run;
+        NodeWiring present = run;
         if (present != null) {
             say("is frozen");
             present.process().freeze(nanos);
@@ -196,7 +196,7 @@ public final class Node implements NodeView {
 
     /** Resumes a paused process. */
     public void thaw() {
-        NodeRunWiring present = run;
+        NodeWiring present = run;
         if (present != null) {
             present.process().thaw();
         }
@@ -204,7 +204,7 @@ public final class Node implements NodeView {
 
     /** Restarts a process that has an offline log or log directory, as its error message tells the operator to. */
     public void restartIfDegraded() {
-        NodeRunWiring present = run;
+        NodeWiring present = run;
         if (present != null && present.isDegraded()) {
             kill();
             start();
@@ -228,14 +228,14 @@ public final class Node implements NodeView {
 
     /** Blocks or resumes the partition loops of the running process. */
     public void blockPartitionLoops(boolean block) {
-        NodeRunWiring running = run();
+        NodeWiring running = run();
         if (running != null) {
             running.blockPartitionLoops(block);
         }
     }
 
     private void say(String what) {
-        around.world().trace().say("node " + id, what);
+        env.world().trace().say("node " + id, what);
     }
 
     // ---- accessors --------------------------------------------------------------------------------------------------
@@ -255,13 +255,13 @@ public final class Node implements NodeView {
     }
 
     /** Reports a violation that no injected fault explains. */
-    void complain(String predicate, String what) {
-        around.watch().complaints().add(predicate, this + ": " + what);
+    void reportViolation(String predicate, String what) {
+        env.watch().violations().add(predicate, this + ": " + what);
     }
 
     /** Whether the process has opened its logs, and is serving or waiting for a controller. */
     public boolean hasOpened() {
-        NodeRunWiring present = run;
+        NodeWiring present = run;
         return present != null && present.hasOpened();
     }
 
@@ -280,7 +280,7 @@ public final class Node implements NodeView {
     }
 
     /** The running process, or null. */
-    public @Nullable NodeRunWiring run() {
+    public @Nullable NodeWiring run() {
         return run;
     }
 
@@ -289,32 +289,32 @@ public final class Node implements NodeView {
      * observer.
      */
     public boolean deleteRecords(PartitionId partition, long below, long nanos) {
-        NodeRunWiring present = run;
+        NodeWiring present = run;
         if (present == null) {
             return false;
         }
-        say("is asked to delete what is below " + below + " of " + partition);
-        Witness witness = around.watch().witness();
-        witness.deleting(partition, below);
+        say("is asked to delete the records below " + below + " of " + partition);
+        RunObserver observer = env.watch().observer();
+        observer.deleting(partition, below);
         present.deleteRecords(
                 partition,
                 new DeleteRecordsParams(below, present.process().clock().nanos() + nanos),
                 new ResultCallback<>() {
                     @Override
                     public void onResult(Long start) {
-                        witness.deleted(partition, below);
+                        observer.deleted(partition, below);
                     }
 
                     @Override
                     public void onFailure(FlotillaError error) {
-                        around.world().trace().say("operator", "records of %s: %s", partition, error);
+                        env.world().trace().say("operator", "records of %s: %s", partition, error);
                     }
                 });
         return true;
     }
 
-    Surroundings around() {
-        return around;
+    Environment env() {
+        return env;
     }
 
     Delays delays() {
@@ -332,9 +332,9 @@ public final class Node implements NodeView {
     // ---- the view for invariant checks ------------------------------------------------------------------------------
 
     /** Reports the changes of each replica after an iteration of a partition loop. */
-    void look(NodeRunWiring who) {
-        if (run == who) {
-            who.partitions().forEach(partition -> view(partition).look());
+    void reportChanges(NodeWiring caller) {
+        if (run == caller) {
+            caller.partitions().forEach(partition -> view(partition).reportChanges());
         }
     }
 
@@ -354,7 +354,7 @@ public final class Node implements NodeView {
 
     @Override
     public boolean frozen() {
-        NodeRunWiring present = run;
+        NodeWiring present = run;
         return present != null && present.process().isFrozen();
     }
 
@@ -365,13 +365,13 @@ public final class Node implements NodeView {
 
     @Override
     public long brokerEpoch() {
-        NodeRunWiring present = run;
+        NodeWiring present = run;
         return present == null ? -1 : present.brokerEpoch();
     }
 
     @Override
     public MetadataImage applied() {
-        NodeRunWiring present = run;
+        NodeWiring present = run;
         return present == null ? MetadataImage.EMPTY : present.applied();
     }
 
@@ -379,7 +379,7 @@ public final class Node implements NodeView {
     public List<ReplicaView> replicas() {
         TreeSet<PartitionId> held = new TreeSet<>();
         drives.forEach(drive -> held.addAll(drive.partitions()));
-        NodeRunWiring present = run;
+        NodeWiring present = run;
         if (present != null) {
             held.addAll(present.partitions());
         }

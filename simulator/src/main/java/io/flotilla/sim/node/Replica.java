@@ -11,8 +11,8 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.sim.check.NodeView;
 import io.flotilla.sim.check.ReplicaView;
+import io.flotilla.sim.check.RunObserver;
 import io.flotilla.sim.check.StoredLog;
-import io.flotilla.sim.check.Witness;
 import io.flotilla.sim.world.Trace;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Presents a replica to the invariant checks, and detects its changes by comparing with its previous state. */
 final class Replica implements ReplicaView {
-    private record Numbers(
+    private record State(
             PartitionStatus status, long logEnd, long durableEnd, List<Integer> maximalIsr, List<Long> reported) {}
 
     private final Node node;
     private final PartitionId id;
     private @Nullable Partition lastPartition;
-    private @Nullable Numbers last;
-    private long toldCommitted = -1;
+    private @Nullable State last;
+    private long notifiedCommitted = -1;
 
     Replica(Node node, PartitionId id) {
         this.node = node;
@@ -36,20 +36,20 @@ final class Replica implements ReplicaView {
     }
 
     private Optional<Partition> partition(Node of) {
-        NodeRunWiring run = of.run();
+        NodeWiring run = of.run();
         return run == null ? Optional.empty() : run.partition(id);
     }
 
     /** Reports what has changed since the last call. */
-    void look() {
+    void reportChanges() {
         Partition partition = partition(node).orElse(null);
         if (partition == null) {
             return;
         }
         PartitionStatus status = partition.status();
         PartitionLog log = partition.log();
-        Numbers before = lastPartition == partition ? last : null;
-        Numbers now = new Numbers(
+        State before = lastPartition == partition ? last : null;
+        State now = new State(
                 status,
                 log.logEnd(),
                 log.durableEnd(),
@@ -60,12 +60,12 @@ final class Replica implements ReplicaView {
         }
         lastPartition = partition;
         last = now;
-        LogCorruption damage = log.corruption();
-        if (damage != null && !node.mayLoseLogs()) {
-            node.complain(NodeRunWiring.SOUND_DISK, id + " is called damaged, on disks that are sound: " + damage);
+        LogCorruption corruption = log.corruption();
+        if (corruption != null && !node.mayLoseLogs()) {
+            node.reportViolation(NodeWiring.SOUND_DISK, id + " is reported as corrupt on healthy disks: " + corruption);
         }
-        tell(before, now);
-        node.around().watch().touches().replica(this);
+        notifyObserver(before, now);
+        node.env().watch().changeCollector().replica(this);
     }
 
     private List<Long> reported(LeaderState leader) {
@@ -78,14 +78,14 @@ final class Replica implements ReplicaView {
         return offsets;
     }
 
-    private void tell(@Nullable Numbers before, Numbers now) {
-        Witness witness = node.around().watch().witness();
-        Trace trace = node.around().world().trace();
+    private void notifyObserver(@Nullable State before, State now) {
+        RunObserver observer = node.env().watch().observer();
+        Trace trace = node.env().world().trace();
         PartitionStatus status = now.status();
         if (before == null
                 || before.status().role() != status.role()
                 || before.status().leaderEpoch() != status.leaderEpoch()) {
-            toldCommitted = -1;
+            notifiedCommitted = -1;
             trace.say(
                     "node " + node.id(),
                     "%s: %s in epoch %d, log from %d to %d, durable to %d, committed to %d",
@@ -98,22 +98,22 @@ final class Replica implements ReplicaView {
                     status.highWatermark());
         }
         if (status.role() == PartitionStatus.Role.OFFLINE && !node.mayLoseLogs()) {
-            node.complain(NodeRunWiring.SOUND_DISK, id + " is offline, on disks that are sound");
+            node.reportViolation(NodeWiring.SOUND_DISK, id + " is offline on healthy disks");
         }
         if (before != null && now.logEnd() < before.logEnd()) {
-            trace.say("node " + node.id(), "%s: cut from %d to %d", id, before.logEnd(), now.logEnd());
+            trace.say("node " + node.id(), "%s: truncated from %d to %d", id, before.logEnd(), now.logEnd());
             long watermark = before.status().highWatermark();
             boolean heldCommitted = before.status().logStart() < watermark;
-            witness.truncated(this, before.logEnd(), now.logEnd(), heldCommitted ? watermark : now.logEnd());
+            observer.truncated(this, before.logEnd(), now.logEnd(), heldCommitted ? watermark : now.logEnd());
         }
         long committed = status.highWatermark();
-        if (status.role() == PartitionStatus.Role.LEADER && committed > toldCommitted && leadsByController()) {
-            witness.committed(this, Math.max(0, toldCommitted), committed);
-            toldCommitted = committed;
+        if (status.role() == PartitionStatus.Role.LEADER && committed > notifiedCommitted && leadsByController()) {
+            observer.committed(this, Math.max(0, notifiedCommitted), committed);
+            notifiedCommitted = committed;
         } else if (before != null
                 && before.status().role() == PartitionStatus.Role.LEADER
                 && committed > before.status().highWatermark()) {
-            witness.committedUnheard(this, committed);
+            observer.committedByDeposedLeader(this, committed);
         }
     }
 
@@ -134,7 +134,7 @@ final class Replica implements ReplicaView {
     }
 
     private MetadataImage committedImage() {
-        return node.around().metadata().history().image();
+        return node.env().metadata().history().image();
     }
 
     @Override

@@ -8,10 +8,10 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.quorum.command.AppliedDelta;
 import io.flotilla.quorum.command.DeltaListener;
+import io.flotilla.sim.check.ChangeCollector;
 import io.flotilla.sim.check.Election;
-import io.flotilla.sim.check.Touches;
+import io.flotilla.sim.check.RunObserver;
 import io.flotilla.sim.check.Violation;
-import io.flotilla.sim.check.Witness;
 import io.flotilla.sim.world.Trace;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,17 +21,17 @@ import java.util.UUID;
 
 /** Keeps every committed revision of the metadata, and reports the elections in them. Not thread-safe. */
 public final class CommittedHistory implements DeltaListener {
-    private static final IncarnationId NOBODY = new IncarnationId(new UUID(0, 0));
+    private static final IncarnationId NONE = new IncarnationId(new UUID(0, 0));
 
     private final List<MetadataImage> images = new ArrayList<>(List.of(MetadataImage.EMPTY));
-    private final Witness witness;
-    private final Touches touches;
+    private final RunObserver observer;
+    private final ChangeCollector changeCollector;
     private final Trace trace;
     private long isrChanges;
 
-    public CommittedHistory(Witness witness, Touches touches, Trace trace) {
-        this.witness = witness;
-        this.touches = touches;
+    public CommittedHistory(RunObserver observer, ChangeCollector changeCollector, Trace trace) {
+        this.observer = observer;
+        this.changeCollector = changeCollector;
         this.trace = trace;
     }
 
@@ -55,22 +55,22 @@ public final class CommittedHistory implements DeltaListener {
         MetadataImage before = image();
         MetadataImage after = applied.image();
         images.add(after);
-        touches.controller();
+        changeCollector.controller();
         TreeSet<PartitionId> risky = new TreeSet<>();
         applied.riskyElections().forEach(election -> risky.add(election.partition()));
         for (TopicImage topic : after.topics().byName().values()) {
             Optional<TopicImage> earlier = before.topics().withId(topic.id());
             if (earlier.isEmpty() || earlier.get() != topic) {
-                look(earlier, topic);
+                report(earlier, topic);
                 for (int number = 0; number < topic.partitions().size(); number++) {
                     PartitionId id = new PartitionId(topic.id(), number);
-                    look(id, before.topics().partition(id), topic.partitions().get(number), risky.contains(id));
+                    report(id, before.topics().partition(id), topic.partitions().get(number), risky.contains(id));
                 }
             }
         }
     }
 
-    private void look(Optional<TopicImage> before, TopicImage after) {
+    private void report(Optional<TopicImage> before, TopicImage after) {
         int replicas = after.partitions().get(0).replicationFactor();
         int minIsr = after.settings().minInsyncReplicas(replicas);
         if (before.map(TopicImage::settings)
@@ -87,7 +87,7 @@ public final class CommittedHistory implements DeltaListener {
         }
     }
 
-    private void look(PartitionId id, Optional<PartitionState> before, PartitionState after, boolean risky) {
+    private void report(PartitionId id, Optional<PartitionState> before, PartitionState after, boolean risky) {
         if (before.isPresent() && before.get().equals(after)) {
             return;
         }
@@ -109,8 +109,8 @@ public final class CommittedHistory implements DeltaListener {
             IncarnationId run = image().brokers()
                     .broker(after.leader())
                     .map(BrokerRegistration::incarnation)
-                    .orElse(NOBODY);
-            witness.elected(
+                    .orElse(NONE);
+            observer.elected(
                     id, new Election(after.leader(), after.leaderEpoch(), run, kind(before, after.leader()), risky));
         }
     }
@@ -128,7 +128,7 @@ public final class CommittedHistory implements DeltaListener {
 
     @Override
     public void loaded(MetadataImage image) {
-        throw new IllegalStateException("the truth is never loaded");
+        throw new IllegalStateException("the committed history never loads a snapshot");
     }
 
     @Override

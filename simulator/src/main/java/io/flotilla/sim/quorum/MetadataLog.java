@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * simulation's thread.
  */
 public final class MetadataLog {
-    static final int NOBODY = -1;
+    static final int NONE = -1;
 
     private static final long TICK_NANOS = 50 * World.MS;
 
@@ -39,7 +39,7 @@ public final class MetadataLog {
     private final Random random;
     private final List<Integer> voters;
     private LogFaults faults;
-    private final ControllerState truth;
+    private final ControllerState state;
 
     private final List<Entry> entries = new ArrayList<>();
     private final TreeMap<Integer, Voter> running = new TreeMap<>();
@@ -52,9 +52,9 @@ public final class MetadataLog {
 
     private long purged;
     private long term;
-    private int leader = NOBODY;
+    private int leader = NONE;
     private long healthyNanos;
-    private long patienceNanos;
+    private long electionTimeoutNanos;
     private long elections;
 
     /** @param committed receives each committed delta once */
@@ -64,8 +64,8 @@ public final class MetadataLog {
         this.random = world.random("quorum");
         this.voters = List.copyOf(voters);
         this.faults = faults;
-        this.truth = new ControllerState(committed);
-        drawPatience();
+        this.state = new ControllerState(committed);
+        drawElectionTimeout();
         world.at(TICK_NANOS, this::tick);
     }
 
@@ -74,7 +74,7 @@ public final class MetadataLog {
     }
 
     /** Sets the fault rates from now on. */
-    public void behave(LogFaults now) {
+    public void setFaults(LogFaults now) {
         faults = now;
     }
 
@@ -115,7 +115,7 @@ public final class MetadataLog {
     public void ended(int node) {
         running.remove(node);
         if (node == leader) {
-            leader = NOBODY; // even if it restarts before the next election
+            leader = NONE; // even if it restarts before the next election
         }
     }
 
@@ -177,7 +177,7 @@ public final class MetadataLog {
     Snapshot install() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try {
-            truth.capture().writeTo(bytes);
+            state.capture().writeTo(bytes);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -205,12 +205,12 @@ public final class MetadataLog {
 
     private void commit(Pending next) {
         entries.add(new Entry(term, next.command()));
-        truth.apply(next.command(), term, entries.size());
+        state.apply(next.command(), term, entries.size());
         next.submission().placedAt(entries.size() - 1);
-        tellVoters();
+        notifyVoters();
     }
 
-    private void tellVoters() {
+    private void notifyVoters() {
         Voter source = running.get(leader);
         if (source == null) {
             return;
@@ -230,12 +230,12 @@ public final class MetadataLog {
 
     private void tick() {
         world.at(TICK_NANOS, this::tick);
-        if (leader != NOBODY && isHealthy(leader)) {
+        if (leader != NONE && isHealthy(leader)) {
             healthyNanos = world.nowNanos();
             commitReady();
-            tellVoters();
-        } else if (world.nowNanos() - healthyNanos >= patienceNanos) {
-            electSomebody();
+            notifyVoters();
+        } else if (world.nowNanos() - healthyNanos >= electionTimeoutNanos) {
+            electRandomLeader();
         }
     }
 
@@ -243,14 +243,14 @@ public final class MetadataLog {
      * Elects another voter, as after a transfer or a network flap, or else the leader again. Returns false if none can
      * win.
      */
-    public boolean electSomebody() {
+    public boolean electRandomLeader() {
         List<Voter> candidates = running.values().stream()
                 .filter(voter -> voter.node() != leader && canCommit(voter.node()))
                 .toList();
         if (!candidates.isEmpty()) {
             elect(candidates.get(random.nextInt(candidates.size())));
             return true;
-        } else if (leader != NOBODY && running.containsKey(leader) && canCommit(leader)) {
+        } else if (leader != NONE && running.containsKey(leader) && canCommit(leader)) {
             elect(running.get(leader));
             return true;
         }
@@ -262,7 +262,7 @@ public final class MetadataLog {
         return from.node() == leader
                 && from.term() == term
                 && voters.stream().anyMatch(other -> other != leader && canCommit(other))
-                && electSomebody();
+                && electRandomLeader();
     }
 
     private void elect(@Nullable Voter winner) {
@@ -279,26 +279,26 @@ public final class MetadataLog {
         elections++;
         leader = winner.node();
         healthyNanos = world.nowNanos();
-        drawPatience();
+        drawElectionTimeout();
         world.trace().say("quorum", "voter %d leads in term %d, %d entries", leader, term, entries.size());
         long now = term;
         long known = entries.size();
         winner.process().at(links.delayNanos(leader, leader), () -> winner.lead(known, now));
         if (deposed != null && deposed != winner) {
-            boolean hears = links.isOpenBothWays(leader, deposed.node());
-            long wait = hears ? links.delayNanos(leader, deposed.node()) : (500 + random.nextInt(2_500)) * World.MS;
+            boolean reachable = links.isOpenBothWays(leader, deposed.node());
+            long wait = reachable ? links.delayNanos(leader, deposed.node()) : (500 + random.nextInt(2_500)) * World.MS;
             deposed.process().at(wait, () -> deposed.stepDown(now));
         }
     }
 
     private void commitAsOfOldTerm(Pending survivor) {
         entries.add(new Entry(term, survivor.command()));
-        truth.apply(survivor.command(), term, entries.size());
+        state.apply(survivor.command(), term, entries.size());
         survivor.submission().placedAt(entries.size() - 1);
     }
 
-    private void drawPatience() {
-        patienceNanos = (500 + random.nextInt(700)) * World.MS;
+    private void drawElectionTimeout() {
+        electionTimeoutNanos = (500 + random.nextInt(700)) * World.MS;
     }
 
     /** Whether a voter is running and reaches a majority. */

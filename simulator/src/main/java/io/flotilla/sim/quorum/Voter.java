@@ -55,7 +55,7 @@ public final class Voter implements CommandLog {
     private long known;
 
     private long term;
-    private int leader = MetadataLog.NOBODY;
+    private int leader = MetadataLog.NONE;
     /** Elected in this term, and not aware of having been deposed. */
     private boolean elected;
     /** Entries that must be applied before it may act as leader. */
@@ -90,7 +90,7 @@ public final class Voter implements CommandLog {
         if (elected) {
             checkDisk(now);
         } else if (now - heardAtNanos > ELECTION_TIMEOUT_NANOS) {
-            leader = MetadataLog.NOBODY;
+            leader = MetadataLog.NONE;
         }
         if (applied < known) {
             plan();
@@ -137,7 +137,7 @@ public final class Voter implements CommandLog {
 
     /** The leader, if this voter knows it. */
     public OptionalInt leader() {
-        return leader == MetadataLog.NOBODY ? OptionalInt.empty() : OptionalInt.of(leader);
+        return leader == MetadataLog.NONE ? OptionalInt.empty() : OptionalInt.of(leader);
     }
 
     @Override
@@ -148,7 +148,7 @@ public final class Voter implements CommandLog {
     /** Whether it knows a leader and has applied all entries that it knows to be committed. */
     public boolean isReady() {
         boolean hangUndetected = log.isHung(node()) && !disk.isStalled();
-        return leader != MetadataLog.NOBODY && (applied >= known || hangUndetected);
+        return leader != MetadataLog.NONE && (applied >= known || hangUndetected);
     }
 
     @Override
@@ -213,18 +213,18 @@ public final class Voter implements CommandLog {
     void stepDown(long newTerm) {
         if (newTerm > term) {
             term = newTerm;
-            leader = MetadataLog.NOBODY;
+            leader = MetadataLog.NONE;
             endLeadership();
         }
     }
 
     private void endLeadership() {
-        boolean told = ready;
+        boolean wasReady = ready;
         elected = false;
         ready = false;
         waiting.forEach(submission -> submission.end(new SubmitOutcome.Unknown("another voter was elected")));
         waiting.clear();
-        if (told) {
+        if (wasReady) {
             listener.notLeader();
         }
     }
@@ -274,7 +274,7 @@ public final class Voter implements CommandLog {
             } else {
                 byte[] reply =
                         core.apply(entry.command(), entry.term(), applied + 1).get();
-                answer(reply, entry.term());
+                completeSubmissions(reply, entry.term());
                 applied++;
             }
         }
@@ -290,7 +290,7 @@ public final class Voter implements CommandLog {
         }
     }
 
-    private void answer(byte[] reply, long entryTerm) {
+    private void completeSubmissions(byte[] reply, long entryTerm) {
         if (!waiting.isEmpty()) {
             long index = applied;
             waiting.removeIf(submission -> {

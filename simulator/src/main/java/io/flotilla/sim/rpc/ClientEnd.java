@@ -71,13 +71,13 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
         while (!beforeConnected.isEmpty()) {
             made.toServer(beforeConnected.remove());
         }
-        process().at(0, this::tellReady);
+        process().at(0, this::notifyReady);
     }
 
-    private void tellReady() {
-        Listener<A> hearer = listener;
-        if (!over && hearer != null) {
-            hearer.onReady();
+    private void notifyReady() {
+        Listener<A> listener = this.listener;
+        if (!over && listener != null) {
+            listener.onReady();
         }
     }
 
@@ -113,7 +113,7 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
         boolean wasReady = isReady();
         unreadBytes -= bytes;
         if (!wasReady && isReady()) {
-            process().at(0, this::tellReady);
+            process().at(0, this::notifyReady);
         }
     }
 
@@ -177,7 +177,7 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
             over = true;
             inbox.clear();
             leave();
-            process().at(0, () -> tellClosed(status, new Metadata()));
+            process().at(0, () -> notifyClosed(status, new Metadata()));
         }
     }
 
@@ -186,7 +186,7 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
             over = true;
             inbox.clear();
             leave();
-            tellClosed(status, trailers);
+            notifyClosed(status, trailers);
         }
     }
 
@@ -198,10 +198,10 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
         channel.ended(this);
     }
 
-    private void tellClosed(Status status, Metadata trailers) {
-        Listener<A> hearer = listener;
-        if (hearer != null) {
-            hearer.onClose(status, trailers);
+    private void notifyClosed(Status status, Metadata trailers) {
+        Listener<A> listener = this.listener;
+        if (listener != null) {
+            listener.onClose(status, trailers);
         }
     }
 
@@ -217,15 +217,15 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
     void ended(Status status, Metadata trailers) {
         if (!over) {
             // As in gRPC, the cause is not transmitted.
-            Status told = Status.fromCode(status.getCode()).withDescription(status.getDescription());
-            ending = () -> close(told, trailers);
+            Status received = Status.fromCode(status.getCode()).withDescription(status.getDescription());
+            ending = () -> close(received, trailers);
             deliver();
         }
     }
 
     private void deliver() {
-        Listener<A> hearer = listener;
-        if (delivering || hearer == null) {
+        Listener<A> listener = this.listener;
+        if (delivering || listener == null) {
             return;
         }
         delivering = true;
@@ -236,7 +236,7 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
             if (end != null) {
                 end.read(next.sizeBytes());
             }
-            hearer.onMessage(next.read(method.getResponseMarshaller()));
+            listener.onMessage(next.read(method.getResponseMarshaller()));
         }
         delivering = false;
         Runnable end = ending;

@@ -24,7 +24,7 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
     private int requested;
     private boolean delivering;
     private boolean halfClosed;
-    private boolean halfCloseTold;
+    private boolean halfCloseNotified;
     private boolean cancelled;
     private boolean closed;
 
@@ -39,12 +39,12 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
             @Nullable WireListener server,
             WireConnection connection,
             ClientEnd<?, ?> client,
-            MethodDescriptor<?, ?> asked,
+            MethodDescriptor<?, ?> called,
             Metadata headers) {
-        ServerMethodDefinition<?, ?> served = server == null ? null : server.method(asked.getFullMethodName());
+        ServerMethodDefinition<?, ?> served = server == null ? null : server.method(called.getFullMethodName());
         if (served == null) {
             connection.toClient(() -> client.ended(
-                    Status.UNIMPLEMENTED.withDescription("Method not found: " + asked.getFullMethodName()),
+                    Status.UNIMPLEMENTED.withDescription("Method not found: " + called.getFullMethodName()),
                     new Metadata()));
             return null;
         }
@@ -56,7 +56,7 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
         ServerEnd<Q, A> end = new ServerEnd<>(connection, client, served.getMethodDescriptor());
         connection.add(end);
         end.listener = served.getServerCallHandler().startCall(end, headers);
-        end.process().at(0, end::tellReady);
+        end.process().at(0, end::notifyReady);
         return end;
     }
 
@@ -64,10 +64,10 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
         return connection.server();
     }
 
-    private void tellReady() {
-        Listener<Q> hearer = listener;
-        if (hearer != null && !cancelled && !closed) {
-            hearer.onReady();
+    private void notifyReady() {
+        Listener<Q> listener = this.listener;
+        if (listener != null && !cancelled && !closed) {
+            listener.onReady();
         }
     }
 
@@ -115,9 +115,9 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
         connection.toClient(() -> peer.ended(status, trailers));
         connection.remove(this);
         process().at(0, () -> {
-            Listener<Q> hearer = listener;
-            if (hearer != null && !cancelled) {
-                hearer.onComplete();
+            Listener<Q> listener = this.listener;
+            if (listener != null && !cancelled) {
+                listener.onComplete();
             }
         });
     }
@@ -156,7 +156,7 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
         boolean wasReady = isReady();
         unreadBytes -= bytes;
         if (!wasReady && isReady()) {
-            process().at(0, this::tellReady);
+            process().at(0, this::notifyReady);
         }
     }
 
@@ -168,15 +168,15 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
         cancelled = true;
         inbox.clear();
         connection.remove(this);
-        Listener<Q> hearer = listener;
-        if (hearer != null) {
-            hearer.onCancel();
+        Listener<Q> listener = this.listener;
+        if (listener != null) {
+            listener.onCancel();
         }
     }
 
     private void deliver() {
-        Listener<Q> hearer = listener;
-        if (delivering || hearer == null) {
+        Listener<Q> listener = this.listener;
+        if (delivering || listener == null) {
             return;
         }
         delivering = true;
@@ -184,12 +184,12 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
             requested--;
             Payload next = inbox.remove();
             peer.read(next.sizeBytes());
-            hearer.onMessage(next.read(method.getRequestMarshaller()));
+            listener.onMessage(next.read(method.getRequestMarshaller()));
         }
         delivering = false;
-        if (halfClosed && !halfCloseTold && inbox.isEmpty() && !cancelled && !closed) {
-            halfCloseTold = true;
-            hearer.onHalfClose();
+        if (halfClosed && !halfCloseNotified && inbox.isEmpty() && !cancelled && !closed) {
+            halfCloseNotified = true;
+            listener.onHalfClose();
         }
     }
 }

@@ -71,7 +71,7 @@ final class WireChannel extends ManagedChannel {
             call.failLater(Status.UNAVAILABLE.withDescription("Channel shutdown invoked"));
         } else if (open != null && !open.isBroken() && open.server().isAlive()) {
             call.connected(open);
-        } else if (open != null && !open.isBroken() && wire.links().isDark(host)) {
+        } else if (open != null && !open.isBroken() && wire.links().isPoweredOff(host)) {
             call.connected(open); // the client has not detected yet that the server is gone
         } else if (failure != null && wire.world().nowNanos() < failedUntilNanos) {
             call.failLater(failure);

@@ -19,8 +19,8 @@ final class WireConnection {
     private final Wire wire;
     private final OsProcess client;
     private final OsProcess server;
-    private final Way toServer;
-    private final Way toClient;
+    private final Link toServer;
+    private final Link toClient;
     private final Set<ClientEnd<?, ?>> clientEnds = new LinkedHashSet<>();
     private final Set<ServerEnd<?, ?>> serverEnds = new LinkedHashSet<>();
     private boolean broken;
@@ -29,15 +29,15 @@ final class WireConnection {
         this.wire = wire;
         this.client = client;
         this.server = server;
-        this.toServer = new Way(client, server);
-        this.toClient = new Way(server, client);
+        this.toServer = new Link(client, server);
+        this.toClient = new Link(server, client);
         wire.opened(this);
     }
 
     private record Packet(long atNanos, Runnable arrival) {}
 
     /** One direction. */
-    private final class Way {
+    private final class Link {
         private final OsProcess from;
         private final OsProcess to;
         private final ArrayDeque<Packet> packets = new ArrayDeque<>();
@@ -48,7 +48,7 @@ final class WireConnection {
         /** How many faults withhold this direction's packets. */
         private int holds;
 
-        Way(OsProcess from, OsProcess to) {
+        Link(OsProcess from, OsProcess to) {
             this.from = from;
             this.to = to;
         }
@@ -79,7 +79,7 @@ final class WireConnection {
                     return;
                 }
                 stalledSinceNanos = -1;
-                to.happen(packets.remove().arrival());
+                to.runOrDefer(packets.remove().arrival());
             }
             if (!broken && !packets.isEmpty() && !moving) {
                 moving = true;
@@ -172,7 +172,7 @@ final class WireConnection {
 
     /** One end's process has ended: the data that it had sent still arrives, and then the connection closes. */
     void ended(OsProcess process) {
-        if (broken || wire.links().isDark(process.node())) {
+        if (broken || wire.links().isPoweredOff(process.node())) {
             return;
         }
         if (process == client) {

@@ -2,9 +2,9 @@ package io.flotilla.sim.run;
 
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.sim.client.Load;
-import io.flotilla.sim.client.Reader;
-import io.flotilla.sim.client.Writer;
+import io.flotilla.sim.client.ClientContext;
+import io.flotilla.sim.client.SimulatedConsumer;
+import io.flotilla.sim.client.SimulatedProducer;
 import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
 import java.util.ArrayList;
@@ -19,31 +19,31 @@ final class Clients {
     private static final int WRITERS_MAX = 3;
     private static final int HOST = 100;
 
-    private final Load load;
-    private final List<Writer> writers = new ArrayList<>();
-    private final List<Reader> readers = new ArrayList<>();
+    private final ClientContext context;
+    private final List<SimulatedProducer> writers = new ArrayList<>();
+    private final List<SimulatedConsumer> readers = new ArrayList<>();
     private final Optional<Groups> groups;
     private final Optional<GatewayClients> gateway;
     private int hosts;
 
     /** @param groups empty in a run without consumer groups */
-    Clients(Load load, Random random, Optional<Groups> groups, Optional<GatewayClients> gateway) {
+    Clients(ClientContext context, Random random, Optional<Groups> groups, Optional<GatewayClients> gateway) {
         this.gateway = gateway;
         this.groups = groups;
-        this.load = load;
+        this.context = context;
         int count = gateway.isPresent() ? 1 : 1 + random.nextInt(WRITERS_MAX);
         for (int i = 0; i < count; i++) {
-            writers.add(new Writer(load, nextHost()));
+            writers.add(new SimulatedProducer(context, nextHost()));
         }
-        reads(load);
+        reads(context);
     }
 
     private int nextHost() {
         return HOST + hosts++;
     }
 
-    private void reads(Load what) {
-        readers.add(new Reader(what, nextHost()));
+    private void reads(ClientContext what) {
+        readers.add(new SimulatedConsumer(what, nextHost()));
     }
 
     /** The client hosts. */
@@ -66,20 +66,20 @@ final class Clients {
 
     /** The partitions that the clients use. */
     List<PartitionName> names() {
-        return load.names();
+        return context.names();
     }
 
     /** Makes each producer, and one new one, write a final record to each of the partitions. */
-    void lastWords(List<PartitionName> names) {
-        writers.add(new Writer(load, nextHost()));
-        writers.forEach(writer -> writer.lastWords(names));
+    void writeFinalRecords(List<PartitionName> names) {
+        writers.add(new SimulatedProducer(context, nextHost()));
+        writers.forEach(writer -> writer.writeFinalRecords(names));
         gateway.ifPresent(stubs -> stubs.finish(names));
     }
 
     /** Describes a final record that is not acknowledged, if any. */
-    Optional<String> unheard() {
+    Optional<String> unacknowledged() {
         return writers.stream()
-                .map(Writer::unheard)
+                .map(SimulatedProducer::unacknowledged)
                 .flatMap(Optional::stream)
                 .findFirst()
                 .or(() -> gateway.flatMap(GatewayClients::unpublished));
@@ -88,27 +88,27 @@ final class Clients {
     /** Starts a new consumer that reads the partitions from their beginning. */
     FinalReading finalReading(List<PartitionName> names, List<PartitionId> ids) {
         FinalReading reading =
-                new FinalReading(load.judge().witness(), load.judge().ghosts(), ids);
-        reads(load.of(names, reading));
+                new FinalReading(context.checks().observer(), context.checks().histories(), ids);
+        reads(context.of(names, reading));
         return reading;
     }
 
-    Optional<String> unanswered() {
-        long unanswered = writers.stream().mapToLong(Writer::unanswered).sum();
-        return unanswered == 0 ? Optional.empty() : Optional.of(unanswered + " records have no response");
+    Optional<String> inFlight() {
+        long inFlight = writers.stream().mapToLong(SimulatedProducer::inFlight).sum();
+        return inFlight == 0 ? Optional.empty() : Optional.of(inFlight + " records have no response");
     }
 
     /** The number of responses that failed their checksum. */
-    long damaged() {
-        return readers.stream().mapToLong(Reader::damaged).sum();
+    long corruptResponses() {
+        return readers.stream().mapToLong(SimulatedConsumer::corruptResponses).sum();
     }
 
     long kafkaBatchesRead() {
-        return readers.stream().mapToLong(Reader::kafkaBatches).sum();
+        return readers.stream().mapToLong(SimulatedConsumer::kafkaBatches).sum();
     }
 
     /** The number of records that failed. */
     long failed() {
-        return writers.stream().mapToLong(Writer::failed).sum();
+        return writers.stream().mapToLong(SimulatedProducer::failed).sum();
     }
 }

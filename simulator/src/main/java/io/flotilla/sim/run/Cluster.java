@@ -4,19 +4,19 @@ import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.sim.check.ChangeCollector;
 import io.flotilla.sim.check.ClusterView;
-import io.flotilla.sim.check.Complaints;
 import io.flotilla.sim.check.ControllerView;
-import io.flotilla.sim.check.Ghosts;
 import io.flotilla.sim.check.LossBudget;
 import io.flotilla.sim.check.NodeView;
+import io.flotilla.sim.check.PendingViolations;
 import io.flotilla.sim.check.ReplicaView;
-import io.flotilla.sim.check.Touches;
+import io.flotilla.sim.check.RunHistory;
 import io.flotilla.sim.fault.Losses;
 import io.flotilla.sim.net.Links;
+import io.flotilla.sim.node.Environment;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeSettings;
-import io.flotilla.sim.node.Surroundings;
 import io.flotilla.sim.quorum.CommittedHistory;
 import io.flotilla.sim.quorum.LogFaults;
 import io.flotilla.sim.quorum.MetadataLog;
@@ -30,34 +30,34 @@ import java.util.OptionalInt;
 /** The nodes and network of a run, and their view for the invariant checks. Not thread-safe. */
 final class Cluster implements ClusterView, ControllerView {
     private final World world;
-    private final Surroundings around;
+    private final Environment env;
     private final List<Node> nodes = new ArrayList<>();
-    private final Ghosts ghosts = new Ghosts();
+    private final RunHistory histories = new RunHistory();
     private final Losses losses;
-    private final Touches touches = new Touches();
-    private final Complaints complaints = new Complaints();
-    private final Witnesses witnesses = new Witnesses();
+    private final ChangeCollector changeCollector = new ChangeCollector();
+    private final PendingViolations violations = new PendingViolations();
+    private final RunObservers observers = new RunObservers();
 
     Cluster(World world, NodeSettings settings) {
         this.world = world;
         Links links = new Links(world.random("network"));
-        CommittedHistory history = new CommittedHistory(witnesses, touches, world.trace());
+        CommittedHistory history = new CommittedHistory(observers, changeCollector, world.trace());
         MetadataLog log = new MetadataLog(world, links, settings.voters(), LogFaults.none(), history);
-        this.losses = new Losses(new Sight(history));
-        this.around = new Surroundings(
+        this.losses = new Losses(new ClusterState(history));
+        this.env = new Environment(
                 world,
-                new Surroundings.Network(links, new Wire(world, links)),
-                new Surroundings.Metadata(log, history),
+                new Environment.Network(links, new Wire(world, links)),
+                new Environment.Metadata(log, history),
                 settings,
-                new Surroundings.Watch(witnesses, touches, complaints));
-        settings.nodes().forEach(id -> nodes.add(new Node(around, id)));
+                new Environment.Watch(observers, changeCollector, violations));
+        settings.nodes().forEach(id -> nodes.add(new Node(env, id)));
     }
 
     /** Gives the loss budget access to the cluster's state. */
-    private final class Sight implements Losses.Sight {
+    private final class ClusterState implements Losses.ClusterState {
         private final CommittedHistory history;
 
-        Sight(CommittedHistory history) {
+        ClusterState(CommittedHistory history) {
             this.history = history;
         }
 
@@ -85,38 +85,38 @@ final class Cluster implements ClusterView, ControllerView {
             // Everything up to its log end may be committed next.
             long believed = replica.log().map(PartitionLog::logEnd).orElse(Long.MAX_VALUE);
             return replica.stored().end()
-                    >= Math.max(believed, ghosts.of(partition).trueHighWatermark());
+                    >= Math.max(believed, histories.of(partition).trueHighWatermark());
         }
 
         @Override
-        public void beginAnew(PartitionId partition) {
+        public void reset(PartitionId partition) {
             replicas(partition).stream()
                     .filter(ReplicaView::leadsByController)
                     .findFirst()
-                    .ifPresent(leader -> ghosts.beginAnew(
+                    .ifPresent(leader -> histories.reset(
                             leader,
                             leader.status().map(PartitionStatus::highWatermark).orElse(0L)));
         }
     }
 
-    Surroundings around() {
-        return around;
+    Environment env() {
+        return env;
     }
 
     List<Node> machines() {
         return nodes;
     }
 
-    Witnesses witnesses() {
-        return witnesses;
+    RunObservers observers() {
+        return observers;
     }
 
-    Touches touches() {
-        return touches;
+    ChangeCollector changeCollector() {
+        return changeCollector;
     }
 
-    Complaints complaints() {
-        return complaints;
+    PendingViolations violations() {
+        return violations;
     }
 
     Losses budget() {
@@ -173,8 +173,8 @@ final class Cluster implements ClusterView, ControllerView {
     }
 
     @Override
-    public Ghosts ghosts() {
-        return ghosts;
+    public RunHistory histories() {
+        return histories;
     }
 
     @Override
@@ -184,22 +184,22 @@ final class Cluster implements ClusterView, ControllerView {
 
     @Override
     public MetadataImage image() {
-        return around.metadata().history().image();
+        return env.metadata().history().image();
     }
 
     @Override
     public Optional<MetadataImage> at(long revision) {
-        return around.metadata().history().at(revision);
+        return env.metadata().history().at(revision);
     }
 
     @Override
     public OptionalInt leader() {
-        int leader = around.metadata().log().leader();
+        int leader = env.metadata().log().leader();
         return leader < 0 ? OptionalInt.empty() : OptionalInt.of(leader);
     }
 
     @Override
     public long term() {
-        return around.metadata().log().term();
+        return env.metadata().log().term();
     }
 }

@@ -11,7 +11,7 @@ import io.flotilla.sim.check.ReplicaView;
 import io.flotilla.sim.check.Violation;
 import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
-import io.flotilla.sim.node.NodeRunWiring;
+import io.flotilla.sim.node.NodeWiring;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,9 +29,9 @@ import java.util.stream.Stream;
  */
 final class Convergence {
     private static final long SERVICE_NANOS_MAX = 60 * World.SECOND;
-    private static final long CALM_NANOS = 10 * World.SECOND;
-    private static final long WORDS_NANOS_MAX = 90 * World.SECOND;
-    private static final long ANSWER_NANOS_MAX = 90 * World.SECOND;
+    private static final long STABLE_NANOS = 10 * World.SECOND;
+    private static final long FINAL_RECORDS_NANOS_MAX = 90 * World.SECOND;
+    private static final long RESPONSE_NANOS_MAX = 90 * World.SECOND;
     private static final long GROUP_NANOS_MAX = 60 * World.SECOND;
     private static final long READING_NANOS_MAX = 60 * World.SECOND;
     private static final long RELEASE_NANOS_MAX = 60 * World.SECOND;
@@ -65,14 +65,13 @@ final class Convergence {
 
     /** Waits until the cluster is stable and all records are acknowledged and replicated; throws on timeout. */
     void await() {
-        awaitCalm();
-        if (cluster.around().world().random("stragglers").nextInt(3) == 0) {
-            Straggler.drawn(cluster, cluster.around().world().random("straggler"))
-                    .ifPresent(this::await);
+        awaitStable();
+        if (cluster.env().world().random("stragglers").nextInt(3) == 0) {
+            Straggler.drawn(cluster, cluster.env().world().random("straggler")).ifPresent(this::await);
         }
-        clients.lastWords(names(liveness.expected(cluster)));
-        await("Acknowledged", WORDS_NANOS_MAX, clients::unheard);
-        await("Liveness", ANSWER_NANOS_MAX, () -> clients.unanswered().or(() -> liveness.missing(cluster)));
+        clients.writeFinalRecords(names(liveness.expected(cluster)));
+        await("Acknowledged", FINAL_RECORDS_NANOS_MAX, clients::unacknowledged);
+        await("Liveness", RESPONSE_NANOS_MAX, () -> clients.inFlight().or(() -> liveness.missing(cluster)));
     }
 
     private void await(Straggler straggler) {
@@ -83,9 +82,9 @@ final class Convergence {
     /** Runs the final reads, after the invariants have checked the healed cluster. */
     void read() {
         liveness.healed(cluster);
-        boolean scrub = cluster.around().settings().scrub();
+        boolean scrub = cluster.env().settings().scrub();
         List<PartitionId> expected = liveness.expected(cluster).stream()
-                .filter(partition -> scrub || !cluster.budget().mayServeDamage(partition))
+                .filter(partition -> scrub || !cluster.budget().mayServeCorruption(partition))
                 .toList();
         readAll(names(expected));
         clients.groups()
@@ -103,7 +102,7 @@ final class Convergence {
         stubs.kill();
         clients.groups().ifPresent(Groups::kill);
         await(
-                NodeRunWiring.MEMORY_RELEASED,
+                NodeWiring.MEMORY_RELEASED,
                 RELEASE_NANOS_MAX,
                 () -> cluster.machines().stream()
                         .flatMap(node -> Stream.ofNullable(node.run()))
@@ -127,18 +126,18 @@ final class Convergence {
                         .findFirst());
         for (PartitionId partition : all) {
             boolean kept = cluster.losses().mustKeep(partition);
-            reading.judge(partition, cluster.ghosts().of(partition), kept ? 0 : healedNanos);
+            reading.verify(partition, cluster.histories().of(partition), kept ? 0 : healedNanos);
         }
     }
 
     // ---- stability --------------------------------------------------------------------------------------------------
 
     /** Waits until everything is in service, and no leader, ISR or broker epoch has changed for a while under load. */
-    private void awaitCalm() {
+    private void awaitStable() {
         Map<String, Object> seen = new TreeMap<>();
         long sinceNanos = healedNanos;
         Optional<String> missing = unserved();
-        while (missing.isPresent() || cluster.nowNanos() - sinceNanos < CALM_NANOS) {
+        while (missing.isPresent() || cluster.nowNanos() - sinceNanos < STABLE_NANOS) {
             if (missing.isPresent() && cluster.nowNanos() - healedNanos >= SERVICE_NANOS_MAX) {
                 throw late("Liveness", missing.get(), healedNanos);
             }
@@ -183,11 +182,11 @@ final class Convergence {
     // ---- helpers -------------------------------------------------------------------------------------------------
 
     private void await(String predicate, long nanosMax, Supplier<Optional<String>> what) {
-        long begunNanos = cluster.nowNanos();
+        long startNanos = cluster.nowNanos();
         Optional<String> missing = what.get();
         while (missing.isPresent()) {
-            if (cluster.nowNanos() - begunNanos >= nanosMax) {
-                throw late(predicate, missing.get(), begunNanos);
+            if (cluster.nowNanos() - startNanos >= nanosMax) {
+                throw late(predicate, missing.get(), startNanos);
             }
             passUntil.accept(cluster.nowNanos() + World.SECOND);
             missing = what.get();
@@ -197,7 +196,7 @@ final class Convergence {
     private Violation late(String predicate, String missing, long sinceNanos) {
         return new Violation(
                 predicate,
-                "%s, %d s after it could have been, %d s after all was healed"
+                "%s, after waiting %d s, %d s after the faults were healed"
                         .formatted(
                                 missing,
                                 (cluster.nowNanos() - sinceNanos) / World.SECOND,

@@ -6,14 +6,14 @@ import io.flotilla.sim.check.Election;
 import io.flotilla.sim.check.LossBudget;
 import io.flotilla.sim.check.NodeView;
 import io.flotilla.sim.check.ReplicaView;
-import io.flotilla.sim.check.Witness;
+import io.flotilla.sim.check.RunObserver;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
 /** Counts the events of a run for its report. */
-final class Counts implements Witness {
+final class Counts implements RunObserver {
     private final LossBudget losses;
     private final Map<String, Long> counts = new TreeMap<>();
     private final Map<PartitionId, Integer> leaders = new TreeMap<>();
@@ -47,7 +47,7 @@ final class Counts implements Witness {
     public void acked(PartitionId partition, AckedRecord record) {
         count(Outcome.ACKED);
         if (losses.mustKeep(partition)) {
-            count(Outcome.JUDGED);
+            count(Outcome.GUARANTEED);
         }
     }
 
@@ -57,7 +57,7 @@ final class Counts implements Witness {
     }
 
     @Override
-    public void endTold(PartitionId partition, int server, long end, long ackedEnd) {
+    public void latestOffsetReturned(PartitionId partition, int server, long end, long ackedEnd) {
         count("ends told");
     }
 

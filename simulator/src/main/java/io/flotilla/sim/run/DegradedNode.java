@@ -4,8 +4,8 @@ import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.sim.check.Violation;
-import io.flotilla.sim.client.Load;
-import io.flotilla.sim.client.Writer;
+import io.flotilla.sim.client.ClientContext;
+import io.flotilla.sim.client.SimulatedProducer;
 import io.flotilla.sim.node.Drive;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.world.World;
@@ -34,17 +34,17 @@ final class DegradedNode {
     }
 
     private final Cluster cluster;
-    private final Load load;
+    private final ClientContext context;
     private final LongConsumer runUntil;
     private final Random random;
     private final Kind kind;
 
     /** @param runUntil runs the simulation up to the given time */
-    DegradedNode(Cluster cluster, Load load, LongConsumer runUntil) {
+    DegradedNode(Cluster cluster, ClientContext context, LongConsumer runUntil) {
         this.cluster = cluster;
-        this.load = load;
+        this.context = context;
         this.runUntil = runUntil;
-        this.random = load.world().random("degraded node");
+        this.random = context.world().random("degraded node");
         this.kind = Kind.values()[random.nextInt(Kind.values().length)];
     }
 
@@ -54,19 +54,20 @@ final class DegradedNode {
 
     /** Runs the scenario on a healthy cluster, and heals the fault. */
     void run(Counts counts) {
-        if (kind == Kind.FULL_LEADER_DISK && cluster.around().settings().freeBytesMin() == 0) {
+        if (kind == Kind.FULL_LEADER_DISK && cluster.env().settings().freeBytesMin() == 0) {
             return; // free space is not monitored
         }
-        Writer writer = new Writer(load, WRITER_HOST);
-        write(writer, load.names());
+        SimulatedProducer writer = new SimulatedProducer(context, WRITER_HOST);
+        write(writer, context.names());
         int id = kind == Kind.HUNG_CONTROLLER_DISK
                 ? cluster.leader().orElseThrow()
-                : state(load.names().get(random.nextInt(load.names().size()))).leader();
+                : state(context.names().get(random.nextInt(context.names().size())))
+                        .leader();
         Node node = cluster.machines().stream()
                 .filter(each -> each.id() == id)
                 .findFirst()
                 .orElseThrow();
-        load.world().trace().say("fault", "%s at %s", kind, node);
+        context.world().trace().say("fault", "%s at %s", kind, node);
         inject(node, true);
         if (kind == Kind.SLOW_DISKS) {
             checkLeadersStay();
@@ -83,14 +84,14 @@ final class DegradedNode {
                 // A frozen file system blocks writes too; a hung device only fsyncs, until the page cache is full.
                 node.blockPartitionLoops(active && random.nextBoolean());
                 node.drives().forEach(drive -> drive.stallFlushes(active));
-                cluster.around().metadata().log().hangDisk(node.id(), active);
+                cluster.env().metadata().log().hangDisk(node.id(), active);
             }
             case UNREACHABLE_LEADER ->
                 cluster.machines().stream()
                         .filter(peer -> peer != node)
-                        .forEach(peer -> cluster.around().network().links().drop(peer.id(), node.id(), active));
+                        .forEach(peer -> cluster.env().network().links().drop(peer.id(), node.id(), active));
             case FULL_LEADER_DISK -> {
-                long freeBytes = cluster.around().settings().freeBytesMin() - 1;
+                long freeBytes = cluster.env().settings().freeBytesMin() - 1;
                 node.drives().forEach(active ? drive -> drive.fill(freeBytes) : Drive::repair);
             }
             case SLOW_DISKS -> {
@@ -100,8 +101,8 @@ final class DegradedNode {
         }
     }
 
-    private void checkWritesContinue(Writer writer, int degraded) {
-        List<PartitionName> writable = load.names().stream()
+    private void checkWritesContinue(SimulatedProducer writer, int degraded) {
+        List<PartitionName> writable = context.names().stream()
                 .filter(name -> kind == Kind.UNREACHABLE_LEADER || hasMinIsrWithout(name, degraded))
                 .toList();
         long endNanos = cluster.nowNanos() + FAULT_NANOS;
@@ -117,14 +118,14 @@ final class DegradedNode {
                 >= topic(name).settings().minInsyncReplicas(state.replicationFactor());
     }
 
-    private void write(Writer writer, List<PartitionName> names) {
+    private void write(SimulatedProducer writer, List<PartitionName> names) {
         long deadlineNanos = cluster.nowNanos() + WRITE_NANOS_MAX;
-        writer.lastWords(names);
-        while (writer.unheard().isPresent()) {
+        writer.writeFinalRecords(names);
+        while (writer.unacknowledged().isPresent()) {
             if (cluster.nowNanos() >= deadlineNanos) {
                 throw new Violation(
                         "WritesResume",
-                        kind + ": " + writer.unheard().orElseThrow() + " after " + WRITE_NANOS_MAX / World.SECOND
+                        kind + ": " + writer.unacknowledged().orElseThrow() + " after " + WRITE_NANOS_MAX / World.SECOND
                                 + " s");
             }
             runFor(POLL_NANOS);
@@ -133,9 +134,9 @@ final class DegradedNode {
 
     private void checkLeadersStay() {
         List<Integer> before = leaderEpochs();
-        long term = cluster.around().metadata().log().term();
+        long term = cluster.env().metadata().log().term();
         runFor(2 * FAULT_NANOS);
-        if (cluster.around().metadata().log().term() != term) {
+        if (cluster.env().metadata().log().term() != term) {
             throw new Violation(
                     "NoFlapping", "all disks are slow, yet the controller of term " + term + " was replaced");
         }
@@ -147,7 +148,7 @@ final class DegradedNode {
     }
 
     private List<Integer> leaderEpochs() {
-        return load.names().stream().map(name -> state(name).leaderEpoch()).toList();
+        return context.names().stream().map(name -> state(name).leaderEpoch()).toList();
     }
 
     private TopicImage topic(PartitionName name) {

@@ -19,7 +19,7 @@ public record Outcome(
     /** Name of the count of elections that moved a leadership to another broker. */
     public static final String LEADER_CHANGES = "leader changes, to another broker";
 
-    static final String JUDGED = "records acknowledged for good";
+    static final String GUARANTEED = "records acknowledged for good";
     static final String PROMISED = "partitions that must be whole in the end";
     static final String ACKED_UNDER_FAULTS = "while faults struck: acknowledged for good";
     static final String LEADER_CHANGES_UNDER_FAULTS = "while faults struck: leader changes";
@@ -56,7 +56,7 @@ public record Outcome(
     }
 
     /** Whether enough happened during the faults for a pass to be meaningful. */
-    public boolean isTelling() {
+    public boolean isNonVacuous() {
         return extent.events() >= EVENTS_MIN
                 && counts.getOrDefault(CHANGES_UNDER_FAULTS, 0L) >= CHANGES_MIN
                 && counts.getOrDefault(ACKED_UNDER_FAULTS, 0L) >= ACKED_MIN

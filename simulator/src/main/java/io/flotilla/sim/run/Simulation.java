@@ -4,20 +4,20 @@ import io.flotilla.broker.replica.LogManager;
 import io.flotilla.broker.replica.ReplicaManager;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.sim.check.EventChanges;
 import io.flotilla.sim.check.Predicate;
 import io.flotilla.sim.check.Predicates;
 import io.flotilla.sim.check.PublishedOnce;
-import io.flotilla.sim.check.Touched;
+import io.flotilla.sim.check.RunObserver;
 import io.flotilla.sim.check.Violation;
-import io.flotilla.sim.check.Witness;
-import io.flotilla.sim.client.Load;
+import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.client.Operator;
 import io.flotilla.sim.client.StableTopics;
 import io.flotilla.sim.client.TopicPlan;
-import io.flotilla.sim.fault.Site;
+import io.flotilla.sim.fault.FaultContext;
 import io.flotilla.sim.fault.Swarm;
 import io.flotilla.sim.gateway.GatewayClients;
-import io.flotilla.sim.group.GroupJudge;
+import io.flotilla.sim.group.GroupChecker;
 import io.flotilla.sim.group.Groups;
 import io.flotilla.sim.group.StaleCoordinator;
 import io.flotilla.sim.node.Drive;
@@ -75,19 +75,19 @@ public final class Simulation {
     private final List<Predicate> predicates;
     private final Clients clients;
     /** Empty in a run without groups. */
-    private final Optional<GroupJudge> judge;
+    private final Optional<GroupChecker> groupChecker;
 
     private final Optional<StaleCoordinator> staleCoordinator;
     private final DegradedNode degradedNode;
     private final Operator operator;
     private final int topics;
-    private final Site site;
+    private final FaultContext faultContext;
     private final Swarm swarm;
     private final Counts counts;
     /** The number of events that changed state that the invariants check. */
     private long changes;
 
-    private Queue<ErrorLines.Line> errors = new ArrayDeque<>();
+    private Queue<LoggedErrors.Line> errors = new ArrayDeque<>();
 
     /** @param lines receives a readable trace; null for none */
     public Simulation(long seed, @Nullable Consumer<String> lines) {
@@ -109,7 +109,8 @@ public final class Simulation {
                         : compacted ? settings.withCleaning() : settings);
         this.operator = new Operator(world, cluster.machines(), cluster::image);
         StableTopics stableTopics = new StableTopics(cluster, operator);
-        this.judge = coordinated ? Optional.of(new GroupJudge(cluster, stableTopics, world.trace())) : Optional.empty();
+        this.groupChecker =
+                coordinated ? Optional.of(new GroupChecker(cluster, stableTopics, world.trace())) : Optional.empty();
         this.predicates = new ArrayList<>(Predicates.all(cluster));
         this.counts = new Counts(cluster.budget());
         listen();
@@ -121,27 +122,32 @@ public final class Simulation {
                 plans.stream().flatMap(plan -> plan.names().stream()).toList();
         List<Endpoint> bootstrap =
                 settings.nodes().stream().map(Node::clientEndpoint).toList();
-        Load load = new Load(
+        ClientContext context = new ClientContext(
                 world,
-                cluster.around().network().wire(),
+                cluster.env().network().wire(),
                 bootstrap,
                 names,
-                new Load.Judge(cluster.witnesses(), cluster.ghosts()));
+                new ClientContext.Checks(cluster.observers(), cluster.histories()));
         Optional<GatewayClients> gateway = Optional.empty();
         boolean withStubs = GatewayClients.areEnabled(world);
         if (withStubs) {
             PublishedOnce published = new PublishedOnce();
             predicates.add(published);
-            gateway = Optional.of(new GatewayClients(load, stableTopics, published));
+            gateway = Optional.of(new GatewayClients(context, stableTopics, published));
         }
         this.clients = new Clients(
-                load, random, judge.filter(each -> grouped).map(each -> new Groups(load, each, withStubs)), gateway);
-        this.staleCoordinator = judge.filter(each -> stale)
+                context,
+                random,
+                groupChecker.filter(each -> grouped).map(each -> new Groups(context, each, withStubs)),
+                gateway);
+        this.staleCoordinator = groupChecker
+                .filter(each -> stale)
                 .map(each -> new StaleCoordinator(
-                        load, each, cluster, cluster.around().network().links(), this::passUntil));
-        this.degradedNode = new DegradedNode(cluster, load, this::passUntil);
-        this.site = new Site(cluster.around(), cluster.machines(), operator, cluster.budget(), clients.machines());
-        this.swarm = new Swarm(site);
+                        context, each, cluster, cluster.env().network().links(), this::passUntil));
+        this.degradedNode = new DegradedNode(cluster, context, this::passUntil);
+        this.faultContext =
+                new FaultContext(cluster.env(), cluster.machines(), operator, cluster.budget(), clients.machines());
+        this.swarm = new Swarm(faultContext);
     }
 
     /**
@@ -149,14 +155,14 @@ public final class Simulation {
      */
     private void listen() {
         for (Predicate predicate : predicates) {
-            if (predicate instanceof Witness witness) {
-                cluster.witnesses().add(witness);
+            if (predicate instanceof RunObserver observer) {
+                cluster.observers().add(observer);
             }
         }
-        cluster.witnesses().add(cluster.budget());
-        cluster.witnesses().add(counts);
-        judge.ifPresent(cluster.witnesses()::add);
-        cluster.witnesses().add(cluster.ghosts());
+        cluster.observers().add(cluster.budget());
+        cluster.observers().add(counts);
+        groupChecker.ifPresent(cluster.observers()::add);
+        cluster.observers().add(cluster.histories());
     }
 
     /** Builds and runs a seed. An exception during setup is also reported as a failure. */
@@ -172,7 +178,7 @@ public final class Simulation {
     /** Runs the seed. Any violation or exception becomes the outcome's failure. */
     public Outcome run() {
         Optional<Outcome.Failure> failure = Optional.empty();
-        errors = ErrorLines.hear();
+        errors = LoggedErrors.capture();
         try {
             cluster.machines().forEach(Node::start);
             passUntil(CALM_NANOS);
@@ -184,14 +190,14 @@ public final class Simulation {
             }
             Mark calm = mark();
             swarm.begin();
-            passUntil(lull(world.nowNanos() + FAULTS_NANOS - CALM_NANOS));
-            noteSince(calm);
+            passUntil(healMidway(world.nowNanos() + FAULTS_NANOS - CALM_NANOS));
+            recordActivitySince(calm);
             converge(heal());
         } catch (RuntimeException | Error e) {
             failure = Optional.of(Outcome.Failure.of(e, world.nowNanos()));
         }
-        counts.set("isr changes", cluster.around().metadata().history().isrChanges());
-        counts.set("controller elections", cluster.around().metadata().log().elections());
+        counts.set("isr changes", cluster.env().metadata().history().isrChanges());
+        counts.set("controller elections", cluster.env().metadata().log().elections());
         counts.set("revisions", cluster.image().revision());
         counts.set(
                 "processes that ended themselves",
@@ -201,40 +207,40 @@ public final class Simulation {
                 "logs compacted",
                 cluster.machines().stream().mapToLong(Node::cleanings).sum());
         counts.set("batches read in Kafka's encoding", clients.kafkaBatchesRead());
-        counts.set("answers with a damaged batch", clients.damaged());
-        judge.ifPresent(each -> {
-            counts.set("groups: records committed", each.lines());
+        counts.set("answers with a damaged batch", clients.corruptResponses());
+        groupChecker.ifPresent(each -> {
+            counts.set("groups: records committed", each.recordCount());
             counts.set("groups: commits acknowledged", each.commits());
-            counts.set("groups: partitions begun", each.begun());
+            counts.set("groups: partitions begun", each.partitionsStarted());
             counts.set("gateway: records confirmed", each.confirmedRecords());
         });
         clients.groups().ifPresent(groups -> counts.set("groups: classic generations", groups.classicGenerations()));
         clients.gateway().ifPresent(stubs -> stubs.count(counts::set));
-        counts.set("partitions given up", cluster.budget().givenUp());
+        counts.set("partitions given up", cluster.budget().suspensions());
         return new Outcome(
                 seed,
                 new Outcome.Extent(
                         world.events(), world.nowNanos(), world.trace().hash()),
                 counts.all(),
-                site.struck(),
+                faultContext.countInjected(),
                 failure);
     }
 
-    private record Mark(long changes, long judged, long leaderChanges) {}
+    private record Mark(long changes, long guaranteed, long leaderChanges) {}
 
     private Mark mark() {
-        return new Mark(changes, counts.of(Outcome.JUDGED), counts.of(Outcome.LEADER_CHANGES));
+        return new Mark(changes, counts.of(Outcome.GUARANTEED), counts.of(Outcome.LEADER_CHANGES));
     }
 
     /**
      * Records the activity during the fault phase only. Acknowledged records count only if their durability was
      * guaranteed.
      */
-    private void noteSince(Mark calm) {
+    private void recordActivitySince(Mark calm) {
         Mark now = mark();
         counts.set(Outcome.CHANGES_UNDER_FAULTS, now.changes() - calm.changes());
         counts.set(Outcome.LEADER_CHANGES_UNDER_FAULTS, now.leaderChanges() - calm.leaderChanges());
-        counts.set(Outcome.ACKED_UNDER_FAULTS, counts.of(Outcome.JUDGED) - calm.judged());
+        counts.set(Outcome.ACKED_UNDER_FAULTS, counts.of(Outcome.GUARANTEED) - calm.guaranteed());
         long promised =
                 cluster.partitions().stream().filter(cluster.budget()::mustKeep).count();
         counts.set(Outcome.PROMISED, promised);
@@ -247,20 +253,20 @@ public final class Simulation {
      * @param endNanos when the faults were to end
      * @return the new end, postponed by the length of the pause
      */
-    private long lull(long endNanos) {
+    private long healMidway(long endNanos) {
         Random random = world.random("lulls");
         if (random.nextBoolean()) {
             return endNanos;
         }
         passUntil(world.nowNanos() + random.nextLong(endNanos - world.nowNanos()));
-        long begunNanos = world.nowNanos();
-        swarm.rest(true);
+        long startNanos = world.nowNanos();
+        swarm.setPaused(true);
         List<Integer> all = cluster.machines().stream().map(Node::id).toList();
-        mend(all);
+        repair(all);
         new Convergence(cluster, clients, this::passUntil, all).awaitService();
-        site.unheal();
-        swarm.rest(false);
-        return endNanos + world.nowNanos() - begunNanos;
+        faultContext.unheal();
+        swarm.setPaused(false);
+        return endNanos + world.nowNanos() - startNanos;
     }
 
     /** Heals everything except, in some runs, one dispensable node. Returns the healed nodes. */
@@ -268,14 +274,14 @@ public final class Simulation {
         wholeLogs();
         swarm.end();
         clients.groups().ifPresent(Groups::heal);
-        List<Integer> core = new Core(cluster, topics, operator.isRecreating()).drawn(world.random("core"));
-        mend(core);
+        List<Integer> core = new HealedNodes(cluster, topics, operator.isRecreating()).drawn(world.random("core"));
+        repair(core);
         return core;
     }
 
-    private void mend(List<Integer> core) {
-        site.heal();
-        cluster.around().network().links().heal();
+    private void repair(List<Integer> core) {
+        faultContext.heal();
+        cluster.env().network().links().heal();
         world.trace().say("run", "heals %s", core);
         for (Node node : cluster.machines()) {
             if (core.contains(node.id())) {
@@ -297,7 +303,7 @@ public final class Simulation {
         wholeLogs();
         predicates.forEach(predicate -> predicate.healed(cluster));
         convergence.read();
-        judge.ifPresent(GroupJudge::healed);
+        groupChecker.ifPresent(GroupChecker::healed);
         clients.gateway().ifPresent(convergence::disconnect);
     }
 
@@ -310,28 +316,28 @@ public final class Simulation {
     }
 
     private void check() {
-        cluster.complaints().look();
-        for (ErrorLines.Line line = errors.poll(); line != null; line = errors.poll()) {
-            hear(line);
+        cluster.violations().throwFirst();
+        for (LoggedErrors.Line line = errors.poll(); line != null; line = errors.poll()) {
+            onLoggedError(line);
         }
-        if (!cluster.touches().isEmpty()) {
+        if (!cluster.changeCollector().isEmpty()) {
             changes++;
-            Touched touched = cluster.touches().take();
-            if (touched.controller()) {
-                cluster.budget().look();
+            EventChanges changed = cluster.changeCollector().take();
+            if (changed.controller()) {
+                cluster.budget().update();
             }
             for (Predicate predicate : predicates) {
-                predicate.afterEvent(cluster, touched);
+                predicate.afterEvent(cluster, changed);
             }
         }
         if (world.events() % WHOLE_LOG_EVENTS == 0) {
-            cluster.budget().look();
+            cluster.budget().update();
             wholeLogs();
         }
     }
 
     /** Fails the seed on a logged error, unless an injected fault explains it. */
-    private void hear(ErrorLines.Line line) {
+    private void onLoggedError(LoggedErrors.Line line) {
         counts.add("errors logged by " + line.part());
         world.trace().say("error", "%s: %s", line.part(), line.text());
         boolean disk =

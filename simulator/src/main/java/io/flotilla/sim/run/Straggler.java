@@ -54,16 +54,16 @@ final class Straggler {
 
     /** Cuts the link until the follower has left the ISR, then restores it; throws on timeout. */
     void mustLeave(LongConsumer passUntil) {
-        Links links = cluster.around().network().links();
+        Links links = cluster.env().network().links();
         links.cut(leader, follower);
         links.cut(follower, leader);
-        cluster.around().world().trace().say("run", "cuts follower %d of %s from %d", follower, partition, leader);
-        long begunNanos = cluster.nowNanos();
-        long sinceNanos = begunNanos;
+        cluster.env().world().trace().say("run", "cuts follower %d of %s from %d", follower, partition, leader);
+        long startNanos = cluster.nowNanos();
+        long sinceNanos = startNanos;
         while (remains()) {
             if (!lags()) {
                 sinceNanos = cluster.nowNanos(); // no record has been written yet
-                if (sinceNanos - begunNanos >= QUIET_NANOS_MAX) {
+                if (sinceNanos - startNanos >= QUIET_NANOS_MAX) {
                     break; // the partition is idle, so the follower does not lag
                 }
             }

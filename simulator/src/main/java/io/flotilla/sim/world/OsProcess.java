@@ -19,7 +19,7 @@ public final class OsProcess {
     private final Delays delays;
     private final Clock clock;
     private Runnable afterwards = () -> {};
-    private Predicate<RuntimeException> lastResort = failure -> false;
+    private Predicate<RuntimeException> faultHandler = failure -> false;
     private boolean alive = true;
     private long frozenUntilNanos;
     /** The tasks that became due while it was paused, in order. */
@@ -76,8 +76,8 @@ public final class OsProcess {
     }
 
     /** Sets the handler of uncaught exceptions. If it returns false, the exception fails the seed. */
-    public void lastResort(Predicate<RuntimeException> judge) {
-        lastResort = judge;
+    public void faultHandler(Predicate<RuntimeException> handler) {
+        faultHandler = handler;
     }
 
     /** Ends the process; its scheduled tasks never run. */
@@ -94,13 +94,13 @@ public final class OsProcess {
     public void thaw() {
         if (isFrozen()) {
             frozenUntilNanos = world.nowNanos();
-            world.at(0, this::goOn);
+            world.at(0, this::resume);
         }
     }
 
     /** Schedules a task. */
     public void at(long delayNanos, Runnable task) {
-        world.at(delayNanos, () -> happen(task));
+        world.at(delayNanos, () -> runOrDefer(task));
     }
 
     /** Runs a task periodically, starting after one interval. */
@@ -112,13 +112,13 @@ public final class OsProcess {
     }
 
     /** Runs a task now, or when the process resumes if it is paused. */
-    public void happen(Runnable task) {
+    public void runOrDefer(Runnable task) {
         if (!alive) {
             return;
         }
         if (isFrozen() || !missed.isEmpty()) {
             if (missed.isEmpty()) {
-                world.at(frozenUntilNanos - world.nowNanos(), this::goOn);
+                world.at(frozenUntilNanos - world.nowNanos(), this::resume);
             }
             missed.add(task);
             return;
@@ -126,9 +126,9 @@ public final class OsProcess {
         run(task);
     }
 
-    private void goOn() {
+    private void resume() {
         if (isFrozen()) {
-            world.at(frozenUntilNanos - world.nowNanos(), this::goOn);
+            world.at(frozenUntilNanos - world.nowNanos(), this::resume);
             return;
         }
         while (alive && !missed.isEmpty()) {
@@ -140,7 +140,7 @@ public final class OsProcess {
         try {
             task.run();
         } catch (RuntimeException e) {
-            if (alive && !lastResort.test(e)) {
+            if (alive && !faultHandler.test(e)) {
                 throw e;
             }
         } catch (PowerLostError e) {

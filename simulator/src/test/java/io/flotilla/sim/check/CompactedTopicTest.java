@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class CompactedTopicTest {
     private static final int COMMITTED = 5;
 
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final NoAckedLost acked = new NoAckedLost(cluster);
     private final CommittedImmutable immutable = new CommittedImmutable(cluster);
     private final ConsistentRead reads = new ConsistentRead(cluster);
@@ -34,42 +34,42 @@ class CompactedTopicTest {
         for (int id = 1; id <= 3; id++) {
             cluster.replica(id).follows(2, 6, COMMITTED).stores(whole().log());
         }
-        cluster.ghosts.committed(cluster.replica(1), 0, COMMITTED);
+        cluster.histories.committed(cluster.replica(1), 0, COMMITTED);
         for (int offset = 0; offset < COMMITTED; offset++) {
-            cluster.ghosts.acked(
-                    HandMadeCluster.PARTITION, new AckedRecord(100 + offset, offset, 1, Durability.SYNCED, 0));
+            cluster.histories.acked(
+                    FakeCluster.PARTITION, new AckedRecord(100 + offset, offset, 1, Durability.SYNCED, 0));
         }
-        cluster.ghosts.served(HandMadeCluster.PARTITION, 1, 0, 100, COMMITTED);
+        cluster.histories.served(FakeCluster.PARTITION, 1, 0, 100, COMMITTED);
     }
 
-    private void look() {
+    private void verify() {
         acked.healed(cluster);
         immutable.wholeLogs(cluster);
         matching.wholeLogs(cluster);
     }
 
-    private PartitionGhost ghost() {
-        return cluster.ghosts.of(HandMadeCluster.PARTITION);
+    private PartitionHistory history() {
+        return cluster.histories.of(FakeCluster.PARTITION);
     }
 
     /** Records of other keys are still required. */
     @Test
     void recordIsSupersededByOneThatADeposedLeaderCommitted() {
-        cluster.ghosts.committedUnheard(cluster.replica(1), 6);
-        assertThat(ghost().isSuperseded(3)).isTrue();
-        assertThat(ghost().isSuperseded(2)).isFalse();
-        assertThat(ghost().isSuperseded(4)).isFalse();
-        assertThat(ghost().trueHighWatermark()).isEqualTo(COMMITTED);
+        cluster.histories.committedByDeposedLeader(cluster.replica(1), 6);
+        assertThat(history().isSuperseded(3)).isTrue();
+        assertThat(history().isSuperseded(2)).isFalse();
+        assertThat(history().isSuperseded(4)).isFalse();
+        assertThat(history().trueHighWatermark()).isEqualTo(COMMITTED);
     }
 
     @Test
     void aRecordIsSupersededByACommittedOneOfItsKey() {
-        assertThat(ghost().isSuperseded(0)).isTrue();
-        assertThat(ghost().isSuperseded(1)).isTrue();
-        assertThat(ghost().isSuperseded(2)).isFalse();
-        assertThat(ghost().isSuperseded(3)).as("105 is not committed").isFalse();
-        assertThat(ghost().isSuperseded(4)).isFalse();
-        assertThat(ghost().isSuperseded(5)).isFalse();
+        assertThat(history().isSuperseded(0)).isTrue();
+        assertThat(history().isSuperseded(1)).isTrue();
+        assertThat(history().isSuperseded(2)).isFalse();
+        assertThat(history().isSuperseded(3)).as("105 is not committed").isFalse();
+        assertThat(history().isSuperseded(4)).isFalse();
+        assertThat(history().isSuperseded(5)).isFalse();
     }
 
     @Test
@@ -82,7 +82,7 @@ class CompactedTopicTest {
                         .keyed(2, 2, 104)
                         .keyed(2, 3, 105)
                         .log());
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 
     @Test
@@ -127,21 +127,21 @@ class CompactedTopicTest {
 
     @Test
     void recordsWithoutAKeyAreNeverSuperseded() {
-        var other = new HandMadeCluster();
+        var other = new FakeCluster();
         other.replica(1)
                 .follows(1, 2, 2)
                 .stores(new WrittenBatches().batch(1, 7).batch(1, 8).log());
-        other.ghosts.committed(other.replica(1), 0, 2);
-        assertThat(other.ghosts.of(HandMadeCluster.PARTITION).isSuperseded(0)).isFalse();
+        other.histories.committed(other.replica(1), 0, 2);
+        assertThat(other.histories.of(FakeCluster.PARTITION).isSuperseded(0)).isFalse();
         other.replica(1).stores(new WrittenBatches().gap(1, 1).batch(1, 8).log());
         assertThatThrownBy(() -> new CommittedImmutable(other).wholeLogs(other)).isInstanceOf(Violation.class);
     }
 
     @Test
     void servingAnotherValueIsAViolation() {
-        assertThatThrownBy(() -> reads.served(HandMadeCluster.PARTITION, 2, 0, 999, COMMITTED))
+        assertThatThrownBy(() -> reads.served(FakeCluster.PARTITION, 2, 0, 999, COMMITTED))
                 .isInstanceOf(Violation.class);
-        assertThatCode(() -> reads.served(HandMadeCluster.PARTITION, 2, 0, 100, COMMITTED))
+        assertThatCode(() -> reads.served(FakeCluster.PARTITION, 2, 0, 100, COMMITTED))
                 .doesNotThrowAnyException();
     }
 }

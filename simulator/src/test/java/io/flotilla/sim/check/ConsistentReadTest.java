@@ -8,14 +8,14 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ConsistentReadTest {
-    private static final PartitionId PARTITION = HandMadeCluster.PARTITION;
+    private static final PartitionId PARTITION = FakeCluster.PARTITION;
 
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final ConsistentRead predicate = new ConsistentRead(cluster);
 
     private void served(int server, long offset, long value, long highWatermark) {
         predicate.served(PARTITION, server, offset, value, highWatermark);
-        cluster.ghosts.served(PARTITION, server, offset, value, highWatermark);
+        cluster.histories.served(PARTITION, server, offset, value, highWatermark);
     }
 
     @Test
@@ -38,7 +38,7 @@ class ConsistentReadTest {
     @Test
     void servingAnUncommittedValueIsAViolation() {
         cluster.replica(1).stores(new WrittenBatches().batch(1, 5, 6).log());
-        cluster.ghosts.committed(cluster.replica(1), 0, 2);
+        cluster.histories.committed(cluster.replica(1), 0, 2);
         assertThatCode(() -> served(1, 1, 6, 2)).doesNotThrowAnyException();
         assertThatThrownBy(() -> served(1, 0, 6, 2)).isInstanceOf(Violation.class);
     }
@@ -61,7 +61,7 @@ class ConsistentReadTest {
 
     @Test
     void outOfRangeBelowDeletedRecordsIsAllowed() {
-        cluster.ghosts.deleting(PARTITION, 5);
+        cluster.histories.deleting(PARTITION, 5);
         assertThatCode(() -> predicate.outOfRange(PARTITION, 1, 4)).doesNotThrowAnyException();
     }
 }

@@ -9,12 +9,12 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
 class ControllerShapeTest {
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final ControllerShape predicate = new ControllerShape();
 
     private ThrowingCallable after(int leader, List<Integer> isr, List<Integer> elr) {
-        cluster.committed(HandMadeCluster.state(leader, 1, 2, isr, elr));
-        return () -> predicate.afterEvent(cluster, cluster.controllerTouched());
+        cluster.committed(FakeCluster.state(leader, 1, 2, isr, elr));
+        return () -> predicate.afterEvent(cluster, cluster.metadataChanged());
     }
 
     @Test

@@ -6,25 +6,25 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import org.junit.jupiter.api.Test;
 
 class EndOffsetCurrentTest {
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final EndOffsetCurrent predicate = new EndOffsetCurrent(cluster);
 
     @Test
     void latestOffsetThatCoversAcknowledgedRecordsIsValid() {
-        assertThatCode(() -> predicate.endTold(HandMadeCluster.PARTITION, 1, 5, 5))
+        assertThatCode(() -> predicate.latestOffsetReturned(FakeCluster.PARTITION, 1, 5, 5))
                 .doesNotThrowAnyException();
     }
 
     @Test
     void staleLatestOffsetIsAViolation() {
-        assertThatThrownBy(() -> predicate.endTold(HandMadeCluster.PARTITION, 1, 4, 5))
+        assertThatThrownBy(() -> predicate.latestOffsetReturned(FakeCluster.PARTITION, 1, 4, 5))
                 .isInstanceOf(Violation.class);
     }
 
     @Test
     void latestOffsetMayRegressAfterPermittedDataLoss() {
         cluster.mustKeep = false;
-        assertThatCode(() -> predicate.endTold(HandMadeCluster.PARTITION, 1, 4, 5))
+        assertThatCode(() -> predicate.latestOffsetReturned(FakeCluster.PARTITION, 1, 4, 5))
                 .doesNotThrowAnyException();
     }
 }

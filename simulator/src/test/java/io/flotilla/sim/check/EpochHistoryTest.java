@@ -8,21 +8,21 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class EpochHistoryTest {
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final EpochHistory predicate = new EpochHistory();
 
     private static WrittenBatches threeEpochs() {
         return new WrittenBatches().batch(1, 1).batch(2, 2).batch(2, 3).batch(4, 4);
     }
 
-    private void look() {
+    private void verify() {
         predicate.wholeLogs(cluster);
     }
 
     @Test
     void historyThatMatchesTheBatchesIsValid() {
         cluster.replica(1).follows(4, 4, 0).stores(threeEpochs().log()).log = Optional.of(RealLog.with(threeEpochs()));
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 
     @Test
@@ -37,26 +37,26 @@ class EpochHistoryTest {
                                 .log())
                         .log =
                 Optional.of(RealLog.with(threeEpochs()));
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
     void truncationRemovesLaterEpochs() {
         PartitionLog log = RealLog.with(threeEpochs());
         cluster.replica(1).follows(4, 4, 0).stores(threeEpochs().log()).log = Optional.of(log);
-        look();
+        verify();
         log.truncateTo(2);
         cluster.replica(1).stores(new WrittenBatches().batch(1, 1).batch(2, 2).log());
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 
     @Test
     void batchFromAFutureEpochIsAViolation() {
         cluster.replica(1).follows(4, 4, 0).log = Optional.of(RealLog.with(threeEpochs()));
-        assertThatCode(() -> predicate.afterEvent(cluster, cluster.replicasTouched(1)))
+        assertThatCode(() -> predicate.afterEvent(cluster, cluster.replicasChanged(1)))
                 .doesNotThrowAnyException();
         cluster.replica(1).follows(3, 4, 0);
-        assertThatThrownBy(() -> predicate.afterEvent(cluster, cluster.replicasTouched(1)))
+        assertThatThrownBy(() -> predicate.afterEvent(cluster, cluster.replicasChanged(1)))
                 .isInstanceOf(Violation.class);
     }
 }

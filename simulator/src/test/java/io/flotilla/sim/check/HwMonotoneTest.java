@@ -7,41 +7,41 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class HwMonotoneTest {
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final HwMonotone predicate = new HwMonotone();
 
-    private void touched() {
-        predicate.afterEvent(cluster, cluster.replicasTouched(2));
+    private void verify() {
+        predicate.afterEvent(cluster, cluster.replicasChanged(2));
     }
 
     @BeforeEach
     void fiveOffsetsAreCommitted() {
         cluster.replica(2).follows(1, 9, 5);
-        touched();
+        verify();
     }
 
     @Test
     void increaseIsValid() {
         cluster.replica(2).follows(1, 9, 6);
-        assertThatCode(this::touched).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 
     @Test
     void decreaseIsAViolation() {
         cluster.replica(2).follows(1, 9, 4);
-        assertThatThrownBy(this::touched).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
     void newEpochMayStartLower() {
         cluster.replica(2).follows(2, 9, 4);
-        assertThatCode(this::touched).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 
     @Test
     void newIncarnationMayStartLower() {
         cluster.node(2).run = 2;
         cluster.replica(2).follows(1, 9, 4);
-        assertThatCode(this::touched).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 }

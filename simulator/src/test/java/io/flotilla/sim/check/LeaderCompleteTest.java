@@ -8,7 +8,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class LeaderCompleteTest {
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final LeaderComplete predicate = new LeaderComplete();
 
     @BeforeEach
@@ -16,12 +16,12 @@ class LeaderCompleteTest {
         cluster.replica(1).leads(1, List.of(1, 2), 3, 3);
         cluster.replica(1)
                 .stores(new WrittenBatches().batch(1, 7).batch(1, 8, 9).log());
-        cluster.ghosts.committed(cluster.replica(1), 0, 3);
-        cluster.committed(HandMadeCluster.state(2, 2, 2, List.of(2, 3), List.of()));
+        cluster.histories.committed(cluster.replica(1), 0, 3);
+        cluster.committed(FakeCluster.state(2, 2, 2, List.of(2, 3), List.of()));
     }
 
-    private void look() {
-        predicate.afterEvent(cluster, cluster.replicasTouched(1, 2));
+    private void verify() {
+        predicate.afterEvent(cluster, cluster.replicasChanged(1, 2));
         predicate.wholeLogs(cluster);
     }
 
@@ -34,14 +34,14 @@ class LeaderCompleteTest {
                         .batch(1, 8, 9)
                         .batch(2, 10)
                         .log());
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 
     @Test
     void newLeaderWithAShortLogIsAViolation() {
         cluster.replica(2).leads(2, List.of(2, 3), 1, 1);
         cluster.replica(2).stores(new WrittenBatches().batch(1, 7).log());
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
@@ -49,7 +49,7 @@ class LeaderCompleteTest {
         cluster.replica(2).leads(2, List.of(2, 3), 3, 1);
         cluster.replica(2)
                 .stores(new WrittenBatches().batch(1, 7).batch(1, 8, 10).log());
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
@@ -57,20 +57,20 @@ class LeaderCompleteTest {
         cluster.replica(2).leads(2, List.of(2, 3), 3, 3);
         cluster.replica(2)
                 .stores(new WrittenBatches().batch(1, 7).batch(1, 8, 9).logFrom(1));
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
     void deposedLeaderMayHaveAShortLog() {
         cluster.replica(1).leads(1, List.of(1, 2), 1, 1);
         cluster.replica(1).stores(new WrittenBatches().batch(1, 7).log());
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 
     @Test
     void leaderMayLackRecordsAfterPermittedDataLoss() {
         cluster.mustKeep = false;
         cluster.replica(2).leads(2, List.of(2, 3), 0, 0);
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 }

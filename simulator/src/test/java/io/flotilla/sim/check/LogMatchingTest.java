@@ -7,10 +7,10 @@ import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
 class LogMatchingTest {
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final LogMatching predicate = new LogMatching();
 
-    private void look() {
+    private void verify() {
         predicate.wholeLogs(cluster);
     }
 
@@ -21,14 +21,14 @@ class LogMatchingTest {
         cluster.replica(2)
                 .stores(new WrittenBatches().batch(1, 1).batch(2, 4).batch(2, 5).log());
         cluster.replica(3).stores(new WrittenBatches().batch(1, 1).log());
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 
     @Test
     void differentRecordsAtTheSameOffsetAndEpochAreAViolation() {
         cluster.replica(1).stores(new WrittenBatches().batch(1, 1).batch(1, 2).log());
         cluster.replica(2).stores(new WrittenBatches().batch(1, 1).batch(1, 3).log());
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
@@ -37,7 +37,7 @@ class LogMatchingTest {
                 .stores(new WrittenBatches().batch(1, 1).batch(1, 2).batch(3, 9).log());
         cluster.replica(2)
                 .stores(new WrittenBatches().batch(1, 1).batch(2, 2).batch(3, 9).log());
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
@@ -48,7 +48,7 @@ class LogMatchingTest {
         cluster.replica(2)
                 .follows(3, 2, 2)
                 .stores(new WrittenBatches().batch(1, 1).batch(2, 4).log());
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     /** A prefix that matched earlier is not compared again, but batches appended since are. */
@@ -58,15 +58,15 @@ class LogMatchingTest {
         StoredLog other = new WrittenBatches().batch(1, 1).batch(1, 2).log();
         cluster.replica(1).stores(begun);
         cluster.replica(2).stores(other);
-        look();
+        verify();
         cluster.replica(1)
                 .stores(grown(
                         begun, new WrittenBatches().batch(1, 1).batch(1, 2).batch(1, 3)));
-        look();
+        verify();
         cluster.replica(2)
                 .stores(grown(
                         other, new WrittenBatches().batch(1, 1).batch(1, 2).batch(1, 4)));
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
@@ -75,10 +75,10 @@ class LogMatchingTest {
                 .stores(new WrittenBatches().batch(1, 1).batch(1, 2).batch(1, 3).log());
         cluster.replica(2)
                 .stores(new WrittenBatches().batch(1, 1).batch(1, 2).batch(1, 3).log());
-        look();
+        verify();
         cluster.replica(2)
                 .stores(new WrittenBatches().batch(1, 1).batch(1, 9).batch(1, 3).log());
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     private static StoredLog grown(StoredLog log, WrittenBatches all) {
@@ -92,10 +92,10 @@ class LogMatchingTest {
         StoredLog other = new WrittenBatches().batch(1, 1).batch(2, 4).log();
         cluster.replica(1).follows(3, 2, 1).stores(one);
         cluster.replica(2).follows(3, 2, 1).stores(other);
-        look();
+        verify();
         cluster.replica(1).follows(3, 2, 2);
         cluster.replica(2).follows(3, 2, 2);
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
@@ -106,6 +106,6 @@ class LogMatchingTest {
         cluster.replica(2)
                 .follows(3, 2, 2)
                 .stores(new WrittenBatches().batch(1, 1).batch(2, 4).log());
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 }

@@ -7,33 +7,33 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class MonotoneEpochsTest {
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final MonotoneEpochs predicate = new MonotoneEpochs();
 
     private void controllerChanged() {
-        predicate.afterEvent(cluster, cluster.controllerTouched());
+        predicate.afterEvent(cluster, cluster.metadataChanged());
     }
 
     @Test
     void nonDecreasingEpochsAreValid() {
         controllerChanged();
-        cluster.committed(HandMadeCluster.state(1, 1, 2, List.of(1, 2), List.of()));
+        cluster.committed(FakeCluster.state(1, 1, 2, List.of(1, 2), List.of()));
         assertThatCode(this::controllerChanged).doesNotThrowAnyException();
     }
 
     @Test
     void decreasingLeaderEpochIsAViolation() {
-        cluster.committed(HandMadeCluster.state(1, 3, 2, List.of(1), List.of()));
+        cluster.committed(FakeCluster.state(1, 3, 2, List.of(1), List.of()));
         controllerChanged();
-        cluster.committed(HandMadeCluster.state(1, 2, 3, List.of(1), List.of()));
+        cluster.committed(FakeCluster.state(1, 2, 3, List.of(1), List.of()));
         assertThatThrownBy(this::controllerChanged).isInstanceOf(Violation.class);
     }
 
     @Test
     void decreasingPartitionEpochIsAViolation() {
-        cluster.committed(HandMadeCluster.state(1, 1, 3, List.of(1), List.of()));
+        cluster.committed(FakeCluster.state(1, 1, 3, List.of(1), List.of()));
         controllerChanged();
-        cluster.committed(HandMadeCluster.state(1, 1, 2, List.of(1), List.of()));
+        cluster.committed(FakeCluster.state(1, 1, 2, List.of(1), List.of()));
         assertThatThrownBy(this::controllerChanged).isInstanceOf(Violation.class);
     }
 
@@ -48,12 +48,12 @@ class MonotoneEpochsTest {
     @Test
     void earlierEpochAfterARestartIsAViolation() {
         cluster.replica(2).follows(5, 0, 0);
-        predicate.afterEvent(cluster, cluster.replicasTouched(2));
+        predicate.afterEvent(cluster, cluster.replicasChanged(2));
         cluster.node(2).run = 2;
         cluster.replica(2).follows(5, 0, 0);
-        predicate.afterEvent(cluster, cluster.replicasTouched(2));
+        predicate.afterEvent(cluster, cluster.replicasChanged(2));
         cluster.replica(2).follows(4, 0, 0);
-        assertThatThrownBy(() -> predicate.afterEvent(cluster, cluster.replicasTouched(2)))
+        assertThatThrownBy(() -> predicate.afterEvent(cluster, cluster.replicasChanged(2)))
                 .isInstanceOf(Violation.class);
     }
 }

@@ -11,13 +11,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class NoAckedLostTest {
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final NoAckedLost predicate = new NoAckedLost(cluster);
 
     @BeforeEach
     void twoRecordsAreAcknowledged() {
-        cluster.ghosts.acked(HandMadeCluster.PARTITION, new AckedRecord(7, 0, 1, Durability.SYNCED, 0));
-        cluster.ghosts.acked(HandMadeCluster.PARTITION, new AckedRecord(8, 1, 1, Durability.SYNCED, 0));
+        cluster.histories.acked(FakeCluster.PARTITION, new AckedRecord(7, 0, 1, Durability.SYNCED, 0));
+        cluster.histories.acked(FakeCluster.PARTITION, new AckedRecord(8, 1, 1, Durability.SYNCED, 0));
         for (int id = 1; id <= 3; id++) {
             cluster.replica(id).is(Role.FOLLOWER, 1, 2, 2).stores(log());
         }
@@ -31,57 +31,57 @@ class NoAckedLostTest {
         return new WrittenBatches().batch(1, 7).log();
     }
 
-    private void look() {
+    private void verify() {
         predicate.healed(cluster);
     }
 
     @Test
     void completeReplicasAreValid() {
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 
     @Test
     void isrMemberWithoutTheLastRecordIsAViolation() {
         cluster.replica(2).stores(half());
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
     void isrMemberWithoutTheFirstRecordIsAViolation() {
         cluster.replica(2).stores(new WrittenBatches().batch(1, 7).batch(1, 8).logFrom(1));
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
     void onlyDeletedRecordsMayBeMissing() {
-        cluster.ghosts.deleting(HandMadeCluster.PARTITION, 1);
+        cluster.histories.deleting(FakeCluster.PARTITION, 1);
         cluster.replica(2).stores(new WrittenBatches().batch(1, 7).batch(1, 8).logFrom(1));
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
         cluster.replica(2).stores(half());
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     /** The only in-sync replica lost its directory, so the others have no leader to catch up with. */
     @Test
     void aReplicaThatIsOutOfSyncMayLag() {
-        cluster.committed(HandMadeCluster.state(PartitionState.NO_LEADER, 2, 2, List.of(), List.of()));
+        cluster.committed(FakeCluster.state(PartitionState.NO_LEADER, 2, 2, List.of(), List.of()));
         cluster.replica(1).stores(half());
         cluster.replica(2).stores(half());
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 
     @Test
     void recordMissingFromEveryReplicaIsAViolation() {
-        cluster.committed(HandMadeCluster.state(PartitionState.NO_LEADER, 2, 2, List.of(), List.of()));
+        cluster.committed(FakeCluster.state(PartitionState.NO_LEADER, 2, 2, List.of(), List.of()));
         List.of(1, 2, 3).forEach(id -> cluster.replica(id).stores(half()));
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
     void recordOfALeaderlessPartitionMayBeLostWithAReplacedDisk() {
         cluster.replaced = true;
-        cluster.committed(HandMadeCluster.state(PartitionState.NO_LEADER, 2, 2, List.of(), List.of()));
+        cluster.committed(FakeCluster.state(PartitionState.NO_LEADER, 2, 2, List.of(), List.of()));
         List.of(1, 2, 3).forEach(id -> cluster.replica(id).stores(half()));
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 }

@@ -7,7 +7,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class ProducerStateTest {
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final ProducerState predicate = new ProducerState();
 
     /** Two producers, one of which wrote more batches than are remembered. */
@@ -19,7 +19,7 @@ class ProducerStateTest {
         return batches;
     }
 
-    private void look() {
+    private void verify() {
         predicate.wholeLogs(cluster);
     }
 
@@ -27,7 +27,7 @@ class ProducerStateTest {
     void producerStateThatMatchesTheLogIsValid() {
         cluster.replica(1).follows(1, 15, 0).stores(twoProducers().log()).log =
                 Optional.of(RealLog.with(twoProducers()));
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 
     @Test
@@ -36,28 +36,28 @@ class ProducerStateTest {
                 .follows(1, 17, 0)
                 .stores(twoProducers().from(7, 14, 14, 15).log())
                 .log = Optional.of(RealLog.with(twoProducers().batch(1, 14, 15)));
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
     void producerWithoutBatchesIsAViolation() {
         cluster.replica(1).follows(1, 16, 0).stores(twoProducers().batch(1, 200).log()).log =
                 Optional.of(RealLog.with(twoProducers().from(9, 0, 200)));
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
     void sequenceGapIsAViolation() {
         cluster.replica(1)
                 .stores(new WrittenBatches().from(7, 0, 1, 2).from(7, 3, 4).log());
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
     void duplicateSequenceIsAViolation() {
         cluster.replica(1)
                 .stores(new WrittenBatches().from(7, 0, 1, 2).from(7, 0, 1, 2).log());
-        assertThatThrownBy(this::look).isInstanceOf(Violation.class);
+        assertThatThrownBy(this::verify).isInstanceOf(Violation.class);
     }
 
     @Test
@@ -68,6 +68,6 @@ class ProducerStateTest {
                         .from(8, 0, 2)
                         .from(7, 1, 3)
                         .log());
-        assertThatCode(this::look).doesNotThrowAnyException();
+        assertThatCode(this::verify).doesNotThrowAnyException();
     }
 }

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class PublishedOnceTest {
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final PublishedOnce predicate = new PublishedOnce();
 
     @BeforeEach
@@ -18,8 +18,8 @@ class PublishedOnceTest {
     }
 
     private void commit(long... values) {
-        cluster.ghosts
-                .of(HandMadeCluster.PARTITION)
+        cluster.histories
+                .of(FakeCluster.PARTITION)
                 .commit(new WrittenBatches().batch(1, values).log(), values.length);
         predicate.wholeLogs(cluster);
     }

@@ -22,8 +22,8 @@ final class RealLog {
                 new DirectorySettings("cluster", 1, id, LogConfig.DEFAULT),
                 Runnable::run,
                 failure -> {});
-        directory.create(Map.of(HandMadeCluster.PARTITION, "t"));
-        PartitionLog log = directory.openLog(HandMadeCluster.PARTITION);
+        directory.create(Map.of(FakeCluster.PARTITION, "t"));
+        PartitionLog log = directory.openLog(FakeCluster.PARTITION);
         log.appendAsFollower(ByteBuffer.wrap(batches.bytes()), Integer.MAX_VALUE);
         return log;
     }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ReportedIsStoredTest {
-    private final HandMadeCluster cluster = new HandMadeCluster();
+    private final FakeCluster cluster = new FakeCluster();
     private final ReportedIsStored predicate = new ReportedIsStored(cluster);
 
     @BeforeEach
@@ -20,7 +20,7 @@ class ReportedIsStoredTest {
     }
 
     private void reports(long offset) {
-        predicate.reported(cluster.node(2), HandMadeCluster.PARTITION, 1, offset);
+        predicate.reported(cluster.node(2), FakeCluster.PARTITION, 1, offset);
     }
 
     private void commits(long offset) {

@@ -34,9 +34,9 @@ class LossesTest {
     /** Whether the replicas' files hold all committed records. */
     private boolean holdsAll = true;
 
-    private int begunAnew;
+    private int resets;
 
-    private final Losses losses = new Losses(new Losses.Sight() {
+    private final Losses losses = new Losses(new Losses.ClusterState() {
         @Override
         public MetadataImage committed() {
             return image;
@@ -58,8 +58,8 @@ class LossesTest {
         }
 
         @Override
-        public void beginAnew(PartitionId partition) {
-            begunAnew++;
+        public void reset(PartitionId partition) {
+            resets++;
         }
     });
 
@@ -85,7 +85,7 @@ class LossesTest {
 
     private void commit(MetadataImage changed) {
         commitUnseen(changed);
-        losses.look();
+        losses.update();
     }
 
     /** Commits a revision without updating the budget, as in the middle of an event. */
@@ -131,7 +131,7 @@ class LossesTest {
 
     private void pass(long seconds) {
         nowNanos += seconds * World.SECOND;
-        losses.look();
+        losses.update();
     }
 
     @Test
@@ -172,7 +172,7 @@ class LossesTest {
 
     @Test
     void corruptReplicaRecoversByLeavingAndRejoiningTheIsr() {
-        losses.spoil(1, PARTITION);
+        losses.corrupt(1, PARTITION);
         inSync(1, ALL, List.of());
         assertThat(losses.isDestroyed(1, PARTITION)).isTrue();
         inSync(2, List.of(2, 3), List.of());
@@ -183,7 +183,7 @@ class LossesTest {
     @Test
     void undetectedCorruptionStillCountsAsALoss() {
         holdsAll = false;
-        losses.spoil(1, PARTITION);
+        losses.corrupt(1, PARTITION);
         inSync(2, List.of(2, 3), List.of());
         inSync(2, ALL, List.of());
         assertThat(losses.isDestroyed(1, PARTITION)).isTrue();
@@ -216,6 +216,6 @@ class LossesTest {
         assertThat(losses.mayStall(PARTITION)).isTrue();
         pass(2);
         assertThat(losses.mayStall(PARTITION)).isFalse();
-        assertThat(begunAnew).isZero();
+        assertThat(resets).isZero();
     }
 }

@@ -21,34 +21,34 @@ class GroupPredicatesTest {
     private static final PartitionId FIRST = new PartitionId(TOPIC, 0);
     private static final PartitionId SECOND = new PartitionId(TOPIC, 1);
 
-    private final GroupPage page = new GroupPage(GROUP);
+    private final GroupHistory history = new GroupHistory(GROUP);
 
-    private static GroupLine header(int epoch) {
-        return new GroupLine.Header(GROUP, false, epoch, epoch);
+    private static GroupRecord header(int epoch) {
+        return new GroupRecord.Header(GROUP, false, epoch, epoch);
     }
 
-    private static GroupLine member(String id, int epoch, PartitionId... held) {
-        return new GroupLine.Member(GROUP, id, false, epoch, new TreeSet<>(Arrays.asList(held)), id);
+    private static GroupRecord member(String id, int epoch, PartitionId... held) {
+        return new GroupRecord.Member(GROUP, id, false, epoch, new TreeSet<>(Arrays.asList(held)), id);
     }
 
-    private static GroupLine gone(String id) {
-        return new GroupLine.Member(GROUP, id, true, 0, new TreeSet<>(), "");
+    private static GroupRecord removed(String id) {
+        return new GroupRecord.Member(GROUP, id, true, 0, new TreeSet<>(), "");
     }
 
-    private static GroupLine offset(PartitionId partition, long offset, String author) {
-        return new GroupLine.Offset(GROUP, partition, false, offset, author, false);
+    private static GroupRecord offset(PartitionId partition, long offset, String author) {
+        return new GroupRecord.Offset(GROUP, partition, false, offset, author, false);
     }
 
-    private static GroupLine noOffset(PartitionId partition) {
-        return new GroupLine.Offset(GROUP, partition, true, GroupPage.NONE, "", false);
+    private static GroupRecord noOffset(PartitionId partition) {
+        return new GroupRecord.Offset(GROUP, partition, true, GroupHistory.NONE, "", false);
     }
 
-    private void knows(GroupLine... lines) {
-        knowsAt(0, lines);
+    private void given(GroupRecord... records) {
+        givenAt(0, records);
     }
 
-    private void knowsAt(long nanos, GroupLine... lines) {
-        List.of(lines).forEach(line -> page.apply(line, nanos));
+    private void givenAt(long nanos, GroupRecord... records) {
+        List.of(records).forEach(record -> history.apply(record, nanos));
     }
 
     private static void holds(ThrowingCallable event) {
@@ -66,33 +66,33 @@ class GroupPredicatesTest {
     @Test
     void partitionIsAssignedToOneMemberAtATime() {
         OneOwner predicate = new OneOwner();
-        knows(header(1), member("a", 1, FIRST));
-        holds(() -> predicate.committed(page, member("a", 1, FIRST)));
-        holds(() -> predicate.committed(page, member("b", 1, SECOND)));
-        violates(predicate, () -> predicate.committed(page, member("b", 1, FIRST)));
-        knows(gone("a"));
-        holds(() -> predicate.committed(page, member("b", 1, FIRST)));
+        given(header(1), member("a", 1, FIRST));
+        holds(() -> predicate.committed(history, member("a", 1, FIRST)));
+        holds(() -> predicate.committed(history, member("b", 1, SECOND)));
+        violates(predicate, () -> predicate.committed(history, member("b", 1, FIRST)));
+        given(removed("a"));
+        holds(() -> predicate.committed(history, member("b", 1, FIRST)));
     }
 
     @Test
     void memberStartsReadingOnlyAfterThePreviousOwnerStops() {
         OneOwner predicate = new OneOwner();
-        knows(member("a", 1), member("b", 1));
-        holds(() -> predicate.begins(page, "b", FIRST, Set.of(), true));
-        violates(predicate, () -> predicate.begins(page, "b", FIRST, Set.of("a"), true));
-        holds(() -> predicate.begins(page, "b", FIRST, Set.of("a"), false));
-        holds(() -> predicate.begins(page, "b", FIRST, Set.of("who was removed"), true));
+        given(member("a", 1), member("b", 1));
+        holds(() -> predicate.begins(history, "b", FIRST, Set.of(), true));
+        violates(predicate, () -> predicate.begins(history, "b", FIRST, Set.of("a"), true));
+        holds(() -> predicate.begins(history, "b", FIRST, Set.of("a"), false));
+        holds(() -> predicate.begins(history, "b", FIRST, Set.of("who was removed"), true));
     }
 
     @Test
     void epochsNeverDecrease() {
         GroupEpochs predicate = new GroupEpochs();
-        knows(header(5), member("a", 4));
-        holds(() -> predicate.committed(page, header(5)));
-        violates(predicate, () -> predicate.committed(page, header(4)));
-        holds(() -> predicate.committed(page, member("a", 5)));
-        violates(predicate, () -> predicate.committed(page, member("a", 3)));
-        violates(predicate, () -> predicate.committed(page, member("a", 6)));
+        given(header(5), member("a", 4));
+        holds(() -> predicate.committed(history, header(5)));
+        violates(predicate, () -> predicate.committed(history, header(4)));
+        holds(() -> predicate.committed(history, member("a", 5)));
+        violates(predicate, () -> predicate.committed(history, member("a", 3)));
+        violates(predicate, () -> predicate.committed(history, member("a", 6)));
     }
 
     // ---- commits -------------------------------------------------------------------------------------------------
@@ -100,102 +100,102 @@ class GroupPredicatesTest {
     @Test
     void theCoordinatorOnlyInitializesAndRenewsOffsets() {
         CommitsByOwners predicate = new CommitsByOwners();
-        knows(offset(FIRST, 3, "a"));
+        given(offset(FIRST, 3, "a"));
 
-        holds(() -> predicate.committed(page, offset(SECOND, 0, "")));
-        violates(predicate, () -> predicate.committed(page, offset(SECOND, 1, "")));
-        violates(predicate, () -> predicate.committed(page, offset(FIRST, 0, "")));
-        holds(() -> predicate.committed(page, offset(FIRST, 3, "a")));
-        violates(predicate, () -> predicate.committed(page, offset(FIRST, 4, "a")));
+        holds(() -> predicate.committed(history, offset(SECOND, 0, "")));
+        violates(predicate, () -> predicate.committed(history, offset(SECOND, 1, "")));
+        violates(predicate, () -> predicate.committed(history, offset(FIRST, 0, "")));
+        holds(() -> predicate.committed(history, offset(FIRST, 3, "a")));
+        violates(predicate, () -> predicate.committed(history, offset(FIRST, 4, "a")));
     }
 
     @Test
     void onlyMembersCommit() {
         CommitsByOwners predicate = new CommitsByOwners();
-        knows(member("a", 1, FIRST));
-        holds(() -> predicate.committed(page, offset(FIRST, 3, "a")));
-        violates(predicate, () -> predicate.committed(page, offset(FIRST, 3, "b")));
-        holds(() -> predicate.committed(page, noOffset(FIRST)));
+        given(member("a", 1, FIRST));
+        holds(() -> predicate.committed(history, offset(FIRST, 3, "a")));
+        violates(predicate, () -> predicate.committed(history, offset(FIRST, 3, "b")));
+        holds(() -> predicate.committed(history, noOffset(FIRST)));
     }
 
     @Test
     void commitForAnotherMembersPartitionIsAViolation() {
         CommitsByOwners predicate = new CommitsByOwners();
-        knows(member("a", 1, FIRST), member("b", 1));
-        violates(predicate, () -> predicate.committed(page, offset(FIRST, 3, "b")));
-        holds(() -> predicate.committed(page, offset(SECOND, 3, "b")));
+        given(member("a", 1, FIRST), member("b", 1));
+        violates(predicate, () -> predicate.committed(history, offset(FIRST, 3, "b")));
+        holds(() -> predicate.committed(history, offset(SECOND, 3, "b")));
     }
 
     @Test
     void committedOffsetsNeverDecrease() {
         CommitsGoForward predicate = new CommitsGoForward(FIRST::equals);
-        knows(offset(FIRST, 7, "a"), offset(SECOND, 7, "a"));
-        holds(() -> predicate.committed(page, offset(FIRST, 7, "a")));
-        violates(predicate, () -> predicate.committed(page, offset(FIRST, 6, "a")));
-        holds(() -> predicate.committed(page, offset(SECOND, 6, "a"))); // it lost records
-        holds(() -> predicate.committed(page, new GroupLine.Offset(GROUP, FIRST, false, 6, "a", true)));
-        knows(noOffset(FIRST));
-        holds(() -> predicate.committed(page, offset(FIRST, 0, "a")));
+        given(offset(FIRST, 7, "a"), offset(SECOND, 7, "a"));
+        holds(() -> predicate.committed(history, offset(FIRST, 7, "a")));
+        violates(predicate, () -> predicate.committed(history, offset(FIRST, 6, "a")));
+        holds(() -> predicate.committed(history, offset(SECOND, 6, "a"))); // it lost records
+        holds(() -> predicate.committed(history, new GroupRecord.Offset(GROUP, FIRST, false, 6, "a", true)));
+        given(noOffset(FIRST));
+        holds(() -> predicate.committed(history, offset(FIRST, 0, "a")));
     }
 
     @Test
     void offsetsOfANonEmptyGroupAreKept() {
         LiveOffsetsKept predicate = new LiveOffsetsKept(TOPIC::equals);
         PartitionId deleted = new PartitionId(new TopicId(new UUID(2, 2)), 0);
-        knows(member("a", 1), offset(FIRST, 7, "a"));
-        violates(predicate, () -> predicate.committed(page, noOffset(FIRST)));
-        holds(() -> predicate.committed(page, noOffset(deleted)));
-        knows(gone("a"));
-        holds(() -> predicate.committed(page, noOffset(FIRST)));
+        given(member("a", 1), offset(FIRST, 7, "a"));
+        violates(predicate, () -> predicate.committed(history, noOffset(FIRST)));
+        holds(() -> predicate.committed(history, noOffset(deleted)));
+        given(removed("a"));
+        holds(() -> predicate.committed(history, noOffset(FIRST)));
     }
 
     @Test
     void anAcknowledgedCommitIsCommitted() {
         AckedCommitsStand predicate = new AckedCommitsStand();
-        GroupPage.Stand commit = new GroupPage.Stand(7, "a", 0);
-        violates(predicate, () -> predicate.acknowledged(page, FIRST, commit, true));
-        knows(offset(FIRST, 7, "b"));
-        violates(predicate, () -> predicate.acknowledged(page, FIRST, commit, true));
-        knows(offset(FIRST, 7, "a"), offset(FIRST, 9, "a"));
-        holds(() -> predicate.acknowledged(page, FIRST, commit, true));
+        GroupHistory.Commit commit = new GroupHistory.Commit(7, "a", 0);
+        violates(predicate, () -> predicate.acknowledged(history, FIRST, commit, true));
+        given(offset(FIRST, 7, "b"));
+        violates(predicate, () -> predicate.acknowledged(history, FIRST, commit, true));
+        given(offset(FIRST, 7, "a"), offset(FIRST, 9, "a"));
+        holds(() -> predicate.acknowledged(history, FIRST, commit, true));
     }
 
     @Test
     void commitAcknowledgedDuringAFailoverMustEventuallyBeInTheLog() {
         AckedCommitsStand predicate = new AckedCommitsStand();
-        holds(() -> predicate.acknowledged(page, FIRST, new GroupPage.Stand(7, "a", 0), false));
-        violates(predicate, () -> predicate.healed(page));
-        predicate.committed(page, offset(FIRST, 7, "a"));
-        holds(() -> predicate.healed(page));
+        holds(() -> predicate.acknowledged(history, FIRST, new GroupHistory.Commit(7, "a", 0), false));
+        violates(predicate, () -> predicate.healed(history));
+        predicate.committed(history, offset(FIRST, 7, "a"));
+        holds(() -> predicate.healed(history));
     }
 
     // ---- offset fetches and deliveries ------------------------------------------------------------------------------
 
-    private static GroupPage.Stand told(long offset, long askedNanos) {
-        return new GroupPage.Stand(offset, "", askedNanos);
+    private static GroupHistory.Commit fetched(long offset, long requestedNanos) {
+        return new GroupHistory.Commit(offset, "", requestedNanos);
     }
 
     @Test
     void offsetFetchReturnsTheCurrentOrALaterCommit() {
         FetchedOffsetsCurrent predicate = new FetchedOffsetsCurrent();
-        knowsAt(10, offset(FIRST, 5, "a"));
-        knowsAt(20, offset(FIRST, 7, "a"));
-        violates(predicate, () -> predicate.told(page, FIRST, told(5, 25), true));
-        holds(() -> predicate.told(page, FIRST, told(5, 15), true));
-        holds(() -> predicate.told(page, FIRST, told(7, 15), true));
-        holds(() -> predicate.told(page, FIRST, told(7, 25), true));
-        violates(predicate, () -> predicate.told(page, FIRST, told(GroupPage.NONE, 15), true));
-        holds(() -> predicate.told(page, FIRST, told(GroupPage.NONE, 5), true));
-        holds(() -> predicate.told(page, SECOND, told(GroupPage.NONE, 25), true));
+        givenAt(10, offset(FIRST, 5, "a"));
+        givenAt(20, offset(FIRST, 7, "a"));
+        violates(predicate, () -> predicate.fetched(history, FIRST, fetched(5, 25), true));
+        holds(() -> predicate.fetched(history, FIRST, fetched(5, 15), true));
+        holds(() -> predicate.fetched(history, FIRST, fetched(7, 15), true));
+        holds(() -> predicate.fetched(history, FIRST, fetched(7, 25), true));
+        violates(predicate, () -> predicate.fetched(history, FIRST, fetched(GroupHistory.NONE, 15), true));
+        holds(() -> predicate.fetched(history, FIRST, fetched(GroupHistory.NONE, 5), true));
+        holds(() -> predicate.fetched(history, SECOND, fetched(GroupHistory.NONE, 25), true));
     }
 
     @Test
     void offsetFetchDuringAFailoverMayBeAheadOfTheHistory() {
         FetchedOffsetsCurrent predicate = new FetchedOffsetsCurrent();
-        knowsAt(10, offset(FIRST, 5, "a"));
-        violates(predicate, () -> predicate.told(page, FIRST, told(9, 20), true));
-        holds(() -> predicate.told(page, FIRST, told(9, 20), false));
-        violates(predicate, () -> predicate.told(page, FIRST, told(4, 20), false));
+        givenAt(10, offset(FIRST, 5, "a"));
+        violates(predicate, () -> predicate.fetched(history, FIRST, fetched(9, 20), true));
+        holds(() -> predicate.fetched(history, FIRST, fetched(9, 20), false));
+        violates(predicate, () -> predicate.fetched(history, FIRST, fetched(4, 20), false));
     }
 
     private static ConsumeAcks consumeAcks(ConsumeStream stream) {
@@ -208,48 +208,48 @@ class GroupPredicatesTest {
     void gatewayCommitsOnlyAcknowledgedRecords() {
         ConsumeStream stream = new ConsumeStream(GROUP, "a", 0);
         ConsumeAcks predicate = consumeAcks(stream);
-        knows(member("a", 1, FIRST));
+        given(member("a", 1, FIRST));
         stream.acknowledged.put(FIRST, 5L);
-        holds(() -> predicate.committed(page, offset(FIRST, 5, "a")));
-        violates(predicate, () -> predicate.committed(page, offset(FIRST, 6, "a")));
+        holds(() -> predicate.committed(history, offset(FIRST, 5, "a")));
+        violates(predicate, () -> predicate.committed(history, offset(FIRST, 6, "a")));
     }
 
     @Test
     void gatewayCommitsBeforeItReleasesOrConfirms() {
         ConsumeStream stream = new ConsumeStream(GROUP, "a", 0);
         ConsumeAcks predicate = consumeAcks(stream);
-        knows(member("a", 1, FIRST), offset(FIRST, 4, "a"));
+        given(member("a", 1, FIRST), offset(FIRST, 4, "a"));
         stream.delivered.put(FIRST, 5L);
         stream.confirmed.put(FIRST, 5L);
-        violates(predicate, () -> predicate.committed(page, member("a", 2)));
-        violates(predicate, () -> predicate.confirmed(page, stream, FIRST));
-        knows(offset(FIRST, 5, "a"));
-        holds(() -> predicate.committed(page, member("a", 2)));
-        holds(() -> predicate.confirmed(page, stream, FIRST));
+        violates(predicate, () -> predicate.committed(history, member("a", 2)));
+        violates(predicate, () -> predicate.confirmed(history, stream, FIRST));
+        given(offset(FIRST, 5, "a"));
+        holds(() -> predicate.committed(history, member("a", 2)));
+        holds(() -> predicate.confirmed(history, stream, FIRST));
     }
 
     @Test
     void confirmedRecordsAreRedeliveredOnlyAfterTheOffsetExpires() {
         ConsumeStream stream = new ConsumeStream(GROUP, "a", 15);
         ConsumeAcks predicate = consumeAcks(stream);
-        knowsAt(10, offset(FIRST, 5, "b"));
-        knowsAt(20, offset(FIRST, 7, "a"));
-        violates(predicate, () -> predicate.delivered(page, stream, FIRST, 4));
-        holds(() -> predicate.delivered(page, stream, FIRST, 5));
+        givenAt(10, offset(FIRST, 5, "b"));
+        givenAt(20, offset(FIRST, 7, "a"));
+        violates(predicate, () -> predicate.delivered(history, stream, FIRST, 4));
+        holds(() -> predicate.delivered(history, stream, FIRST, 5));
         stream.confirmed.put(FIRST, 7L);
-        violates(predicate, () -> predicate.delivered(page, stream, FIRST, 5));
-        knowsAt(30, noOffset(FIRST));
-        holds(() -> predicate.delivered(page, stream, FIRST, 0));
+        violates(predicate, () -> predicate.delivered(history, stream, FIRST, 5));
+        givenAt(30, noOffset(FIRST));
+        holds(() -> predicate.delivered(history, stream, FIRST, 0));
     }
 
     @Test
     void nothingIsSkipped() {
         NothingSkipped predicate = new NothingSkipped();
-        holds(() -> predicate.read(page, FIRST, 0, 0));
-        holds(() -> predicate.read(page, FIRST, 1, 0));
-        holds(() -> predicate.read(page, FIRST, 0, 0)); // again
-        violates(predicate, () -> predicate.read(page, FIRST, 3, 0));
-        holds(() -> predicate.read(page, FIRST, 5, 5)); // the log begins there
-        violates(predicate, () -> predicate.read(page, FIRST, 7, 5));
+        holds(() -> predicate.read(history, FIRST, 0, 0));
+        holds(() -> predicate.read(history, FIRST, 1, 0));
+        holds(() -> predicate.read(history, FIRST, 0, 0)); // again
+        violates(predicate, () -> predicate.read(history, FIRST, 3, 0));
+        holds(() -> predicate.read(history, FIRST, 5, 5)); // the log begins there
+        violates(predicate, () -> predicate.read(history, FIRST, 7, 5));
     }
 }

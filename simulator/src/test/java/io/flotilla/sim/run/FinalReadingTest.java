@@ -8,9 +8,9 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.sim.check.AckedRecord;
-import io.flotilla.sim.check.Ghosts;
+import io.flotilla.sim.check.RunHistory;
+import io.flotilla.sim.check.RunObserver;
 import io.flotilla.sim.check.Violation;
-import io.flotilla.sim.check.Witness;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -19,19 +19,19 @@ class FinalReadingTest {
     private static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(1, 1)), 0);
     private static final long HEALED_NANOS = 100;
 
-    private final Ghosts ghosts = new Ghosts();
-    private final FinalReading reading = new FinalReading(new Witness() {}, ghosts, List.of(PARTITION));
+    private final RunHistory histories = new RunHistory();
+    private final FinalReading reading = new FinalReading(new RunObserver() {}, histories, List.of(PARTITION));
 
     private void served(long offset, long value) {
         reading.served(PARTITION, 1, offset, value, 10);
     }
 
     private void acked(long offset, long value, long atNanos) {
-        ghosts.acked(PARTITION, new AckedRecord(value, offset, 1, Durability.SYNCED, atNanos));
+        histories.acked(PARTITION, new AckedRecord(value, offset, 1, Durability.SYNCED, atNanos));
     }
 
-    private void judge(long sinceNanos) {
-        reading.judge(PARTITION, ghosts.of(PARTITION), sinceNanos);
+    private void verify(long sinceNanos) {
+        reading.verify(PARTITION, histories.of(PARTITION), sinceNanos);
     }
 
     @Test
@@ -40,17 +40,17 @@ class FinalReadingTest {
         served(0, 7);
         served(1, 8);
         assertThat(reading.missing(PARTITION, 2)).isEmpty();
-        assertThatCode(() -> judge(0)).doesNotThrowAnyException();
+        assertThatCode(() -> verify(0)).doesNotThrowAnyException();
     }
 
     @Test
     void deletedRecordsMayBeSkipped() {
         acked(0, 7, 1);
         acked(2, 9, 1);
-        ghosts.deleting(PARTITION, 2);
+        histories.deleting(PARTITION, 2);
         served(1, 8);
         served(2, 9);
-        assertThatCode(() -> judge(0)).doesNotThrowAnyException();
+        assertThatCode(() -> verify(0)).doesNotThrowAnyException();
         assertThatThrownBy(() -> served(4, 9)).isInstanceOf(Violation.class);
     }
 
@@ -82,7 +82,7 @@ class FinalReadingTest {
     void valueThatDiffersFromTheAcknowledgedOneIsAViolation() {
         acked(0, 6, 1);
         served(0, 7);
-        assertThatThrownBy(() -> judge(0)).isInstanceOf(Violation.class);
+        assertThatThrownBy(() -> verify(0)).isInstanceOf(Violation.class);
     }
 
     @Test
@@ -91,7 +91,7 @@ class FinalReadingTest {
         acked(1, 9, HEALED_NANOS + 1);
         served(0, 7);
         served(1, 8);
-        assertThatThrownBy(() -> judge(HEALED_NANOS))
+        assertThatThrownBy(() -> verify(HEALED_NANOS))
                 .isInstanceOf(Violation.class)
                 .hasMessageContaining("offset=1");
     }

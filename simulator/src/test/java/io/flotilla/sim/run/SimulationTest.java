@@ -28,7 +28,7 @@ class SimulationTest {
     void theRulesOfReplicationHold(long seed) {
         Outcome outcome = outcome(seed);
         assertThat(outcome.failure()).as("seed %d", seed).isEmpty();
-        assertThat(outcome.isTelling()).as("%s", outcome).isTrue();
+        assertThat(outcome.isNonVacuous()).as("%s", outcome).isTrue();
     }
 
     @Test

@@ -46,13 +46,13 @@ final class MutantCompiler implements AutoCloseable {
      */
     Map<String, byte[]> compile(String mutant, Map<String, String> sources) {
         Output output = new Output(classes);
-        StringWriter complaints = new StringWriter();
+        StringWriter diagnostics = new StringWriter();
         List<SourceText> units = sources.entrySet().stream()
                 .map(source -> new SourceText(source.getKey(), source.getValue()))
                 .toList();
         List<String> options = List.of("-proc:none", "-nowarn", "-Xlint:none", "-implicit:none", "--release", "17");
-        if (!compiler.getTask(complaints, output, null, options, null, units).call()) {
-            throw new IllegalArgumentException("mutant " + mutant + " does not compile any more:\n" + complaints);
+        if (!compiler.getTask(diagnostics, output, null, options, null, units).call()) {
+            throw new IllegalArgumentException("mutant " + mutant + " does not compile any more:\n" + diagnostics);
         }
         return output.compiled();
     }

@@ -20,7 +20,7 @@ final class Report {
 
     private final PrintWriter out;
     private final LongSupplier clock;
-    private final long begunNanos;
+    private final long startNanos;
     private final List<Outcome> outcomes = new ArrayList<>();
     private final List<Outcome> failed = new ArrayList<>();
     private final List<Long> different = new ArrayList<>();
@@ -29,7 +29,7 @@ final class Report {
     Report(PrintWriter out, LongSupplier clock) {
         this.out = out;
         this.clock = clock;
-        this.begunNanos = clock.getAsLong();
+        this.startNanos = clock.getAsLong();
     }
 
     /** Records a finished seed. */
@@ -56,8 +56,8 @@ final class Report {
         return !outcomes.isEmpty() && different.isEmpty();
     }
 
-    private long telling() {
-        return outcomes.stream().filter(Outcome::isTelling).count();
+    private long nonVacuous() {
+        return outcomes.stream().filter(Outcome::isNonVacuous).count();
     }
 
     /** Describes one seed in a few lines. */
@@ -88,7 +88,7 @@ final class Report {
 
     /** Prints the summary. */
     void print(int threads) {
-        double seconds = (clock.getAsLong() - begunNanos) / NANOS_PER_SECOND;
+        double seconds = (clock.getAsLong() - startNanos) / NANOS_PER_SECOND;
         long events = sum(outcome -> outcome.extent().events());
         double hours = sum(outcome -> outcome.extent().simulatedNanos()) / NANOS_PER_HOUR;
         out.printf(Locale.ROOT, "%n%-44s %12s %12s %12s%n", "per seed", "least", "median", "most");
@@ -118,7 +118,7 @@ final class Report {
                 Locale.ROOT,
                 "seeds: %d, telling: %d, failed: %d%s%n",
                 outcomes.size(),
-                telling(),
+                nonVacuous(),
                 failed.size(),
                 different.isEmpty() ? "" : ", not repeatable: " + different);
         byPredicate();

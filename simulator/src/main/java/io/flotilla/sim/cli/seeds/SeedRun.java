@@ -65,7 +65,7 @@ final class SeedRun {
                         && again.counts().equals(outcome.counts())
                         && again.failure().isPresent() == outcome.failure().isPresent();
             }
-            seeds.ran(outcome.isTelling());
+            seeds.ran(outcome.isNonVacuous());
             synchronized (this) {
                 done.accept(outcome);
                 if (!same) {

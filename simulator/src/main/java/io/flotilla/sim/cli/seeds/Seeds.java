@@ -17,7 +17,7 @@ final class Seeds {
     private final long first;
     private final long wanted;
     private long drawn;
-    private long telling;
+    private long nonVacuous;
 
     /**
      * @param known previously failing seeds, which count towards {@code wanted}
@@ -36,7 +36,7 @@ final class Seeds {
         if (knownLeft.hasNext()) {
             return OptionalLong.of(knownLeft.next());
         }
-        while (drawn < wanted || (telling < wanted && drawn < TIMES_MAX * wanted)) {
+        while (drawn < wanted || (nonVacuous < wanted && drawn < TIMES_MAX * wanted)) {
             long seed = first + drawn++;
             if (!known.contains(seed)) {
                 return OptionalLong.of(seed);
@@ -46,13 +46,13 @@ final class Seeds {
     }
 
     /** Counts a finished seed. */
-    synchronized void ran(boolean isTelling) {
-        telling += isTelling ? 1 : 0;
+    synchronized void ran(boolean isNonVacuous) {
+        nonVacuous += isNonVacuous ? 1 : 0;
     }
 
     /** Whether enough seeds were non-vacuous. */
     synchronized boolean enough() {
-        return telling >= wanted;
+        return nonVacuous >= wanted;
     }
 
     long wanted() {

@@ -16,7 +16,7 @@ class MutantsTest {
             Objects.requireNonNull(Path.of("").toAbsolutePath().getParent()));
 
     private static final List<String> PATCH = List.of(
-            "bug: A test's.",
+            "bug: A test bug.",
             "rule: R0",
             "predicate: None",
             "",

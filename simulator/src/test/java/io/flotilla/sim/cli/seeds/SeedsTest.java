@@ -9,11 +9,11 @@ import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
 
 class SeedsTest {
-    private static List<Long> run(Seeds seeds, LongPredicate telling) {
+    private static List<Long> run(Seeds seeds, LongPredicate nonVacuous) {
         List<Long> ran = new ArrayList<>();
         for (OptionalLong seed = seeds.next(); seed.isPresent(); seed = seeds.next()) {
             ran.add(seed.getAsLong());
-            seeds.ran(telling.test(seed.getAsLong()));
+            seeds.ran(nonVacuous.test(seed.getAsLong()));
         }
         return ran;
     }

@@ -1,0 +1,177 @@
+package io.flotilla.sim.check;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** The acknowledged, committed and served records of one partition. Invariants only read it. Not thread-safe. */
+public final class PartitionHistory {
+    private final TreeMap<Long, AckedRecord> acked = new TreeMap<>();
+    private final List<AckedRecord> ackedInOrder = new ArrayList<>();
+    private final TreeMap<Long, StoredBatch> committed = new TreeMap<>();
+    private final TreeMap<Integer, Long> lastOffsets = new TreeMap<>();
+    private final TreeMap<Long, Long> served = new TreeMap<>();
+    private final List<Election> elections = new ArrayList<>();
+    private long trueHighWatermark;
+    private long deletable;
+    private long deletedEnd;
+    /** For each key, the last offset that a deposed leader considered committed, which may have been correct. */
+    private final TreeMap<Integer, Long> claimedOffsets = new TreeMap<>();
+    /**
+     * The highest high watermark of any leader. Corruption may hide the records just below it, which can have any key.
+     */
+    private long highestHighWatermark;
+
+    /** Records acknowledged with acks=all, by offset. */
+    public NavigableMap<Long, AckedRecord> acked() {
+        return Collections.unmodifiableNavigableMap(acked);
+    }
+
+    /** The same records in the order of acknowledgement. */
+    public List<AckedRecord> ackedInOrder() {
+        return Collections.unmodifiableList(ackedInOrder);
+    }
+
+    /** Offset after the last acknowledged record, 0 without one. */
+    public long ackedEnd() {
+        return acked.isEmpty() ? 0 : acked.lastKey() + 1;
+    }
+
+    /**
+     * Each batch as it was when a confirmed leader's high watermark first passed it, keyed by its first newly committed
+     * offset.
+     */
+    public NavigableMap<Long, StoredBatch> committed() {
+        return Collections.unmodifiableNavigableMap(committed);
+    }
+
+    /** The committed batch that holds the offset. */
+    public Optional<StoredBatch> committedAt(long offset) {
+        return Optional.ofNullable(committed.floorEntry(offset))
+                .map(entry -> entry.getValue())
+                .filter(batch -> batch.nextOffset() > offset);
+    }
+
+    /**
+     * Whether compaction may have removed the record at this offset, because a later one with its key is committed.
+     * Only records of compacted topics have keys.
+     */
+    public boolean isSuperseded(long offset) {
+        if (highestHighWatermark > trueHighWatermark && !lastOffsets.isEmpty()) {
+            return true;
+        }
+        return committedAt(offset)
+                .filter(batch -> batch.recordAt(offset)
+                        .map(record -> lastOffsets.getOrDefault(record.key(), offset) > offset
+                                || claimedOffsets.getOrDefault(record.key(), offset) > offset)
+                        .orElse(true)) // already compacted when the history was reset
+                .isPresent();
+    }
+
+    /** Whether compaction could have produced this batch from the records committed at its offsets. */
+    boolean isValidCompaction(StoredBatch batch) {
+        long next = batch.baseOffset();
+        while (next < batch.nextOffset()) {
+            StoredBatch was = committedAt(next).orElse(null);
+            if (was == null && next < deletable) {
+                next++; // deleted before the history recorded it
+                continue;
+            }
+            if (was == null || was.leaderEpoch() != batch.leaderEpoch() || (was.isWhole() && batch.isWhole())) {
+                return false;
+            }
+            long end = Math.min(was.nextOffset(), batch.nextOffset());
+            for (; next < end; next++) {
+                if (!isValidCompaction(was.recordAt(next), batch.recordAt(next), next)) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    private boolean isValidCompaction(Optional<StoredRecord> was, Optional<StoredRecord> left, long offset) {
+        return was.isEmpty() || was.equals(left) || (left.isEmpty() && (offset < deletable || isSuperseded(offset)));
+    }
+
+    /** The highest high watermark of a leader that the committed metadata confirms. */
+    public long trueHighWatermark() {
+        return trueHighWatermark;
+    }
+
+    /** The highest valid log start: the largest offset for which DeleteRecords was requested. */
+    public long logStart() {
+        return deletable;
+    }
+
+    /** The lowest valid log start of a leader: the largest offset for which DeleteRecords succeeded. */
+    public long deletedEnd() {
+        return deletedEnd;
+    }
+
+    /** The first value served to a consumer at each offset. */
+    public NavigableMap<Long, Long> served() {
+        return Collections.unmodifiableNavigableMap(served);
+    }
+
+    /** All elections, in order. */
+    public List<Election> elections() {
+        return Collections.unmodifiableList(elections);
+    }
+
+    void acknowledge(AckedRecord record) {
+        if (acked.putIfAbsent(record.offset(), record) == null) {
+            ackedInOrder.add(record);
+        }
+    }
+
+    void serve(long offset, long value) {
+        served.putIfAbsent(offset, value);
+    }
+
+    void mayDelete(long below) {
+        deletable = Math.max(deletable, below);
+    }
+
+    void delete(long below) {
+        deletedEnd = Math.max(deletedEnd, below);
+    }
+
+    void elect(Election election) {
+        elections.add(election);
+    }
+
+    void commit(StoredLog log, long to) {
+        List<StoredBatch> batches = log.batches();
+        for (int i = log.indexOf(trueHighWatermark);
+                i < batches.size() && batches.get(i).nextOffset() <= to;
+                i++) {
+            StoredBatch batch = batches.get(i);
+            long from = Math.max(batch.baseOffset(), trueHighWatermark); // compaction may have extended it downwards
+            if (committed.putIfAbsent(from, batch) == null) {
+                remember(batch, lastOffsets);
+            }
+        }
+        trueHighWatermark = Math.max(trueHighWatermark, Math.min(to, log.end()));
+        highestHighWatermark = Math.max(highestHighWatermark, to);
+    }
+
+    void claim(StoredLog log, long to) {
+        List<StoredBatch> batches = log.batches();
+        for (int i = log.indexOf(trueHighWatermark);
+                i < batches.size() && batches.get(i).nextOffset() <= to;
+                i++) {
+            remember(batches.get(i), claimedOffsets);
+        }
+    }
+
+    private static void remember(StoredBatch batch, Map<Integer, Long> last) {
+        batch.records().stream()
+                .filter(record -> record.key() != StoredRecord.NO_KEY)
+                .forEach(record -> last.merge(record.key(), record.offset(), Math::max));
+    }
+}

@@ -1,0 +1,69 @@
+package io.flotilla.sim.check;
+
+import io.flotilla.model.id.PartitionId;
+import java.util.Collections;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * The history of every partition in a run. It is updated before the invariants are checked, so it includes the current
+ * event. An invariant that needs the earlier state implements {@link RunObserver}, and is notified first.
+ */
+public final class RunHistory implements RunObserver {
+    private final TreeMap<PartitionId, PartitionHistory> partitions = new TreeMap<>();
+
+    /** The partition's history, created if absent. */
+    public PartitionHistory of(PartitionId partition) {
+        return partitions.computeIfAbsent(partition, id -> new PartitionHistory());
+    }
+
+    /**
+     * Replaces the partition's history, after a permitted data loss, with the leader's log below its high watermark.
+     */
+    public void reset(ReplicaView leader, long highWatermark) {
+        PartitionHistory history = new PartitionHistory();
+        history.mayDelete(of(leader.partition()).logStart());
+        history.commit(leader.stored(), highWatermark);
+        partitions.put(leader.partition(), history);
+    }
+
+    /** All histories, including those of deleted topics. */
+    public NavigableMap<PartitionId, PartitionHistory> all() {
+        return Collections.unmodifiableNavigableMap(partitions);
+    }
+
+    @Override
+    public void acked(PartitionId partition, AckedRecord record) {
+        of(partition).acknowledge(record);
+    }
+
+    @Override
+    public void served(PartitionId partition, int server, long offset, long value, long highWatermark) {
+        of(partition).serve(offset, value);
+    }
+
+    @Override
+    public void committedByDeposedLeader(ReplicaView leader, long to) {
+        of(leader.partition()).claim(leader.stored(), to);
+    }
+
+    @Override
+    public void committed(ReplicaView leader, long from, long to) {
+        of(leader.partition()).commit(leader.stored(), to);
+    }
+
+    @Override
+    public void deleting(PartitionId partition, long below) {
+        of(partition).mayDelete(below);
+    }
+
+    @Override
+    public void deleted(PartitionId partition, long below) {
+        of(partition).delete(below);
+    }
+
+    @Override
+    public void elected(PartitionId partition, Election election) {
+        of(partition).elect(election);
+    }
+}

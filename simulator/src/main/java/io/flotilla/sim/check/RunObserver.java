@@ -1,0 +1,73 @@
+package io.flotilla.sim.check;
+
+import io.flotilla.model.id.PartitionId;
+import java.util.List;
+
+/**
+ * Receives the events of a run as they happen, for invariants that need more than the current state. Not thread-safe.
+ */
+public interface RunObserver {
+    /** A producer received an acknowledgement. */
+    default void acked(PartitionId partition, AckedRecord record) {}
+
+    /**
+     * A consumer received a record.
+     *
+     * @param server the broker that served it
+     * @param highWatermark from the fetch response
+     */
+    default void served(PartitionId partition, int server, long offset, long value, long highWatermark) {}
+
+    /**
+     * A consumer that had received everything below the position got OFFSET_OUT_OF_RANGE.
+     *
+     * @param server the leader as the consumer last knew it
+     */
+    default void outOfRange(PartitionId partition, int server, long position) {}
+
+    /** A consumer received the latest offset; {@code ackedEnd} is the acknowledged end when it sent the request. */
+    default void latestOffsetReturned(PartitionId partition, int server, long end, long ackedEnd) {}
+
+    /** A leader received a request to delete the records below the offset. */
+    default void deleting(PartitionId partition, long below) {}
+
+    /** That request succeeded: the records are permanently deleted. */
+    default void deleted(PartitionId partition, long below) {}
+
+    /** A follower reported to its leader that it holds all offsets below this one, at the topic's durability. */
+    default void reported(NodeView node, PartitionId partition, int leaderEpoch, long offset) {}
+
+    /**
+     * A deposed leader, which has not learned of that yet, advanced its high watermark. This can be correct: if it is
+     * the only in-sync replica, no other can be elected.
+     */
+    default void committedByDeposedLeader(ReplicaView leader, long to) {}
+
+    /** A leader that the committed metadata confirms advanced its high watermark. */
+    default void committed(ReplicaView leader, long from, long to) {}
+
+    /**
+     * A replica's log end decreased, by a truncation or a reset of the log.
+     *
+     * @param watermark the replica's high watermark; the new end if all records below that had been deleted
+     */
+    default void truncated(ReplicaView replica, long from, long to, long watermark) {}
+
+    /** A replica reported that it is truncating to {@code from}, below its high watermark. */
+    default void droppedCommitted(NodeView node, PartitionId partition, long from, long watermark) {}
+
+    /** The committed metadata has a new leader. */
+    default void elected(PartitionId partition, Election election) {}
+
+    /** A node's process is about to end, possibly within an event; this is the last chance to read its state. */
+    default void ending(NodeView node) {}
+
+    /**
+     * A node's process ended uncleanly. On {@code replicated} topics this counts as a loss even without a power
+     * failure, because the restarted broker cannot tell the difference (KIP-966).
+     */
+    default void ended(NodeView node, boolean powerLost) {}
+
+    /** A log directory failed on a running node; its logs count as lost (R6). */
+    default void directoryFailed(NodeView node, List<PartitionId> partitions) {}
+}

@@ -1,0 +1,22 @@
+package io.flotilla.sim.node;
+
+import io.flotilla.sim.check.ChangeCollector;
+import io.flotilla.sim.check.PendingViolations;
+import io.flotilla.sim.check.RunObserver;
+import io.flotilla.sim.net.Links;
+import io.flotilla.sim.quorum.CommittedHistory;
+import io.flotilla.sim.quorum.MetadataLog;
+import io.flotilla.sim.rpc.Wire;
+import io.flotilla.sim.world.World;
+
+/** The environment that all nodes of a cluster share. */
+public record Environment(World world, Network network, Metadata metadata, NodeSettings settings, Watch watch) {
+    /** The links and connections between hosts. */
+    public record Network(Links links, Wire wire) {}
+
+    /** The metadata log that the voters share, and its committed history. */
+    public record Metadata(MetadataLog log, CommittedHistory history) {}
+
+    /** The receivers of events, changes and violations. */
+    public record Watch(RunObserver observer, ChangeCollector changeCollector, PendingViolations violations) {}
+}

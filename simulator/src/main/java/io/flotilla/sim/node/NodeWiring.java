@@ -1,0 +1,459 @@
+package io.flotilla.sim.node;
+
+import io.flotilla.broker.group.GroupSettings;
+import io.flotilla.broker.group.classic.ClassicSettings;
+import io.flotilla.broker.log.LogConfig;
+import io.flotilla.broker.log.RetentionPolicy;
+import io.flotilla.broker.log.cleaner.LogCleaner;
+import io.flotilla.broker.log.directory.DirectorySettings;
+import io.flotilla.broker.log.directory.InvalidLogDirectoryException;
+import io.flotilla.broker.log.directory.LogDirectory;
+import io.flotilla.broker.log.disk.DiskProbe;
+import io.flotilla.broker.log.producer.ProducerLimits;
+import io.flotilla.broker.log.scrub.LogScrubber;
+import io.flotilla.broker.log.scrub.ReplicaComparator;
+import io.flotilla.broker.log.scrub.ScrubScheduler;
+import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.network.MessagePool;
+import io.flotilla.broker.partition.Partition;
+import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.partition.context.Validators;
+import io.flotilla.broker.partition.replication.ReplicaRequest;
+import io.flotilla.broker.partition.replication.ReplicaRequestType;
+import io.flotilla.broker.partition.request.DeleteRecordsParams;
+import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.replica.LogManager;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.id.DirectoryId;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.time.Clock;
+import io.flotilla.proto.internal.v1.Command;
+import io.flotilla.proto.internal.v1.CommandResult;
+import io.flotilla.server.Broker;
+import io.flotilla.server.BrokerContext;
+import io.flotilla.server.BrokerPorts;
+import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.security.NodeSecurity;
+import io.flotilla.sim.rpc.KafkaProduceService;
+import io.flotilla.sim.rpc.StreamMemory;
+import io.flotilla.sim.world.OsProcess;
+import io.flotilla.sim.world.TaskThread;
+import io.flotilla.sim.world.World;
+import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** One incarnation of a node's process, from startup to exit: a broker and, on voters, a controller. */
+public final class NodeWiring {
+    private static final long CHECKPOINT_NANOS = 5 * World.SECOND;
+    private static final ScrubScheduler.Settings SCRUB = new ScrubScheduler.Settings(1 << 20, 5 * World.SECOND);
+    private static final long SCRUB_TICK_NANOS = World.SECOND;
+    private static final long SPACE_CHECK_NANOS = World.SECOND;
+    private static final long CLEANING_NANOS = 2 * World.SECOND;
+    private static final long KEY_BYTES = 1 << 12;
+    private static final long STOP_NANOS_MAX = 10 * World.SECOND;
+    private static final int INDEX_INTERVAL_BYTES = 512;
+    private static final long DELETE_DELAY_MS = 8_000;
+    private static final long RETENTION_CHECK_NANOS = 2 * World.SECOND;
+    /** Far longer than a run, so only a wrong clock can expire a record. */
+    private static final long RETENTION_MS = 86_400_000;
+
+    /** Name of the invariant that a node reports no disk failure or corruption unless one was injected. */
+    static final String SOUND_DISK = "SoundDisk";
+
+    /** Name of the invariant that the gateway releases exactly the memory that it takes. */
+    public static final String MEMORY_RELEASED = "MemoryReleased";
+
+    private final Node node;
+    private final Environment env;
+    private final OsProcess process;
+    private final List<LogDirectory> directories = new ArrayList<>();
+    private final List<LoopDriver> loops = new ArrayList<>();
+    private final StreamMemory streamMemory;
+    private @Nullable MemoryBudget budget;
+    private @Nullable Broker broker;
+    private @Nullable ControllerWiring controller;
+    private boolean stopping;
+    private boolean changed;
+    private boolean degraded;
+
+    NodeWiring(Node node) {
+        this.node = node;
+        this.env = node.env();
+        this.process = new OsProcess(env.world(), node.id(), node.delays(), node::skewMs);
+        this.streamMemory = new StreamMemory(problem -> node.reportViolation(MEMORY_RELEASED, problem));
+        process.afterwards(this::afterEvent);
+        process.faultHandler(this::onUncaught);
+    }
+
+    /** Handles an uncaught exception. An injected disk failure halts the process; anything else is a bug. */
+    private boolean onUncaught(RuntimeException failure) {
+        if (failure instanceof DiskException && node.mayFailOnDisk()) {
+            node.exit(this, String.valueOf(failure.getMessage()));
+            return true;
+        }
+        return false;
+    }
+
+    OsProcess process() {
+        return process;
+    }
+
+    /** Opens the logs and starts serving after a delay; exits if the disks are unusable. */
+    void begin() {
+        process.at(node.delays().startNanos(), () -> {
+            try {
+                open();
+            } catch (InvalidLogDirectoryException | DiskException e) {
+                if (!node.mayLoseLogs()) {
+                    node.reportViolation(SOUND_DISK, "failed to start on healthy disks: " + e);
+                }
+                node.exit(this, String.valueOf(e.getMessage()));
+            }
+        });
+    }
+
+    private void open() {
+        Random random = node.random();
+        for (Drive drive : node.drives()) {
+            directories.add(LogDirectory.open(
+                    drive.disk(),
+                    new DirectorySettings(
+                            NodeSettings.CLUSTER_ID,
+                            node.id(),
+                            new DirectoryId(new UUID(random.nextLong(), random.nextLong())),
+                            new LogConfig(
+                                    env.settings().segmentBytes(),
+                                    INDEX_INTERVAL_BYTES,
+                                    ProducerLimits.DEFAULT,
+                                    LogConfig.DEFAULT.segmentMs(),
+                                    new RetentionPolicy(RETENTION_MS, RetentionPolicy.UNLIMITED, DELETE_DELAY_MS)),
+                            env.settings().freeBytesMin()),
+                    drive.flushExecutor(new TaskThread(process, node.delays()::syncNanos)),
+                    cause -> onFailure(drive, cause)));
+        }
+        LogManager logs = new LogManager(directories);
+        logs.recover(directory -> Runnable::run).toCompletableFuture().join();
+        NodeConfig config = env.settings().config(node.id());
+        BrokerPorts ports = ports();
+        BrokerContext context =
+                new BrokerContext(config, ports, NodeSecurity.withoutTls(config.security(), ports.clock()));
+        budget = context.budget();
+        Broker made = new Broker(
+                context,
+                logs,
+                node.drives().stream().map(drive -> probe(drive, config)).toList(),
+                new TaskThread(process),
+                groupSettings(),
+                reason -> node.exit(this, reason));
+        broker = made;
+        made.partitionLoops().forEach(loop -> loops.add(new LoopDriver(process, loop, () -> changed = true)));
+        if (env.settings().groupPartitions() > 0) {
+            loops.add(new LoopDriver(process, made.groupLoop(), () -> {}));
+        }
+        List<ServerServiceDefinition> internal = new ArrayList<>(made.internalServices());
+        if (env.settings().voters().contains(node.id())) {
+            ControllerWiring voter = new ControllerWiring(env, process, random);
+            controller = voter;
+            voter.services().stream().map(BindableService::bindService).forEach(internal::add);
+            voter.start();
+        }
+        env.network().wire().listen(Node.internalEndpoint(node.id()), process, internal);
+        List<ServerServiceDefinition> client = new ArrayList<>(streamMemory.intercept(made.clientServices()));
+        client.add(env.network().wire().apiCalls().serve(made.groupApi()));
+        client.add(KafkaProduceService.definition(made.clientPath()));
+        env.network().wire().listen(Node.clientEndpoint(node.id()), process, client);
+        scheduleMaintenance(made, context.clock());
+        made.start();
+    }
+
+    private void scheduleMaintenance(Broker made, Clock clock) {
+        new TaskThread(process).every(RETENTION_CHECK_NANOS, () -> {
+            if (!stopping) {
+                made.registry().all().forEach(Partition::deleteOldSegments);
+            }
+        });
+        new TaskThread(process).every(CHECKPOINT_NANOS, this::checkpoint);
+        new TaskThread(process)
+                .every(
+                        SPACE_CHECK_NANOS,
+                        () -> directories.forEach(directory -> directory.space().refresh()));
+        if (env.settings().scrub()) {
+            directories.forEach(directory -> scrub(directory, made.replicaComparator()));
+        }
+        if (env.settings().cleans()) {
+            clean(clock);
+        }
+    }
+
+    /** The probe waits as long as an fsync does, but writes nothing, so it uses up no injected disk error. */
+    private DiskProbe probe(Drive drive, NodeConfig config) {
+        Executor thread = drive.flushExecutor(new TaskThread(process, node.delays()::syncNanos));
+        DiskProbe probe = new DiskProbe(
+                drive.toString(),
+                () -> {},
+                thread,
+                process.clock(),
+                config.replication().sessionTimeoutMs());
+        process.every(DiskProbe.POLL_MS * World.MS, probe::poll);
+        return probe;
+    }
+
+    private BrokerPorts ports() {
+        Random topicIds =
+                env.world().random("topic ids " + node.id() + " " + env.world().nowNanos());
+        TaskThread control = new TaskThread(process);
+        return new BrokerPorts(
+                process.clock(),
+                node.incarnation(),
+                () -> new UUID(topicIds.nextLong(), topicIds.nextLong()),
+                endpoint -> env.network().wire().channel(process, endpoint),
+                services -> env.network().wire().channel(process, Node.internalEndpoint(node.id())),
+                control,
+                /* metadataLoop= */ new TaskThread(process),
+                /* lookups= */ control,
+                /* gatewayLoops= */ List.of(new TaskThread(process)),
+                /* readers= */ new TaskThread(process),
+                /* logFiles= */ new TaskThread(process, process.delays()::syncNanos),
+                new Validators(new TaskThread(process)),
+                // Small, so that slabs are reused at once and a use after release corrupts records.
+                new MessagePool(8 << 10, 2),
+                sender -> new ObservedRequestSender(sender, this::onFollowerRequest),
+                listener -> new ObservedPartitionListener(listener, this::dropped));
+    }
+
+    /**
+     * Offsets of empty groups expire after 8 s, less than server.properties allows. Half of the seeds use 4 s sessions,
+     * so that members time out; the others use the default 10 s, so that an isolated coordinator has nothing to write
+     * for a while.
+     */
+    private GroupSettings groupSettings() {
+        int sessionMs = env.world().random("sessions of members").nextBoolean() ? 10_000 : 4_000;
+        return new GroupSettings(
+                sessionMs,
+                sessionMs,
+                1_000,
+                60_000,
+                1_000,
+                200,
+                100,
+                4_096,
+                8_000,
+                2_000,
+                new ClassicSettings(1_000, 60_000, 100));
+    }
+
+    private void onFollowerRequest(PartitionId partition, ReplicaRequest request) {
+        ReplicaRequestType type = request.type();
+        long reported = -1;
+        if (type instanceof ReplicaRequestType.Fetch fetch) {
+            reported = fetch.reportedOffset();
+        } else if (type instanceof ReplicaRequestType.Report report) {
+            reported = report.reportedOffset();
+        } else if (type instanceof ReplicaRequestType.CorruptionReport corruption) {
+            reported = corruption.reportedOffset();
+        }
+        if (reported >= 0) {
+            env.watch().observer().reported(node, partition, request.leaderEpoch(), reported);
+        }
+    }
+
+    /** The logs of one directory: those on its disk, and those that it lists but has not written yet. */
+    private List<PartitionId> logsOn(Drive drive) {
+        Set<PartitionId> logs = new TreeSet<>(drive.partitions());
+        int number = node.drives().indexOf(drive);
+        if (number < directories.size()) { // otherwise it is still being opened
+            logs.addAll(directories.get(number).logs());
+        }
+        return List.copyOf(logs);
+    }
+
+    private void dropped(PartitionId partition, long from, long watermark) {
+        env.watch().observer().droppedCommitted(node, partition, from, watermark);
+    }
+
+    /**
+     * As in the server, a failed directory's replicas fail over, and the node halts once every directory has failed.
+     */
+    private void onFailure(Drive drive, DiskException cause) {
+        if (!process.isAlive()) {
+            return;
+        }
+        degraded = true;
+        if (!drive.mayFail()) {
+            node.reportViolation(SOUND_DISK, "took healthy " + drive + " offline: " + cause);
+        }
+        env.watch().observer().directoryFailed(node, logsOn(drive));
+        if (directories.stream().allMatch(directory -> directory.health().isOffline())) {
+            node.exit(this, "no log directory is left: " + cause.getMessage());
+        }
+        Broker present = broker;
+        if (present != null) {
+            present.lifecycle().onLogsLost();
+        }
+    }
+
+    private void scrub(LogDirectory directory, ReplicaComparator comparator) {
+        ScrubScheduler scheduler = new ScrubScheduler(
+                new LogScrubber(directory, comparator), SCRUB, process.clock().nanos());
+        new TaskThread(process).every(SCRUB_TICK_NANOS, () -> {
+            if (!stopping) {
+                scheduler.tick(process.clock().nanos(), process.clock().wallMs());
+            }
+        });
+    }
+
+    /** Compacts every few seconds, so that a run has many compactions, and crashes during some. */
+    private void clean(Clock clock) {
+        LogCleaner cleaner = new LogCleaner(directories, KEY_BYTES, bytes -> !stopping, clock);
+        new TaskThread(process).every(CLEANING_NANOS, () -> {
+            if (!stopping) {
+                node.cleaned(cleaner.cleanDirtyLogs());
+            }
+        });
+    }
+
+    private void checkpoint() {
+        if (stopping) {
+            return;
+        }
+        boolean trims = node.random().nextInt(4) == 0; // few runs last the two minutes until a file is recycled
+        for (LogDirectory directory : directories) {
+            try {
+                directory.checkpoint();
+                if (trims) {
+                    directory.trimJournal();
+                }
+                directory.releaseUnusedResources(process.clock().nanos());
+            } catch (DiskException e) {
+                env.world().trace().say("node " + node.id(), "no checkpoint in " + directory.name());
+            }
+        }
+    }
+
+    // ---- shutdown ---------------------------------------------------------------------------------------------------
+
+    /** Runs a controlled shutdown, then stops. */
+    void leave() {
+        Broker present = broker;
+        if (present == null) {
+            node.exit(this, "asked to stop while it starts");
+            return;
+        }
+        CompletionStage<Boolean> shutdown = present.lifecycle().shutDown();
+        shutdown.whenComplete((agreed, failure) -> process.at(0, () -> stop(present)));
+    }
+
+    private void stop(Broker present) {
+        ControllerWiring voter = controller;
+        if (voter != null) {
+            voter.endStreams();
+            if (env.metadata().log().leader() == node.id()) {
+                env.metadata().log().electRandomLeader();
+            }
+        }
+        present.lifecycle().stop();
+        present.stop().thenRun(() -> process.at(0, () -> close(present)));
+        process.at(STOP_NANOS_MAX, () -> node.exit(this, "not every partition stopped cleanly"));
+    }
+
+    private void close(Broker present) {
+        stopping = true;
+        present.close();
+        process.at(node.delays().syncNanos(), () -> {
+            directories.forEach(LogDirectory::close);
+            node.stopped(this);
+        });
+    }
+
+    // ---- state ------------------------------------------------------------------------------------------------------
+
+    boolean hasOpened() {
+        return broker != null;
+    }
+
+    /** Describes the memory that the gateway holds, if any. */
+    public Optional<String> heldMemory() {
+        long bytes = budget == null ? 0 : budget.usedBytes();
+        int requests = streamMemory.retainedRequests();
+        return bytes == 0 && requests == 0
+                ? Optional.empty()
+                : Optional.of(node + " holds " + requests + " requests and " + bytes + " bytes of its memory budget");
+    }
+
+    void blockPartitionLoops(boolean block) {
+        loops.stream().limit(env.settings().loops()).forEach(loop -> loop.block(block));
+    }
+
+    private void afterEvent() {
+        loops.forEach(LoopDriver::schedule);
+        if (changed) {
+            changed = false;
+            node.reportChanges(this);
+        }
+    }
+
+    /** Whether a log or directory has failed in this incarnation; it stays offline until a restart. */
+    boolean isDegraded() {
+        Broker present = broker;
+        return degraded
+                || (present != null
+                        && present.registry().all().stream()
+                                .anyMatch(partition -> partition.status().role() == PartitionStatus.Role.OFFLINE));
+    }
+
+    /** Submits a command; fails unless this node is the active controller. */
+    public CompletableFuture<CommandResult> submit(Command command) {
+        ControllerWiring voter = controller;
+        return voter == null
+                ? CompletableFuture.failedFuture(new IllegalStateException("no voter"))
+                : voter.submit(command);
+    }
+
+    /**
+     * Deletes records of a local partition. The callback succeeds only if this replica leads and the process survives.
+     */
+    void deleteRecords(PartitionId id, DeleteRecordsParams request, ResultCallback<Long> reply) {
+        partition(id).ifPresent(found -> process.at(0, () -> found.deleteRecords(request, reply)));
+    }
+
+    /** Runs a task in the process after a delay. */
+    public void at(long nanos, Runnable task) {
+        process.at(nanos, task);
+    }
+
+    Optional<Partition> partition(PartitionId id) {
+        Broker present = broker;
+        return present == null ? Optional.empty() : present.registry().find(id);
+    }
+
+    TreeSet<PartitionId> partitions() {
+        TreeSet<PartitionId> ids = new TreeSet<>();
+        Broker present = broker;
+        if (present != null) {
+            present.registry().all().forEach(partition -> ids.add(partition.id()));
+        }
+        return ids;
+    }
+
+    MetadataImage applied() {
+        Broker present = broker;
+        return present == null ? MetadataImage.EMPTY : present.image();
+    }
+
+    long brokerEpoch() {
+        Broker present = broker;
+        return present == null ? -1 : present.lifecycle().brokerEpoch();
+    }
+}

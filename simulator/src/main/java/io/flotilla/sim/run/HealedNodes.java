@@ -1,0 +1,61 @@
+package io.flotilla.sim.run;
+
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.Durability;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.sim.check.NodeView;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+
+/** Chooses the nodes to heal at the end of a run: all, or all but one on which no partition depends. */
+final class HealedNodes {
+    private static final int ALL_BUT_ONE_IN = 3;
+
+    private final Cluster cluster;
+    private final int topics;
+    private final boolean recreating;
+
+    /**
+     * Creating a topic may need every node, so all are healed while one is missing.
+     *
+     * @param topics the number of topics that should exist
+     * @param recreating whether a topic is being recreated
+     */
+    HealedNodes(Cluster cluster, int topics, boolean recreating) {
+        this.cluster = cluster;
+        this.topics = topics;
+        this.recreating = recreating;
+    }
+
+    List<Integer> drawn(Random random) {
+        List<Integer> all = cluster.nodes().stream().map(NodeView::id).toList();
+        int missing = all.get(random.nextInt(all.size()));
+        boolean possible = random.nextInt(ALL_BUT_ONE_IN) == 0
+                && cluster.image().topics().byName().size() == topics
+                && !recreating
+                && cluster.partitions().stream().allMatch(partition -> goesWithout(missing, partition));
+        return possible ? all.stream().filter(id -> id != missing).toList() : all;
+    }
+
+    /**
+     * Whether the partition has other electable replicas, all of them intact. A corrupt replica stays electable until
+     * it detects the corruption, and a replica that left the ISR before that is no longer electable.
+     */
+    private boolean goesWithout(int node, PartitionId partition) {
+        PartitionState state = cluster.controller().partition(partition).orElseThrow();
+        boolean synced = cluster.image()
+                .topics()
+                .withId(partition.topic())
+                .map(TopicImage::settings)
+                .filter(settings -> settings.durability() == Durability.SYNCED)
+                .isPresent();
+        List<Integer> others = Stream.concat(state.isr().stream(), state.elr().stream())
+                .filter(id -> id != node)
+                .toList();
+        return synced
+                && !others.isEmpty()
+                && others.stream().noneMatch(id -> cluster.losses().isDestroyed(id, partition));
+    }
+}
