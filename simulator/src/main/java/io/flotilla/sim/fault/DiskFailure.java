@@ -2,19 +2,33 @@ package io.flotilla.sim.fault;
 
 import io.flotilla.sim.node.Drive;
 import io.flotilla.sim.node.Node;
-import java.util.function.Consumer;
 
 /** Fails a disk on a running node, which continues without it until the disk is repaired and the node restarted. */
-final class DiskFailure {
-    private DiskFailure() {}
+enum DiskFailure implements Fault {
+    /** Every write fails. */
+    WRITES,
+    /** Every fsync fails, or a single one, whose data no later fsync persists. */
+    SYNCS;
 
-    static boolean inject(FaultContext context, Consumer<Drive> failure) {
+    @Override
+    public String kind() {
+        return this == WRITES ? "disk-error" : "sync-error";
+    }
+
+    @Override
+    public boolean inject(FaultContext context) {
         Node node = context.victim();
         if (!node.running()) {
             return false;
         }
         Drive drive = node.drives().get(context.random().nextInt(node.drives().size()));
-        failure.accept(drive);
+        if (this == WRITES) {
+            drive.failWrites(true);
+        } else if (context.random().nextBoolean()) {
+            drive.failSyncs(true);
+        } else {
+            drive.failNextSync();
+        }
         boolean lossy = context.random().nextBoolean();
         context.healAfter(context.between(500, 9_000), () -> {
             drive.repair();

@@ -8,21 +8,26 @@ import java.util.List;
 import java.util.Optional;
 
 /** Replaces one of a node's disks, if the loss budget allows it. */
-final class DiskReplacement {
-    private DiskReplacement() {}
+enum DiskReplacement implements Fault {
+    EMPTY,
+    OLDER_COPY;
 
-    /** Replaces the disk with an empty one. */
-    static boolean byEmpty(FaultContext context) {
+    @Override
+    public String kind() {
+        return this == EMPTY ? "disk-emptied" : "disk-rolled-back";
+    }
+
+    @Override
+    public boolean inject(FaultContext context) {
         Node node = context.victim();
-        return replace(context, node, drive(context, node), Optional.empty());
+        return this == EMPTY ? replace(context, node, drive(context, node), Optional.empty()) : rollBack(context, node);
     }
 
     /**
      * Replaces the disk with a copy from an earlier incarnation. A directory records only which incarnations used it
      * (R6), so a copy from the same incarnation could not be detected.
      */
-    static boolean byOlder(FaultContext context) {
-        Node node = context.victim();
+    private boolean rollBack(FaultContext context, Node node) {
         if (!node.running()) {
             return false;
         }
@@ -38,7 +43,7 @@ final class DiskReplacement {
         context.env().world().at(context.between(10_000, 16_000), () -> {
             if (!node.incarnation().equals(run) && node.brokerEpoch() >= 0) {
                 if (replace(context, node, drive, Optional.of(backup))) {
-                    context.countInjected(RolledBackDisk.KIND);
+                    context.countInjected(kind());
                 }
             }
         });
