@@ -73,7 +73,7 @@ public final class PartitionHistory {
     }
 
     /** Whether compaction could have produced this batch from the records committed at its offsets. */
-    boolean isValidCompaction(StoredBatch batch) {
+    public boolean isValidCompaction(StoredBatch batch) {
         long next = batch.baseOffset();
         while (next < batch.nextOffset()) {
             StoredBatch was = committedAt(next).orElse(null);

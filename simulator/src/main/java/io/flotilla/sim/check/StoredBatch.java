@@ -73,7 +73,7 @@ public final class StoredBatch {
     }
 
     /** In offset order; compaction may have removed some. */
-    List<StoredRecord> records() {
+    public List<StoredRecord> records() {
         List<StoredRecord> known = records;
         if (known == null) {
             known = new ArrayList<>();
@@ -87,19 +87,19 @@ public final class StoredBatch {
     }
 
     /** Whether compaction has removed none of its records. */
-    boolean isWhole() {
+    public boolean isWhole() {
         return records().size() == nextOffset - baseOffset;
     }
 
     /** The record at an offset within the batch; empty if compaction removed it. */
-    Optional<StoredRecord> recordAt(long offset) {
+    public Optional<StoredRecord> recordAt(long offset) {
         return isWhole()
                 ? Optional.of(records().get((int) (offset - baseOffset)))
                 : records().stream().filter(record -> record.offset() == offset).findFirst();
     }
 
     /** The value at an offset within the batch. */
-    long valueAt(long offset) {
+    public long valueAt(long offset) {
         return recordAt(offset).map(StoredRecord::value).orElse(NO_VALUE);
     }
 

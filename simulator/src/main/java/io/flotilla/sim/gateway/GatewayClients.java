@@ -1,9 +1,9 @@
 package io.flotilla.sim.gateway;
 
 import io.flotilla.client.internal.routing.PartitionName;
-import io.flotilla.sim.check.PublishedOnce;
 import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.client.StableTopics;
+import io.flotilla.sim.invariant.PublishedOnce;
 import io.flotilla.sim.rpc.StubClient;
 import io.flotilla.sim.world.World;
 import java.util.List;

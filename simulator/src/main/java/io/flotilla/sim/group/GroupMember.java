@@ -343,7 +343,8 @@ final class GroupMember implements Member {
     private void commitLate(GroupPartition partition, GroupTransport.Committed offset) {
         client.thread().execute(() -> {
             if (!assignment.containsKey(partition)) {
-                core.commits().commit(applied.incarnation(), Map.of(partition, offset), COMMIT_TIMEOUT_MS, failures -> {});
+                core.commits()
+                        .commit(applied.incarnation(), Map.of(partition, offset), COMMIT_TIMEOUT_MS, failures -> {});
             }
         });
     }
