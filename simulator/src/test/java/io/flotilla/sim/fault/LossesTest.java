@@ -2,6 +2,7 @@ package io.flotilla.sim.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.sim.invariant.FakeCluster;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
@@ -217,5 +218,14 @@ class LossesTest {
         pass(2);
         assertThat(losses.mayStall(PARTITION)).isFalse();
         assertThat(resets).isZero();
+    }
+
+    @Test
+    void uncleanStopOfAReplicatedTopicUsesUpTheBudget() {
+        TopicImage topic = image.topics().withId(TOPIC).orElseThrow();
+        commit(image.withTopics(image.topics().with(topic.withConfig("durability", Optional.of("replicated")))));
+        assertThat(losses.mayDestroy(2, PARTITION)).isTrue();
+        losses.ended(new FakeCluster().nodes().get(0), false);
+        assertThat(losses.mayDestroy(2, PARTITION)).isFalse();
     }
 }

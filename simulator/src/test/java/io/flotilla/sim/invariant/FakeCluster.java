@@ -28,7 +28,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /** A fake cluster of three brokers and one partition with three replicas, whose state the test sets. */
-final class FakeCluster implements ClusterView, ControllerView, LossBudget {
+public final class FakeCluster implements ClusterView, ControllerView, LossBudget {
     static final TopicId TOPIC = new TopicId(new UUID(1, 1));
     static final PartitionId PARTITION = new PartitionId(TOPIC, 0);
 
@@ -38,8 +38,9 @@ final class FakeCluster implements ClusterView, ControllerView, LossBudget {
     private MetadataImage image = MetadataImage.EMPTY.withCluster("cluster", "history");
     boolean mustKeep = true;
     boolean replaced;
+    boolean destroyed;
 
-    FakeCluster() {
+    public FakeCluster() {
         for (int id = 1; id <= 3; id++) {
             nodes.put(id, new FakeNode(this, id));
             registered(id, 1, false);
@@ -205,7 +206,7 @@ final class FakeCluster implements ClusterView, ControllerView, LossBudget {
 
     @Override
     public boolean isDestroyed(int node, PartitionId partition) {
-        return false;
+        return destroyed;
     }
 
     @Override

@@ -149,4 +149,13 @@ class HwAdvanceTest {
                 .applies(FakeReplica.view(1, 3, List.of(1), 2));
         assertThatThrownBy(() -> verify(1)).isInstanceOf(Violation.class);
     }
+
+    @Test
+    void reportInTheSameEventAsACrashCounts() {
+        leaderWithRecords(List.of(1, 2));
+        cluster.replica(2).follows(1, 10, 0);
+        predicate.ending(cluster.node(2));
+        cluster.replica(1).onFetch(2, 10);
+        assertThatCode(() -> verify(1)).doesNotThrowAnyException();
+    }
 }

@@ -45,4 +45,11 @@ class HwMonotoneTest {
         cluster.replica(2).follows(1, 9, 4);
         assertThatCode(this::verify).doesNotThrowAnyException();
     }
+
+    @Test
+    void decreaseIsAllowedOnAReplicaThatLostData() {
+        cluster.destroyed = true;
+        cluster.replica(2).follows(1, 9, 4);
+        assertThatCode(this::verify).doesNotThrowAnyException();
+    }
 }
