@@ -5,11 +5,11 @@
 # Usage: simulate.sh [--seeds N] [--from S] [--minutes M] [--threads T] [--alone] [--mutant NAME]
 #        simulate.sh --seeds 1 --from S --trace [--mutant NAME]
 #
-#   --seeds N    non-vacuous seeds required (default 240), run after the regression seeds; at most 2N are tried
+#   --seeds N    non-vacuous seeds required (default 240), run after the saved ones; at most 2N are tried
 #   --from S     first seed (default 1)
 #   --minutes M  start no new seed after M minutes
 #   --threads T  seeds to run in parallel (default: one per core)
-#   --alone      skip the regression seeds (those that failed before)
+#   --alone      skip the saved seeds (those that failed before in this checkout)
 #   --trace      print every event of seed S
 #   --mutant N   apply a known bug (see mutants.sh); failing seeds are not saved
 #

@@ -2,7 +2,6 @@ package io.flotilla.sim.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.sim.invariant.FakeCluster;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
@@ -14,6 +13,7 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.sim.invariant.FakeCluster;
 import io.flotilla.sim.world.World;
 import java.util.List;
 import java.util.Map;

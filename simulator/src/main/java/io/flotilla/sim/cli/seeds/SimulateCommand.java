@@ -51,7 +51,7 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--corpus", description = "file that failing seeds are added to, and that runs first")
     private @Nullable Path corpus;
 
-    @Option(names = "--alone", description = "skip the corpus of regression seeds")
+    @Option(names = "--alone", description = "skip the seeds in --corpus")
     private boolean alone;
 
     @Override
