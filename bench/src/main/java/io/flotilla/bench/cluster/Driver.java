@@ -38,7 +38,7 @@ public final class Driver implements AutoCloseable {
 
     /** Runs a load generator in this shell, after the previous one has ended. */
     Driver run(List<String> arguments) throws IOException {
-        tell(String.join(" ", arguments));
+        writeLine(String.join(" ", arguments));
         return new Driver(arguments.get(0), process, log, true);
     }
 
@@ -58,7 +58,7 @@ public final class Driver implements AutoCloseable {
 
     /** Sends a one-word request, and returns the rest of the line that echoes it. */
     public String request(String word) throws IOException {
-        tell(word);
+        writeLine(word);
         return await(word);
     }
 
@@ -68,11 +68,11 @@ public final class Driver implements AutoCloseable {
 
     /** Sends an empty line, which starts or stops the driver's next phase. */
     public void signal() throws IOException {
-        tell("");
+        writeLine("");
     }
 
     /** Writes a line to the driver's standard input. */
-    public void tell(String line) throws IOException {
+    public void writeLine(String line) throws IOException {
         process.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
         process.getOutputStream().flush();
     }

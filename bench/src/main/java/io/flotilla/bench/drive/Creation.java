@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 final class Creation {
     private static final long PAUSE_NANOS = 50_000_000;
     private static final long POLL_NANOS = 100_000_000;
-    private static final long PATIENCE_NANOS = 120_000_000_000L;
+    private static final long TIMEOUT_NANOS = 120_000_000_000L;
 
     private Creation() {}
 
@@ -27,7 +27,7 @@ final class Creation {
                 if (exists(admin, topic)) {
                     return; // created by an attempt that timed out
                 }
-                if (clock.nanos() - beganNanos > PATIENCE_NANOS) {
+                if (clock.nanos() - beganNanos > TIMEOUT_NANOS) {
                     throw e;
                 }
                 LockSupport.parkNanos(PAUSE_NANOS);
@@ -43,7 +43,7 @@ final class Creation {
             try {
                 return query.get();
             } catch (RuntimeException e) {
-                if (clock.nanos() - beganNanos > PATIENCE_NANOS) {
+                if (clock.nanos() - beganNanos > TIMEOUT_NANOS) {
                     throw e;
                 }
                 System.err.println("retrying after " + e);

@@ -25,7 +25,7 @@ final class FirstAckCommand implements Callable<Integer> {
                     admin, new LoadAdmin.Topic(options.topic, options.partitions, replicationFactor, options.synced));
         }
         Failures failures = new Failures();
-        try (LoadProducer producer = client.producer(options.bootstrap, options.topic, LoadClient.PROMPT)) {
+        try (LoadProducer producer = client.producer(options.bootstrap, options.topic, LoadClient.NO_LINGER)) {
             producer.send(0, new byte[] {1}, failures::ended);
             producer.flush();
             failures.throwFirst();

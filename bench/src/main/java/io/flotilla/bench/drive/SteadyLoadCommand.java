@@ -48,7 +48,7 @@ final class SteadyLoadCommand implements Callable<Integer> {
         Payload payload = new Payload(recordBytes);
         BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         try (LoadProducer producer =
-                options.system.client().producer(options.bootstrap, options.topic, LoadClient.PROMPT)) {
+                options.system.client().producer(options.bootstrap, options.topic, LoadClient.NO_LINGER)) {
             long beganNanos = clock.nanos();
             for (long i = 0; ; i++) {
                 long dueNanos = beganNanos + i * SECOND_NANOS / rate;

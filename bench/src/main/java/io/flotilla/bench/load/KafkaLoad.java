@@ -28,7 +28,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** Adapts Kafka's Java client. */
 public final class KafkaLoad implements LoadClient {
-    private static final long ANSWER_SECONDS = 5;
+    private static final long TIMEOUT_SECONDS = 5;
     private static final Duration GROUP_POLL = Duration.ofMillis(100);
 
     @Override
@@ -126,10 +126,10 @@ public final class KafkaLoad implements LoadClient {
         /** Sends one concurrent request per topic, because Kafka limits the partitions that a request may create. */
         @Override
         public void createTopics(List<Topic> topics) {
-            List<KafkaFuture<Void>> answers = topics.stream()
+            List<KafkaFuture<Void>> futures = topics.stream()
                     .map(topic -> admin.createTopics(List.of(newTopic(topic))).all())
                     .toList();
-            answers.forEach(KafkaLoad::await);
+            futures.forEach(KafkaLoad::await);
         }
 
         @Override
@@ -168,13 +168,13 @@ public final class KafkaLoad implements LoadClient {
         }
     }
 
-    private static <T> T await(Future<T> answer) {
+    private static <T> T await(Future<T> future) {
         try {
-            return answer.get(ANSWER_SECONDS, TimeUnit.SECONDS);
+            return future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             throw new IllegalStateException(e.getCause());
         } catch (TimeoutException e) {
-            throw new IllegalStateException("no response within " + ANSWER_SECONDS + " s", e);
+            throw new IllegalStateException("no response within " + TIMEOUT_SECONDS + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);

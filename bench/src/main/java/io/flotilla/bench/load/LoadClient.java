@@ -12,7 +12,7 @@ public interface LoadClient {
             "buffer.memory", "67108864");
 
     /** The settings of latency runs. */
-    Map<String, String> PROMPT = Map.of("linger.ms", "0");
+    Map<String, String> NO_LINGER = Map.of("linger.ms", "0");
 
     /** Receives a group member's rebalance callbacks, during a poll. */
     interface RebalanceListener {

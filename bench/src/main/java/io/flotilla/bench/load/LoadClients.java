@@ -8,13 +8,13 @@ public enum LoadClients {
     /** A lambda defers class loading: Kafka's client is not on the class path of Flotilla's load generators. */
     KAFKA(() -> new KafkaLoad());
 
-    private final Supplier<LoadClient> maker;
+    private final Supplier<LoadClient> factory;
 
-    LoadClients(Supplier<LoadClient> maker) {
-        this.maker = maker;
+    LoadClients(Supplier<LoadClient> factory) {
+        this.factory = factory;
     }
 
     public LoadClient client() {
-        return maker.get();
+        return factory.get();
     }
 }

@@ -38,7 +38,7 @@ public final class FailoverCommand implements Callable<Integer> {
     private String system = "flotilla";
 
     @Mixin
-    private Place place = new Place();
+    private ClusterOptions clusterOptions = new ClusterOptions();
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -52,10 +52,10 @@ public final class FailoverCommand implements Callable<Integer> {
                 ? List.of(Incident.values())
                 : names.stream().map(this::incident).toList();
         LoadClients of = system();
-        try (Cluster cluster = place.cluster(of, IncidentStage.NODES);
-                IncidentStage stage = new IncidentStage(cluster)) {
+        try (Cluster cluster = clusterOptions.cluster(of, IncidentRunner.NODES);
+                IncidentRunner runner = new IncidentRunner(cluster)) {
             for (Incident incident : chosen) {
-                measure(stage, incident, of);
+                measure(runner, incident, of);
             }
             cluster.measured();
         }
@@ -82,17 +82,17 @@ public final class FailoverCommand implements Callable<Integer> {
                                         .toList()));
     }
 
-    private void measure(IncidentStage stage, Incident incident, LoadClients of) throws IOException {
+    private void measure(IncidentRunner runner, Incident incident, LoadClients of) throws IOException {
         Series gaps = new Series();
         long failed = 0;
         for (int round = 1; round <= rounds; round++) {
-            SteadyLoad.Gaps outcome = stage.suffer(incident);
+            SteadyLoad.Gaps outcome = runner.run(incident);
             gaps.add(new Workload.Figure(outcome.longestMs(), 0));
             failed += outcome.failedRecords();
-            say("  %s %d: %.0f ms, %d failed", incident.label(), round, outcome.longestMs(), outcome.failedRecords());
+            print("  %s %d: %.0f ms, %d failed", incident.label(), round, outcome.longestMs(), outcome.failedRecords());
         }
         boolean within = gaps.median() <= incident.goalMedianMs && gaps.max() <= incident.goalMaxMs && failed == 0;
-        say(
+        print(
                 "incident %s system=%s runs=%d median=%.0f max=%.0f goal_median=%.0f goal_max=%.0f failed_records=%d"
                         + " verdict=%s",
                 incident.label(),
@@ -106,7 +106,7 @@ public final class FailoverCommand implements Callable<Integer> {
                 within ? "within" : "beyond");
     }
 
-    private void say(String format, Object... values) {
+    private void print(String format, Object... values) {
         spec.commandLine().getOut().println(String.format(Locale.ROOT, format, values));
     }
 }

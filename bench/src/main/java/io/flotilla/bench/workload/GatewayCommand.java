@@ -36,7 +36,7 @@ public final class GatewayCommand implements Callable<Integer> {
     private int nodes;
 
     @Mixin
-    private Place place = new Place();
+    private ClusterOptions clusterOptions = new ClusterOptions();
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -48,7 +48,7 @@ public final class GatewayCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "--rounds " + rounds + " --nodes " + nodes + ": use at least 1 round and 1 to 5 nodes");
         }
-        try (Cluster cluster = place.cluster(LoadClients.FLOTILLA, nodes)) {
+        try (Cluster cluster = clusterOptions.cluster(LoadClients.FLOTILLA, nodes)) {
             cluster.start();
             Topics.create(cluster, Topics.NAME, PARTITIONS);
             compare(cluster, "produce", "--warm-up-records=" + RECORDS / 2);

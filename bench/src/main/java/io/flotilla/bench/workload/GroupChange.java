@@ -91,11 +91,11 @@ record GroupChange(String name, Kind kind, KafkaProtocol protocol) implements Wo
         String share = Integer.toString(PARTITIONS / members.size());
         long lastNanos = Long.MIN_VALUE;
         for (Driver member : members) {
-            String[] said = member.await("holds").split(" ");
-            while (!said[0].equals(share)) {
-                said = member.await("holds").split(" ");
+            String[] fields = member.await("holds").split(" ");
+            while (!fields[0].equals(share)) {
+                fields = member.await("holds").split(" ");
             }
-            lastNanos = Math.max(lastNanos, Long.parseLong(said[1]));
+            lastNanos = Math.max(lastNanos, Long.parseLong(fields[1]));
         }
         return lastNanos;
     }

@@ -9,12 +9,12 @@ import java.util.Locale;
  * settings.
  */
 enum Incident {
-    KILL_LEADER(Deed.KILL, Victim.LEADER, 500, 1_500),
-    KILL_LEADER_AND_CONTROLLER(Deed.KILL, Victim.LEADER_AND_CONTROLLER, 1_500, 3_500),
-    FREEZE_LEADER(Deed.FREEZE, Victim.LEADER, 4_500, 4_500),
-    KILL_FOLLOWER(Deed.KILL, Victim.FOLLOWER, 1_000, 1_000),
-    FREEZE_FOLLOWER(Deed.FREEZE, Victim.FOLLOWER, 4_500, 4_500),
-    ROLLING_RESTART(Deed.STOP, Victim.EACH_IN_TURN, 300, 1_000);
+    KILL_LEADER(Fault.KILL, Victim.LEADER, 500, 1_500),
+    KILL_LEADER_AND_CONTROLLER(Fault.KILL, Victim.LEADER_AND_CONTROLLER, 1_500, 3_500),
+    FREEZE_LEADER(Fault.FREEZE, Victim.LEADER, 4_500, 4_500),
+    KILL_FOLLOWER(Fault.KILL, Victim.FOLLOWER, 1_000, 1_000),
+    FREEZE_FOLLOWER(Fault.FREEZE, Victim.FOLLOWER, 4_500, 4_500),
+    ROLLING_RESTART(Fault.STOP, Victim.EACH_IN_TURN, 300, 1_000);
 
     /** The node that fails. */
     enum Victim {
@@ -27,13 +27,13 @@ enum Incident {
         EACH_IN_TURN
     }
 
-    final Deed deed;
+    final Fault fault;
     final Victim victim;
     final double goalMedianMs;
     final double goalMaxMs;
 
-    Incident(Deed deed, Victim victim, double goalMedianMs, double goalMaxMs) {
-        this.deed = deed;
+    Incident(Fault fault, Victim victim, double goalMedianMs, double goalMaxMs) {
+        this.fault = fault;
         this.victim = victim;
         this.goalMedianMs = goalMedianMs;
         this.goalMaxMs = goalMaxMs;

@@ -32,7 +32,7 @@ public final class MachineCommand implements Callable<Integer> {
     private int duration = 5;
 
     @Mixin
-    private Place place = new Place();
+    private ClusterOptions clusterOptions = new ClusterOptions();
 
     @Mixin
     private Results results = new Results();
@@ -48,7 +48,7 @@ public final class MachineCommand implements Callable<Integer> {
         append(4096, fsyncs);
         Map<String, Double> metrics = new TreeMap<>(fsyncs.percentiles("fsync"));
         metrics.put("disk_mb_per_s", append(16 * MIB, new Latencies()));
-        metrics.putAll(new Loopback(clock, duration).measure(place.work()));
+        metrics.putAll(new Loopback(clock, duration).measure(clusterOptions.work()));
         spec.commandLine().getOut().println("machine " + Results.format(metrics));
         Map<String, Object> result = new HashMap<>(metrics);
         result.put("workload", "machine");
@@ -61,7 +61,7 @@ public final class MachineCommand implements Callable<Integer> {
         byte[] random = new byte[blockBytes];
         new Random(0).nextBytes(random);
         ByteBuffer block = ByteBuffer.allocateDirect(blockBytes).put(random);
-        Path file = Files.createTempFile(Files.createDirectories(place.work()), "disk", null);
+        Path file = Files.createTempFile(Files.createDirectories(clusterOptions.work()), "disk", null);
         try (FileChannel channel =
                 FileChannel.open(file, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE)) {
             long start = clock.nanos();

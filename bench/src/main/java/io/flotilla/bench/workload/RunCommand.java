@@ -47,7 +47,7 @@ public final class RunCommand implements Callable<Integer> {
     private Results results = new Results();
 
     @Mixin
-    private Place place = new Place();
+    private ClusterOptions clusterOptions = new ClusterOptions();
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -79,9 +79,9 @@ public final class RunCommand implements Callable<Integer> {
     }
 
     private void compare(Workload workload) throws IOException {
-        say("%s: %s", workload.name(), workload.description());
+        print("%s: %s", workload.name(), workload.description());
         if (load.partitions != null || load.rate != null) {
-            say(
+            print(
                     "  overrides: partitions=%s rate=%s",
                     Objects.toString(load.partitions, "-"), Objects.toString(load.rate, "-"));
         }
@@ -101,7 +101,7 @@ public final class RunCommand implements Callable<Integer> {
                 metrics.put("ratio", ratio(workload, measured, kafka));
             }
             metrics.putAll(measured.medianMetrics());
-            say(
+            print(
                     "median %s %s=%.2f unit=%s range=%s %s",
                     workload.name(),
                     variant,
@@ -122,20 +122,20 @@ public final class RunCommand implements Callable<Integer> {
 
     private void printResult(Workload workload, Series flotilla, Series others) {
         double ratio = ratio(workload, flotilla, others);
-        say(
+        print(
                 "  ranges flotilla=%s kafka=%s; CPU s of the nodes flotilla=%.1f kafka=%.1f",
                 flotilla.range(), others.range(), flotilla.medianCpuSeconds(), others.medianCpuSeconds());
-        say(
+        print(
                 "result %s flotilla=%.1f kafka=%.1f ratio=%.2f unit=%s",
                 workload.name(), flotilla.median(), others.median(), ratio, workload.unit());
     }
 
     private Workload.Figure measure(Workload workload, int round, Variant variant) throws IOException {
-        try (Cluster cluster = place.cluster(variant, workload.nodes(), load.security())) {
+        try (Cluster cluster = clusterOptions.cluster(variant, workload.nodes(), load.security())) {
             Workload.Figure figure = workload.measure(
                     cluster, new Round(workload.name() + "-" + variant + "-" + round, Topics.NAME, load));
             cluster.measured();
-            say(
+            print(
                     "  round %d %-11s %.1f %s (CPU s of the nodes %.1f, load %.1f)",
                     round,
                     variant,
@@ -151,11 +151,11 @@ public final class RunCommand implements Callable<Integer> {
     /** The options that affect a result, as typed on the command line. */
     private List<String> options() {
         List<String> options = new ArrayList<>(load.asArguments());
-        place.jvmOptions().forEach(option -> options.add("--jvm-option=" + option));
+        clusterOptions.jvmOptions().forEach(option -> options.add("--jvm-option=" + option));
         return options;
     }
 
-    private void say(String format, Object... values) {
+    private void print(String format, Object... values) {
         spec.commandLine().getOut().println(String.format(Locale.ROOT, format, values));
     }
 }

@@ -32,9 +32,9 @@ final class SharedClusters implements AutoCloseable {
 
     private record Topic(String name, long lastUsedNanos) {}
 
-    SharedClusters(Place place, int nodes, Optional<Security> security) throws IOException {
-        flotilla = place.cluster(Variant.REPLICATED, nodes, security);
-        kafka = place.cluster(Variant.KAFKA, nodes, security);
+    SharedClusters(ClusterOptions clusterOptions, int nodes, Optional<Security> security) throws IOException {
+        flotilla = clusterOptions.cluster(Variant.REPLICATED, nodes, security);
+        kafka = clusterOptions.cluster(Variant.KAFKA, nodes, security);
     }
 
     void start() throws IOException {

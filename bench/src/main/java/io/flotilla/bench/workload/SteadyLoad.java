@@ -14,7 +14,7 @@ record SteadyLoad(Driver driver) implements AutoCloseable {
 
     /** Directs the load to a partition, and waits for that many acknowledgements from it. */
     void warmUp(int partition, int acks) throws IOException {
-        driver.tell("partition " + partition + " " + acks);
+        driver.writeLine("partition " + partition + " " + acks);
         driver.await("sending");
     }
 

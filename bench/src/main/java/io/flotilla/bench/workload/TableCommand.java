@@ -61,7 +61,7 @@ public final class TableCommand implements Callable<Integer> {
     private Path certificateScript = Path.of("");
 
     @Mixin
-    private Place place = new Place();
+    private ClusterOptions clusterOptions = new ClusterOptions();
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
@@ -101,7 +101,7 @@ public final class TableCommand implements Callable<Integer> {
 
     /** The next cluster reuses the directories of the one that failed. */
     private Path keepLogs(TableRow row) throws IOException {
-        Path work = Files.createDirectories(place.work());
+        Path work = Files.createDirectories(clusterOptions.work());
         Path kept = work.resolveSibling("failed").resolve(row.name());
         try (Stream<Path> logs = Files.find(
                 work, LOG_DEPTH, (path, attributes) -> path.toString().endsWith(".log"))) {
@@ -133,7 +133,7 @@ public final class TableCommand implements Callable<Integer> {
         Optional<Security> security =
                 first.secure() ? Optional.of(new Security(certificateScript, 0)) : Optional.empty();
         try (SharedClusters clusters =
-                new SharedClusters(place, first.workload().nodes(), security)) {
+                new SharedClusters(clusterOptions, first.workload().nodes(), security)) {
             clusters.start();
             if (warmUp > 0) {
                 for (TableRow row : rows) {
@@ -161,7 +161,7 @@ public final class TableCommand implements Callable<Integer> {
     }
 
     private Workload.Figure runOnFreshCluster(TableRow row, Variant variant) throws IOException {
-        try (Cluster cluster = place.cluster(variant, row.workload().nodes(), Optional.empty())) {
+        try (Cluster cluster = clusterOptions.cluster(variant, row.workload().nodes(), Optional.empty())) {
             cluster.syncFileSystem();
             Workload.Figure figure =
                     row.workload().measure(cluster, new Round(row.name(), Topics.NAME, new LoadOptions()));
@@ -172,7 +172,7 @@ public final class TableCommand implements Callable<Integer> {
 
     private void alternate(List<TableRow> rows, TableFile file, Runner runner) throws IOException {
         List<String> options = new ArrayList<>(List.of("--warm-up=" + warmUp, "--duration=" + duration));
-        place.jvmOptions().forEach(option -> options.add("--jvm-option=" + option));
+        clusterOptions.jvmOptions().forEach(option -> options.add("--jvm-option=" + option));
         for (int round = 1; round <= rounds; round++) {
             for (TableRow row : rows) {
                 List<Variant> order = new ArrayList<>(row.variants());

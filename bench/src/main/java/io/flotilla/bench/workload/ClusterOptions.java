@@ -17,7 +17,7 @@ import java.util.Optional;
 import picocli.CommandLine.Option;
 
 /** The options for where clusters run. scripts/bench.sh supplies the directories. */
-final class Place {
+final class ClusterOptions {
     private static final int PORTS_APART = 100;
 
     @Option(

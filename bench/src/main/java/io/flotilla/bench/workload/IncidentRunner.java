@@ -12,11 +12,11 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /** A three-node cluster under steady load, into which incidents are injected. Used by one thread. */
-final class IncidentStage implements AutoCloseable {
+final class IncidentRunner implements AutoCloseable {
     static final int NODES = 3;
     private static final int PARTITIONS = 12;
     private static final long PAUSE_NANOS = 100_000_000;
-    private static final long PATIENCE_NANOS = 120_000_000_000L;
+    private static final long TIMEOUT_NANOS = 120_000_000_000L;
     /** Long enough for a session to end, a leader to be elected and the client to find it. */
     private static final long WATCH_NANOS = 8_000_000_000L;
     /** A shorter time since the last acknowledgement means that they have resumed. */
@@ -29,45 +29,45 @@ final class IncidentStage implements AutoCloseable {
     private final Driver admin;
     private final SteadyLoad load;
 
-    IncidentStage(Cluster cluster) throws IOException {
+    IncidentRunner(Cluster cluster) throws IOException {
         this.cluster = cluster;
         cluster.start();
         cluster.useSyncedTopics(true);
         this.admin = cluster.drive("admin", Topics.NAME, "--partitions=" + PARTITIONS, "--replication-factor=" + NODES);
         admin.request("create");
         this.load = new SteadyLoad(cluster.drive("steady-load", Topics.NAME));
-        awaitWhole();
+        awaitFullIsr();
     }
 
     /** Injects the incident once, then waits until all replicas are in sync again. */
-    SteadyLoad.Gaps suffer(Incident incident) throws IOException {
-        return incident.victim == Incident.Victim.EACH_IN_TURN ? roll(incident) : strike(incident);
+    SteadyLoad.Gaps run(Incident incident) throws IOException {
+        return incident.victim == Incident.Victim.EACH_IN_TURN ? roll(incident) : inject(incident);
     }
 
     private SteadyLoad.Gaps roll(Incident incident) throws IOException {
         load.warmUp(0, WARM_UP_ACKS);
         load.watch();
         for (int node = 1; node <= NODES; node++) {
-            incident.deed.strike(cluster, node);
-            incident.deed.undo(cluster, node);
-            awaitWhole();
+            incident.fault.inject(cluster, node);
+            incident.fault.recover(cluster, node);
+            awaitFullIsr();
         }
         return load.gaps();
     }
 
-    private SteadyLoad.Gaps strike(Incident incident) throws IOException {
+    private SteadyLoad.Gaps inject(Incident incident) throws IOException {
         int partition = chosen(incident.victim);
         load.warmUp(partition, WARM_UP_ACKS);
         load.watch();
         int victim = victim(incident.victim, partition);
-        incident.deed.strike(cluster, victim);
-        long struckNanos = clock.nanos();
-        while (clock.nanos() - struckNanos < WATCH_NANOS || load.gaps().openMs() > OPEN_MS_MAX) {
-            pause(struckNanos, "acknowledgements resume");
+        incident.fault.inject(cluster, victim);
+        long injectedNanos = clock.nanos();
+        while (clock.nanos() - injectedNanos < WATCH_NANOS || load.gaps().openMs() > OPEN_MS_MAX) {
+            pause(injectedNanos, "acknowledgements resume");
         }
         SteadyLoad.Gaps gaps = load.gaps();
-        incident.deed.undo(cluster, victim);
-        awaitWhole();
+        incident.fault.recover(cluster, victim);
+        awaitFullIsr();
         return gaps;
     }
 
@@ -104,7 +104,7 @@ final class IncidentStage implements AutoCloseable {
         return Integer.parseInt(admin.request("controller"));
     }
 
-    private void awaitWhole() throws IOException {
+    private void awaitFullIsr() throws IOException {
         long beganNanos = clock.nanos();
         while (!admin.request("in-sync").equals("true")) {
             pause(beganNanos, "every replica is in sync");
@@ -112,8 +112,8 @@ final class IncidentStage implements AutoCloseable {
     }
 
     private void pause(long sinceNanos, String awaited) throws IOException {
-        if (clock.nanos() - sinceNanos > PATIENCE_NANOS) {
-            throw new IOException("timed out after " + PATIENCE_NANOS / 1_000_000_000 + " s waiting for: " + awaited);
+        if (clock.nanos() - sinceNanos > TIMEOUT_NANOS) {
+            throw new IOException("timed out after " + TIMEOUT_NANOS / 1_000_000_000 + " s waiting for: " + awaited);
         }
         LockSupport.parkNanos(PAUSE_NANOS);
     }
