@@ -10,10 +10,10 @@
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-# shellcheck source=scripts/hosts.sh
-. "$FLOTILLA_SCRIPTS/hosts.sh"
-# shellcheck source=scripts/secrets.sh
-. "$FLOTILLA_SCRIPTS/secrets.sh"
+# shellcheck source=scripts/lib/hosts.sh
+. "$FLOTILLA_SCRIPTS/lib/hosts.sh"
+# shellcheck source=scripts/lib/secrets.sh
+. "$FLOTILLA_SCRIPTS/lib/secrets.sh"
 
 while [ $# -gt 0 ]; do
   case "$1" in

@@ -1,4 +1,5 @@
-# Shared by the scripts of this folder; sourced, never run. hosts.sh sends it to other hosts, where it has no file.
+# Functions that every script sources. lib/hosts.sh also sends this file to remote hosts on standard input.
+# It stays outside lib/, because released versions of upgrade-cluster.sh deploy only this file and the launcher from a --package.
 # shellcheck shell=bash
 
 FLOTILLA_SCRIPTS=$(cd "$(dirname "${BASH_SOURCE[0]:-.}")" && pwd)

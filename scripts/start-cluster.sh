@@ -34,14 +34,14 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 started=$(now_ms)
-# shellcheck source=scripts/hosts.sh
-. "$FLOTILLA_SCRIPTS/hosts.sh"
-# shellcheck source=scripts/secrets.sh
-. "$FLOTILLA_SCRIPTS/secrets.sh"
-# shellcheck source=scripts/plan.sh
-. "$FLOTILLA_SCRIPTS/plan.sh"
-# shellcheck source=scripts/deploy.sh
-. "$FLOTILLA_SCRIPTS/deploy.sh"
+# shellcheck source=scripts/lib/hosts.sh
+. "$FLOTILLA_SCRIPTS/lib/hosts.sh"
+# shellcheck source=scripts/lib/secrets.sh
+. "$FLOTILLA_SCRIPTS/lib/secrets.sh"
+# shellcheck source=scripts/lib/plan.sh
+. "$FLOTILLA_SCRIPTS/lib/plan.sh"
+# shellcheck source=scripts/lib/deploy.sh
+. "$FLOTILLA_SCRIPTS/lib/deploy.sh"
 
 nodes='' controllers='' brokers='' base_port='' clean=false timeout=60 install_java=false systemd=false
 while [ $# -gt 0 ]; do
@@ -81,7 +81,7 @@ fi
 
 if $dry_run && $remote; then
   say "HOST$ node.sh ARGUMENTS stands for: ssh ${ssh_options[*]} HOST bash -s -- ARGUMENTS, which reads scripts/lib.sh"
-  say "and scripts/node.sh. No host was contacted; a real run skips the steps that are already done."
+  say "and scripts/lib/node.sh. No host was contacted; a real run skips the steps that are already done."
 fi
 inspect_hosts
 if $clean && { [ ${#node_at[@]} -gt 0 ] || [ -f "$cluster_dir/secrets/ca.pem" ]; }; then

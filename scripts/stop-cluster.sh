@@ -15,8 +15,8 @@
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-# shellcheck source=scripts/hosts.sh
-. "$FLOTILLA_SCRIPTS/hosts.sh"
+# shellcheck source=scripts/lib/hosts.sh
+. "$FLOTILLA_SCRIPTS/lib/hosts.sh"
 
 only='' timeout=30 kill=false disable=false
 while [ $# -gt 0 ]; do

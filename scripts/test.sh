@@ -25,8 +25,8 @@
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-# shellcheck source=scripts/shares.sh
-. "$FLOTILLA_SCRIPTS/shares.sh"
+# shellcheck source=scripts/lib/shares.sh
+. "$FLOTILLA_SCRIPTS/lib/shares.sh"
 
 share='' list=false all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false kafka=false with_packages=false
 while [ $# -gt 0 ]; do
@@ -97,7 +97,7 @@ step() {
 logged() { "$@" 2>&1 | tee -a "$log"; }
 
 lint_scripts() {
-  local scripts=(scripts/*.sh scripts/flotilla docker/*.sh examples/*/*.sh .ci/run chaos-tests/src/test/resources/hosts/*.sh
+  local scripts=(scripts/*.sh scripts/lib/*.sh scripts/flotilla docker/*.sh examples/*/*.sh .ci/run chaos-tests/src/test/resources/hosts/*.sh
     distribution/src/deb/control/p*)
   if ! command -v shellcheck >/dev/null; then
     [ -z "${CI:-}" ] || die "the scripts cannot be checked: shellcheck is missing"

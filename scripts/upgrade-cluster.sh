@@ -15,12 +15,12 @@
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-# shellcheck source=scripts/hosts.sh
-. "$FLOTILLA_SCRIPTS/hosts.sh"
-# shellcheck source=scripts/secrets.sh
-. "$FLOTILLA_SCRIPTS/secrets.sh"
-# shellcheck source=scripts/deploy.sh
-. "$FLOTILLA_SCRIPTS/deploy.sh"
+# shellcheck source=scripts/lib/hosts.sh
+. "$FLOTILLA_SCRIPTS/lib/hosts.sh"
+# shellcheck source=scripts/lib/secrets.sh
+. "$FLOTILLA_SCRIPTS/lib/secrets.sh"
+# shellcheck source=scripts/lib/deploy.sh
+. "$FLOTILLA_SCRIPTS/lib/deploy.sh"
 
 package='' timeout=600 stop_seconds=120
 while [ $# -gt 0 ]; do

@@ -33,14 +33,10 @@
       <directory>../scripts</directory>
       <outputDirectory>bin</outputDirectory>
       <includes>
-        <include>deploy.sh</include>
-        <include>hosts.sh</include>
         <include>lib.sh</include>
-        <include>node.sh</include>
-        <include>plan.sh</include>
-        <include>secrets.sh</include>
-        <include>systemd.sh</include>
+        <include>lib/*.sh</include>
       </includes>
+      <excludes><exclude>lib/shares.sh</exclude></excludes>
     </fileSet>
     <fileSet>
       <directory>..</directory>

@@ -175,7 +175,7 @@ class DocumentationTest {
         }
         String source = Files.readString(script);
         if (source.contains("cluster_option")) {
-            source += Files.readString(script.resolveSibling("hosts.sh"));
+            source += Files.readString(script.resolveSibling("lib/hosts.sh"));
         }
         List<String> caseLabels = matches("(?<=\\s)(--?[a-z-]+)(?:\\)| \\| -)", source.replaceAll("(?m)^#.*", ""));
         return words.stream()

@@ -1,10 +1,10 @@
 # Where the nodes of a cluster are, and how to reach them: this host, or several over ssh. Sourced after lib.sh.
 # shellcheck shell=bash disable=SC2034  # the scripts that source this file read its variables
 
-# shellcheck source=scripts/node.sh
-. "$FLOTILLA_SCRIPTS/node.sh"
-# shellcheck source=scripts/systemd.sh
-. "$FLOTILLA_SCRIPTS/systemd.sh"
+# shellcheck source=scripts/lib/node.sh
+. "$FLOTILLA_SCRIPTS/lib/node.sh"
+# shellcheck source=scripts/lib/systemd.sh
+. "$FLOTILLA_SCRIPTS/lib/systemd.sh"
 
 hosts=(here) remote=false dry_run=false cluster_dir='' cluster_options=() ssh_options=(-o BatchMode=yes -o ConnectTimeout=10)
 declare -A unreachable=()
@@ -100,7 +100,7 @@ on_host() {
 
 node_program() {
   printf 'set -euo pipefail\n'
-  cat "$FLOTILLA_SCRIPTS"/{lib,node,systemd}.sh
+  cat "$FLOTILLA_SCRIPTS"/{lib,lib/node,lib/systemd}.sh
   if [ -n "${node_pem:-}" ]; then printf 'node_pem=%q ca_pem=%q\n' "$node_pem" "${ca_pem:-}"; fi
   # shellcheck disable=SC2016  # for the bash that reads it
   printf 'node_command "$@"\n'
