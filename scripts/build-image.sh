@@ -56,7 +56,7 @@ make_base() {
     tail -n 20 "$folder/log" >&2
     die "debootstrap failed; fix the error above $otherwise"
   fi
-  # What no node reads; the licences stay.
+  # Remove files that a node does not need, but keep the licences.
   find "$root"/usr/share/doc -type f -not -name copyright -delete
   rm -rf "$root"/var/cache/apt/* "$root"/var/lib/apt/lists/* "$root"/usr/share/man/* "$root"/usr/share/locale/* \
     "$root"/var/log/*
@@ -67,7 +67,7 @@ make_base() {
 
 ensure_engine
 if [ -z "$base" ]; then
-  # Two that want the same base at once make it once.
+  # The lock keeps concurrent runs from building the same base image twice.
   exec 9>"${TMPDIR:-/tmp}/flotilla-base.lock"
   flock 9
   release=$(. /etc/os-release && [ "${ID:-}" = debian ] && printf '%s' "${VERSION_CODENAME:-}") || release=''
@@ -101,7 +101,7 @@ if ! DOCKER_BUILDKIT=$builder docker build --network none --build-arg "BASE=$bas
   die "docker build failed"
 fi
 if [ -n "$before" ] && [ "$before" != "$(docker image inspect --format '{{.Id}}' "$tag")" ]; then
-  # Refused when it has another name or is in use, and that is right.
+  # The engine keeps the previous image if it has another tag or is in use.
   docker rmi "$before" >/dev/null 2>&1 || true
 fi
 say "image: $tag, $(megabytes "$tag") on a base of $(megabytes "$base"), in $(seconds_since "$started") s"

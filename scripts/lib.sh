@@ -38,9 +38,8 @@ now_ms() { date +%s%3N; }
 # seconds_since START: since a value of now_ms, with one decimal
 seconds_since() { awk -v a="$1" -v b="$(now_ms)" 'BEGIN { printf "%.1f", (b - a) / 1000 }'; }
 
-# patience TIMES: the JVM's optimizing compiler waits until code has run so many times as often as by default, and what comes
-# before it does not measure code while it is busy: else it takes a core while a node starts or a simulation warms up, for
-# code that runs a few thousand times.
+# patience TIMES: JVM options that raise the C2 compile thresholds TIMES-fold and skip profiling while C2 is busy.
+# Otherwise C2 takes a core during startup for methods that run only a few thousand times.
 patience() {
   printf '%s ' "-XX:Tier4InvocationThreshold=$((5000 * $1))" "-XX:Tier4MinInvocationThreshold=$((600 * $1))" \
     "-XX:Tier4CompileThreshold=$((15000 * $1))" "-XX:Tier4BackEdgeThreshold=$((40000 * $1))" \
@@ -78,7 +77,7 @@ java_command() {
   fi
 }
 
-# java_major [JAVA]: its version, read from the file beside it, because starting a JVM only to ask costs every start.
+# java_major [JAVA]: the major version. Read from the release file if there is one, which is faster than starting a JVM.
 java_major() {
   local java=${1:-} home version
   [ -n "$java" ] || java=$(java_command)
@@ -127,7 +126,7 @@ require_build() {
   [ -d "$FLOTILLA_LIB" ] || die "Flotilla is not built ($FLOTILLA_LIB is missing); run: scripts/build.sh"
 }
 
-# ensure_debian_packages PACKAGE...: installs what is missing, as root on Debian; else says what is.
+# ensure_debian_packages PACKAGE...: installs the missing ones as root on Debian; otherwise fails and names them.
 ensure_debian_packages() {
   local missing=() package
   for package in "$@"; do
@@ -150,15 +149,14 @@ ensure_tools() {
   [ -n "$(jdk_home)" ] || wanted+=(default-jdk-headless)
   command -v mvn >/dev/null || wanted+=(maven)
   [ ${#wanted[@]} -eq 0 ] || ensure_debian_packages "${wanted[@]}"
-  # Where java on the path is a JRE's or an old one's, Maven and the nodes run on the JDK all the same.
+  # Makes Maven and the nodes use this JDK even if the java on the path is a JRE or too old.
   JAVA_HOME=$(jdk_home)
   [ -n "$JAVA_HOME" ] || die "no JDK 17 or later found (javac is missing); install one or set JAVA_HOME"
   export JAVA_HOME
   require_java
 }
 
-# class_archive: the archive of parsed and verified classes beside the build (see archive-classes.sh), where it is whole.
-# A JVM crashes on one that was cut off.
+# class_archive: the class data sharing archive (see archive-classes.sh), unless it is truncated, which would crash the JVM.
 class_archive() {
   local archive=${FLOTILLA_LIB%/lib}/classes.jsa
   [ -r "$archive" ] && [ -r "$archive.size" ] || return 0
@@ -175,12 +173,12 @@ node_ids() {
   return 0
 }
 
-# node_pid N: the process that is the node, whoever started it; empty when it does not run.
+# node_pid N: the node's process id, however it was started; empty if it is not running.
 node_pid() {
   local properties process
   properties=$(node_dir "$1")/server.properties
   while read -r process; do
-    # Not an editor, nor a check of the file.
+    # Skip other processes that name the file, such as an editor or a config check.
     if tr '\0' ' ' <"$process" | grep -qF " server $properties "; then
       process=${process#/proc/}
       printf '%s' "${process%/cmdline}"
@@ -191,12 +189,12 @@ node_pid() {
 
 node_running() { [ -n "$(node_pid "$1")" ]; }
 
-# node_property N KEY: as server.properties has it; empty when it does not.
+# node_property N KEY: the value in server.properties; empty if it is not set.
 node_property() {
   read_properties "$(node_dir "$1")/server.properties" | LC_ALL=C sed -n "s/^${2//./\\.}=//p" | tail -n 1
 }
 
-# node_endpoint N LISTENER: where others reach the node, HOST:PORT; empty when it has no such listener.
+# node_endpoint N LISTENER: the advertised HOST:PORT; empty if the node has no such listener.
 node_endpoint() {
   local listeners
   listeners=$(node_property "$1" advertised.listeners)
@@ -204,8 +202,7 @@ node_endpoint() {
   tr ',' '\n' <<<"$listeners" | sed -n "s#^[[:space:]]*$2://##p"
 }
 
-# node_http N: where it serves metrics and health checks, as others reach it; empty when it does not. Without http.listener
-# that is two ports above INTERNAL.
+# node_http N: the advertised HTTP address; empty if HTTP is disabled. It defaults to INTERNAL's port plus 2.
 node_http() {
   local given internal
   given=$(node_property "$1" http.listener)
@@ -227,8 +224,7 @@ cluster_endpoints() {
 
 engine_answers() { docker info >/dev/null 2>&1; }
 
-# ensure_engine: a container engine that answers; installs and starts Docker where it may (Debian, as root), or says what is
-# missing.
+# ensure_engine: checks that a container engine responds. As root on Debian, installs and starts Docker if necessary.
 ensure_engine() {
   local log=/var/log/flotilla-dockerd.log started
   engine_answers && return 0
@@ -241,7 +237,7 @@ ensure_engine() {
   if [ -d /run/systemd/system ]; then
     systemctl start docker || die "the container engine failed to start; see: journalctl -u docker"
   else
-    # Without an init system nobody has mounted these yet, and the engine does not.
+    # Without an init system the cgroups are not mounted, and the engine does not mount them.
     if ! grep -q ' cgroup2\? ' /proc/mounts && command -v cgroupfs-mount >/dev/null; then cgroupfs-mount; fi
     nohup dockerd >"$log" 2>&1 </dev/null &
     disown

@@ -37,7 +37,7 @@ case $kill in leader | controller | both | none) ;; *) die "--kill $kill: must b
 case $producer in kafka | flotilla) ;; *) die "--producer $producer: must be kafka or flotilla" ;; esac
 [ -z "$file" ] || [ -r "$file" ] || die "cannot read '$file'"
 
-# A real text of up to a million lines: the package index where apt keeps one, else the largest text in the usual places.
+# Up to a million lines of real text: the apt package index, or else the largest text file in the usual places.
 # awk reads to the end where head would leave the writer with a broken pipe.
 find_text() {
   local index text=$FLOTILLA_ROOT/run/quickstart.txt
@@ -54,7 +54,7 @@ find_text() {
     largest
 }
 
-# largest: of lines "SIZE PATH" the path of the largest file; nothing of none.
+# largest: reads lines of "SIZE PATH" and prints the path of the largest file, if any.
 largest() { sort -rn | awk 'NR == 1 { sub(/^[0-9]+ /, ""); print }'; }
 
 ensure_tools

@@ -97,7 +97,7 @@ if $clean && { [ ${#node_at[@]} -gt 0 ] || [ -f "$cluster_dir/secrets/ca.pem" ];
   if [ -f "$cluster_dir/secrets/ca.pem" ]; then
     if $dry_run; then say "rm -rf $cluster_dir/secrets"; else rm -rf --one-file-system -- "$cluster_dir/secrets"; fi
   fi
-  # Anything else is not the cluster's.
+  # Keep the directory if it holds files that the cluster did not create.
   if ! $dry_run; then rmdir --ignore-fail-on-non-empty -- "$cluster_dir"; fi
   inspect_hosts
 fi
@@ -119,7 +119,7 @@ if ! $secure && ! $remote && [ ${#node_at[@]} = 0 ] && [ -f "${gateway_jar[0]}" 
 if $dry_run; then cluster_id='(generated on first start)'; fi
 cluster_id=${cluster_id:-$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')}
 
-# The nodes to start, and the hosts where there are any.
+# The nodes to start, and their hosts.
 down=() down_hosts=() endpoints='' serving=0
 for host in "${reachable[@]}"; do
   before=${#down[@]}
@@ -177,7 +177,7 @@ alive() {
   on_host "$1" alive $(down_on "$1")
 }
 
-# watch WAITER: ends the waiter when a node that was started ends; a host that does not answer proves nothing.
+# watch WAITER: kills the process WAITER if a started node exits. An unreachable host does not count as an exit.
 watch() {
   local host
   while sleep 0.5; do
@@ -195,7 +195,7 @@ wait_ready() {
   if [ ${#node_at[@]} = 0 ]; then
     command+=(--first-write)
   elif [ ${#down[@]} -gt 0 ] && [ ${#unreachable[@]} = 0 ] && [ ${#left_out[@]} = 0 ]; then
-    # Whoever stops one node after another must not stop the next before this one has caught up.
+    # In a rolling restart, the next node must not be stopped before this one has caught up.
     command+=(--full-isr)
   fi
   if $dry_run; then

@@ -34,14 +34,14 @@ done
 open_hosts
 inspect_hosts
 
-# stop: the nodes of the host that are in leaving.
+# stop: stops the host's nodes that are listed in $leaving.
 stop() {
   local id here=()
   for id in $(found_on "$1"); do if [[ " $leaving " == *" $id "* ]]; then here+=("$id"); fi; done
   [ ${#here[@]} = 0 ] || on_host "$1" stop "$kill" "$timeout" "${here[@]}"
 }
 
-# running ROLES: the nodes with exactly these roles that run and are meant.
+# running ROLES: the selected nodes that are running and have exactly these roles.
 running() {
   local id
   for id in $(found_ids); do
@@ -60,7 +60,7 @@ if [ -n "$only" ] && [ -z "${node_at[$only]:-}" ]; then
 fi
 
 started=$(now_ms) stopped=0 held=true
-# A broker that leaves needs a controller to hand its leaderships over.
+# Brokers stop first, because a controlled shutdown needs a controller.
 for leaving in "$(running broker)" "$(running broker,controller)" "$(running controller)"; do
   [ -n "$leaving" ] || continue
   each_host stop "${reachable[@]}" || held=false

@@ -112,7 +112,7 @@ maven() {
   mvn -B -ntp -Pchecks "$@" 2>&1 | tee -a "$log" | progress
 }
 
-# What a reader wants to see of Maven's output: modules, test classes, errors, and what a failed test had to say.
+# Filters Maven's output down to modules, test classes, errors and the messages of failed tests.
 progress() {
   local line failing=false class='Tests run: ([0-9]+),.* Time elapsed: ([0-9.]+ s) -- in (.*)'
   local story='^(scenario|ready|kill|acks|gap|recovery|fault|leaders|outage|target|errors|expected|report|anomaly|verdict|kept|base:|image:) ?'
@@ -130,7 +130,7 @@ progress() {
     elif [[ $line == '[ERROR]'* && $failing != summarised ]]; then
       failing=true
       say "$line"
-      # What follows the first pointer to Maven's own help is only more of it.
+      # The rest is boilerplate.
       if [[ $line == *'[Help 1]'* ]]; then failing=summarised; fi
     elif [[ $failing == true && $line != $'\tat '* && -n $line ]]; then
       say "$line"
@@ -191,7 +191,7 @@ remove_unchecked_classes() {
   done
 }
 
-# Hosts with a real sshd, in network namespaces. Without them, or without root, the tests that need them say so.
+# The multi-host tests run sshd in network namespaces. They are skipped without these tools or without root.
 ensure_host_tools() {
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
     (ensure_debian_packages iproute2 openssh-server) || say "the multi-host tests will be skipped"
@@ -207,7 +207,7 @@ fetch_kafka() {
 install_tools() {
   local packages=(shellcheck)
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-    # All at once, and before anything that goes on in the background: apt works for one at a time.
+    # One call, before any background job starts, because apt holds a global lock.
     if $full; then packages+=(kcat python3-kafka strace); fi
     if $containers; then packages+=(debootstrap debian-archive-keyring e2fsprogs iptables libfaketime xfsprogs); fi
     (ensure_debian_packages "${packages[@]}") || say "could not install ${packages[*]}"
@@ -239,8 +239,8 @@ build_and_test() {
     options+=(-Dsurefire.excludesFile="$excluded")
   fi
   remove_unchecked_classes
-  # The format has its own step; in its place in the build it would come after the slowest tests. Modules that do not
-  # need each other are built and tested at once; the processes and containers come after all of them, alone.
+  # The format has its own step, because Maven would check it after the slowest tests. Independent modules are built
+  # and tested in parallel; process and container tests run last, alone.
   maven -T 2 -Dspotless.check.skip=true "${options[@]}" verify || status=1
   touch "$checked"
   return $status

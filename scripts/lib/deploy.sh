@@ -40,7 +40,7 @@ make_package() {
     cp -L "$package_lib"/*.jar "$stage/lib"
     cp "$package_scripts/flotilla" "$package_scripts/lib.sh" "$stage/scripts"
     cp "$FLOTILLA_ROOT/LICENSE" "$stage"
-    # Jars are compressed already. The head of the file says nothing about when and by whom it was made.
+    # Jars are compressed already. Fixed times and owners make the archive reproducible.
     tar -cf "$stage.tar" --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner --mode=go=rX,u+rw -C "$stage" .
     mv "$stage.tar" "$package_file"
     rm -rf "$stage"

@@ -69,9 +69,9 @@ close_hosts() {
   rm -rf "$work"
 }
 
-# address_of HOST: as its nodes are known to others.
+# address_of HOST: the address that its nodes advertise.
 address_of() { if $remote; then printf '%s' "${1#*@}"; else printf '127.0.0.1'; fi; }
-# at HOST: how a line about the host begins.
+# at HOST: the prefix for messages about the host.
 at() { if $remote; then printf '%s: ' "$1"; fi; }
 
 quoted() { printf "'%s'" "${1//\'/\'\\\'\'}"; }
@@ -106,7 +106,7 @@ node_program() {
   printf 'node_command "$@"\n'
 }
 
-# dry_line HOST COMMAND ARGUMENT...: what would be run; the text of a file that would be written comes below.
+# dry_line HOST COMMAND ARGUMENT...: prints the command, followed by the content of any file that it would write.
 dry_line() {
   local host=$1 line=$2 word text=''
   shift 2
@@ -117,8 +117,8 @@ dry_line() {
   printf '%s$ %s\n' "$host" "${line}${text//$'\n'/$'\n'    }"
 }
 
-# each_host FUNCTION HOST...: FUNCTION HOST for all of them at once, output to $work/FUNCTION.HOST. Fails when one fails,
-# after saying where and why; the hosts where it failed are the keys of failed.
+# each_host FUNCTION HOST...: runs FUNCTION HOST for all hosts in parallel, with output to $work/FUNCTION.HOST. If any
+# fails, prints its error, records the host as a key of $failed, and fails.
 each_host() {
   local function=$1 host pids=() index=0
   shift
@@ -141,7 +141,7 @@ each_host() {
 
 inspect() { on_host "$1" inspect; }
 
-# inspect_hosts: asks every host what is there. The reachable ones are in reachable, the others keys of unreachable.
+# inspect_hosts: collects the state of every host. Fills the array reachable and the keys of unreachable.
 # Sets by node id: node_at, node_state, node_pid_at, node_cluster, node_roles_at, node_client, node_internal, node_http_at,
 # node_used, node_voters, node_home; by host: java_at, dir_at, packages_at; and secure_first_host, which is empty
 # unless a node uses TLS; and console, the HTTP address of a broker that serves the web console, if any.
@@ -186,7 +186,7 @@ found_node() {
     "node_internal[$id]" "node_http_at[$id]" "node_used[$id]" "node_voters[$id]" "node_home[$id]" <<<"$2"
 }
 
-# found_ids: the nodes that there are, in order.
+# found_ids: the ids of the existing nodes, sorted.
 found_ids() { for_each_line "${!node_at[@]}" | sort -n; }
 for_each_line() { if [ $# -gt 0 ]; then printf '%s\n' "$@"; fi; }
 
@@ -196,7 +196,7 @@ found_on() {
   for id in $(found_ids); do if [ "${node_at[$id]}" = "$1" ]; then echo "$id"; fi; done
 }
 
-# found_endpoints: client endpoints of the brokers that there are, joined by commas.
+# found_endpoints: the client endpoints of the existing brokers, joined by commas.
 found_endpoints() {
   local id
   for id in $(found_ids); do if [ "${node_client[$id]}" != - ]; then echo "${node_client[$id]}"; fi; done | paste -sd, -

@@ -1,12 +1,12 @@
-# What one host does for its nodes; sourced, never run. hosts.sh calls it here for a local cluster, and sends it, behind
-# lib.sh, to the bash of each host of a cluster on several. Nothing of it stays there.
+# Manages the nodes of one host; sourced, never run. hosts.sh calls it directly for a local cluster. For a remote host it
+# pipes lib.sh and this file to bash over ssh, so nothing is installed there.
 # shellcheck shell=bash
 
-# node_command COMMAND DIR [ARGUMENT...]: DIR is the cluster's folder on this host; a relative one begins at the home. Run
-# it in a shell of its own.
+# node_command COMMAND DIR [ARGUMENT...]: DIR is the cluster's directory on this host, relative to the home directory
+# unless it is absolute. Run it in a subshell.
 node_command() {
   local command=$1
-  # Whoever asked knows which host this is, and says so.
+  # The caller prefixes errors with the host name.
   # shellcheck disable=SC2034  # die reads it
   speaker=''
   FLOTILLA_CLUSTER=$(realpath -m "$2")
@@ -14,7 +14,7 @@ node_command() {
   "host_$command" "$@"
 }
 
-# host_inspect: what there is, a line each:
+# host_inspect: prints the host's state, one item per line:
 #   host JAVA DIR                                        JAVA is - or its major version
 #   package NAME
 #   node ID STATE PID CLUSTER ROLES CLIENT INTERNAL HTTP USED VOTERS DIR    STATE is running or down, USED is yes or no
@@ -45,7 +45,7 @@ host_inspect() {
   done
 }
 
-# roles_of ID: as its file has them, in the order of the alphabet; a file that names none means both.
+# roles_of ID: the node's process.roles, sorted; both roles if the key is not set.
 roles_of() {
   local roles
   roles=$(node_property "$1" process.roles | tr -d ' ' | tr ',' '\n' | sort | paste -sd, -)
@@ -54,7 +54,7 @@ roles_of() {
 
 or_dash() { printf '%s' "${1:--}"; }
 
-# host_check ID PROPERTIES: says what stands against starting the node with these properties; changes nothing.
+# host_check ID PROPERTIES: reports why the node cannot start with these properties; changes nothing.
 host_check() {
   local id=$1 properties=$2 problems
   problems=$(writable_folder; changed_properties "$id" "$properties"; taken_ports "$id" "$properties")
@@ -76,7 +76,7 @@ changed_properties() {
     key=${line%%=*}
     now=$(node_property "$id" "$key")
     case $key in
-      # A voter that was added later has a listener for Raft, and names no founders (docs/operate/operations.md).
+      # A voter that was added later has a RAFT listener instead of controller.quorum.voters.
       controller.quorum.voters) [ -n "$now" ] || continue ;;
       *listeners) now=$(tr ',' '\n' <<<"$now" | { grep -v '^ *RAFT://' || true; } | paste -sd, -) ;;
     esac
@@ -96,13 +96,13 @@ taken_ports() {
   done
 }
 
-# ports_of ID PROPERTIES: of its listeners, and of its own voter.
+# ports_of ID PROPERTIES: the ports of the node's listeners and of its entry in controller.quorum.voters.
 ports_of() {
   sed -n 's/^listeners=//p' <<<"$2" | tr ',' '\n' | sed 's/.*://'
   sed -n 's/^controller\.quorum\.voters=//p' <<<"$2" | tr ',' '\n' | sed -n "s/^$1@.*://p"
 }
 
-# listened_on PORT: somebody on this host listens there, on any address; 0A is the kernel's LISTEN.
+# listened_on PORT: whether any socket on this host listens on the port; 0A is the kernel's LISTEN state.
 listened_on() {
   { cat /proc/net/tcp /proc/net/tcp6 2>/dev/null || true; } |
     awk -v port="$(printf ':%04X' "$1")" '$4 == "0A" && substr($2, length($2) - 4) == port { found = 1 } END { exit !found }'
@@ -115,7 +115,7 @@ host_install_java() {
   [ "${major:-0}" -ge 17 ] || die "Debian's default-jre-headless is Java ${major:-none}; Flotilla needs 17 or later"
 }
 
-# host_unpack NAME SHA256: NAME.tar was copied into the folder and becomes its folder NAME.
+# host_unpack NAME SHA256: verifies NAME.tar in the cluster's directory, and unpacks it to NAME.
 host_unpack() {
   local name=$1 sha256=$2
   cd "$FLOTILLA_CLUSTER" || exit
@@ -144,7 +144,7 @@ write_private() {
   new=$(mktemp "$1.XXXXXX") && printf '%s\n' "$2" >"$new" && mv "$new" "$1"
 }
 
-# host_write ID PROPERTIES: a node that has its configuration keeps it.
+# host_write ID PROPERTIES: writes server.properties, unless the node has one.
 host_write() {
   local home
   home=$(node_dir "$1")
@@ -158,7 +158,7 @@ host_write() {
     mv "$home/server.properties.new" "$home/server.properties"
 }
 
-# host_start ID LAUNCHER: LAUNCHER is the flotilla command; a relative one begins at the folder.
+# host_start ID LAUNCHER: LAUNCHER is the flotilla command, absolute or relative to the cluster's directory.
 host_start() {
   local home launcher=$2
   home=$(node_dir "$1")
@@ -193,7 +193,7 @@ host_settings() {
   done
 }
 
-# host_alive ID...: fails with the end of the log of a node that has ended.
+# host_alive ID...: if a node has exited, prints the end of its log and fails.
 host_alive() {
   local id pid file ended=''
   for id in "$@"; do
@@ -208,8 +208,8 @@ host_alive() {
   [ -z "$ended" ] || die "$ended"
 }
 
-# host_stop KILL SECONDS ID...: KILL is true or false; a node that takes longer is killed. Names those that it stopped, and
-# fails when one is still there.
+# host_stop KILL SECONDS ID...: KILL is true or false. Kills a node that does not exit within SECONDS. Prints the stopped
+# nodes, and fails if one is still running.
 host_stop() {
   local signal=TERM seconds=$2 id pid stopping=() deadline status=0
   if $1; then signal=KILL; fi
@@ -243,7 +243,7 @@ host_stop() {
   return $status
 }
 
-# ends_by MS ID: waits for the node's end until then.
+# ends_by MS ID: waits for the node to exit, until now_ms reaches MS.
 ends_by() {
   while node_running "$2"; do
     [ "$(now_ms)" -lt "$1" ] || return 1

@@ -1,9 +1,9 @@
 # Which nodes a cluster has, where each is, and what its server.properties says. Sourced after hosts.sh.
 # shellcheck shell=bash disable=SC2034,SC2154  # hosts.sh and start-cluster.sh set what this file reads, and read what it sets
 
-# plan_nodes NODES CONTROLLERS BROKERS BASE_PORT: nodes that are both, or controllers first and then brokers. They go to
-# the hosts in turn; the k-th on a host listens on BASE_PORT + 10(k-1) and on the three ports behind it:
-# internal, Raft and, by the node's own default, HTTP.
+# plan_nodes NODES CONTROLLERS BROKERS BASE_PORT: plans combined nodes, or controllers followed by brokers, round-robin
+# over the hosts. The k-th node of a host serves clients on BASE_PORT + 10(k-1), and the internal, Raft and HTTP
+# listeners on the next three ports.
 # Sets by node id: plan_host, plan_roles, plan_port, left_out (match_plan adds to it); and plan_ids, plan_voters,
 # plan_controllers.
 plan_nodes() {
@@ -30,7 +30,7 @@ plan_nodes() {
   plan_controllers=$(each_endpoint controller internal)
 }
 
-# planned_on HOST: its nodes, in order, but for those that are left out.
+# planned_on HOST: its nodes, sorted, except those in left_out.
 planned_on() {
   local id
   for id in "${plan_ids[@]}"; do
@@ -67,8 +67,8 @@ listeners_of() {
   printf 'INTERNAL://%s:%s' "$2" "$(port_of "$1" internal)"
 }
 
-# planned_properties ID CLUSTER_ID: the node's server.properties but for log.dirs, which the host knows. On hosts of their
-# own nodes listen on all addresses, since a host may know its own name as a loopback address (Debian's 127.0.1.1).
+# planned_properties ID CLUSTER_ID: the node's server.properties, without log.dirs, which the host adds. Remote nodes
+# listen on all addresses, because a host may resolve its own name to loopback (Debian's 127.0.1.1).
 planned_properties() {
   local address
   address=$(address_of "${plan_host[$1]}")
@@ -104,7 +104,7 @@ security_properties() {
 # shape_text NODES CONTROLLERS BROKERS
 shape_text() { if [ "$1" -gt 0 ]; then echo "$1 combined nodes"; else echo "$2 controllers and $3 brokers"; fi; }
 
-# Takes over the shape of the cluster that is there; options that ask for another are refused, but for more brokers.
+# Adopts the node counts of an existing cluster. Rejects options that differ from them, except for more brokers.
 take_over_shape() {
   local id port voters=0 first='' last=0 combined=0 known_controllers=0 known_brokers=0 known_port=''
   for id in $(found_ids); do
@@ -137,7 +137,7 @@ take_over_shape() {
   brokers=$((${brokers:-0} > known_brokers ? brokers : known_brokers))
 }
 
-# What stands against the plan in what there is: another cluster's nodes, nodes elsewhere, nodes that got lost.
+# Checks the plan against the hosts: nodes of another cluster, nodes on the wrong host, and missing nodes.
 match_plan() {
   local id other='' known=no
   for id in $(found_ids); do
