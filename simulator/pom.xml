@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.flotilla</groupId>
     <artifactId>flotilla-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.3.0-SNAPSHOT</version>
   </parent>
   <artifactId>flotilla-simulator</artifactId>
   <description>Deterministic simulation of a cluster, and the mutants that it must catch.</description>

@@ -27,6 +27,7 @@ import io.flotilla.cli.workload.ConsumerPerfTestCommand;
 import io.flotilla.cli.workload.ProducerPerfTestCommand;
 import io.flotilla.cli.workload.VerifiableConsumerCommand;
 import io.flotilla.cli.workload.VerifiableProducerCommand;
+import io.flotilla.server.BuildInfo;
 import io.flotilla.server.ServerProcess;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -72,9 +73,16 @@ import picocli.CommandLine.HelpCommand;
             GenerateCompletion.class
         },
         mixinStandardHelpOptions = true,
-        version = "flotilla 0.1.0")
+        versionProvider = Main.Version.class)
 public final class Main {
     private Main() {}
+
+    static final class Version implements CommandLine.IVersionProvider {
+        @Override
+        public String[] getVersion() {
+            return new String[] {"flotilla " + BuildInfo.describe()};
+        }
+    }
 
     /** Runs one command and exits with 0 on success, 1 on failure or 2 on a usage error. */
     public static void main(String[] args) {

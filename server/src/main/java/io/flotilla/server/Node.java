@@ -72,6 +72,7 @@ final class Node implements AutoCloseable {
     }
 
     private void open(FatalFaultHandler faultHandler) throws StartupException {
+        LOG.info("Flotilla {}", BuildInfo.describe());
         LOG.info(
                 "node {} of cluster {} is starting as {}{}",
                 config.nodeId(),

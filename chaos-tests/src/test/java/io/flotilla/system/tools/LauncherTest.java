@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("process")
 class LauncherTest {
     private static final Path SCRIPTS = Shell.SCRIPTS;
+    private static final String VERSION = "flotilla [0-9.]+ \\(commit ([0-9a-f]{10,}(-dirty)?|unknown)\\)";
     private static final Path LIB =
             Path.of("..", "cli", "target", "flotilla", "lib").toAbsolutePath().normalize();
 
@@ -132,7 +133,7 @@ class LauncherTest {
         Shell.Run run = Shell.run(Map.of("FLOTILLA_LIB", lib.toString()), SCRIPTS + "/flotilla --version");
 
         assertThat(run.code()).as(run.output()).isZero();
-        assertThat(run.output().trim()).matches("flotilla [0-9.]+");
+        assertThat(run.output().trim()).matches(VERSION);
     }
 
     @Test
@@ -144,7 +145,19 @@ class LauncherTest {
         Shell.Run run = Shell.run(Map.of("FLOTILLA_LIB", lib.toString()), SCRIPTS + "/flotilla --version");
 
         assertThat(run.code()).as(run.output()).isZero();
-        assertThat(run.output().trim()).matches("flotilla [0-9.]+");
+        assertThat(run.output().trim()).matches(VERSION);
+    }
+
+    @Test
+    void versionIsThatOfThePomAndHasUpgradeNotes() throws Exception {
+        String pom = Files.readString(SCRIPTS.resolveSibling("pom.xml"));
+        String version = pom.replaceFirst("(?s).*?<version>([0-9.]+).*", "$1");
+
+        assertThat(Shell.run(Map.of(), SCRIPTS + "/flotilla --version").output())
+                .startsWith("flotilla " + version + " (commit ");
+        assertThat(SCRIPTS.resolveSibling("docs/operate/upgrading.md"))
+                .content()
+                .contains("## Version " + version);
     }
 
     @ParameterizedTest

@@ -17,7 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** How the cluster scripts treat existing node folders. */
 @Tag("process")
 class NodeFoldersTest {
-    private static final String NODE_FUNCTIONS = ". " + Shell.SCRIPTS + "/lib.sh; . " + Shell.SCRIPTS + "/lib/node.sh; ";
+    private static final String NODE_FUNCTIONS =
+            ". " + Shell.SCRIPTS + "/lib.sh; . " + Shell.SCRIPTS + "/lib/node.sh; ";
     private static final String VOTERS = "1@127.0.0.1:31002,2@127.0.0.1:31012,3@127.0.0.1:31022";
 
     @TempDir
@@ -93,7 +94,8 @@ class NodeFoldersTest {
 
         Shell.Run plan = Shell.run(
                 Map.of(),
-                ". " + Shell.SCRIPTS + "/lib.sh; . " + Shell.SCRIPTS + "/lib/hosts.sh; . " + Shell.SCRIPTS + "/lib/plan.sh; "
+                ". " + Shell.SCRIPTS + "/lib.sh; . " + Shell.SCRIPTS + "/lib/hosts.sh; . " + Shell.SCRIPTS
+                        + "/lib/plan.sh; "
                         + "cluster_option --dir " + folder + "; open_hosts; inspect_hosts; "
                         + "plan_nodes 3 0 0 31000; match_plan; echo to start: $(planned_on here)");
 
