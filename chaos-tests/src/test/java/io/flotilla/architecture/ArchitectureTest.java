@@ -39,7 +39,8 @@ class ArchitectureTest {
             "io.flotilla.broker.group",
             "io.flotilla.broker.group.assignor",
             "io.flotilla.broker.group.request",
-            "io.flotilla.broker.coordinator",
+            "io.flotilla.broker.coordinator.group",
+            "io.flotilla.broker.coordinator.runtime",
             "io.flotilla.broker.log",
             "io.flotilla.broker.log.disk",
             "io.flotilla.broker.fetcher",
@@ -134,6 +135,11 @@ class ArchitectureTest {
     @Test
     void clientAdaptersUseTheRequestLayer() {
         ImportRules.ADAPTERS_USE_THE_REQUEST_LAYER.check(CLASSES);
+    }
+
+    @Test
+    void coordinatorRuntimeImportsNoFeature() {
+        ImportRules.COORDINATOR_RUNTIME_KNOWS_NO_FEATURE.check(CLASSES);
     }
 
     @Test

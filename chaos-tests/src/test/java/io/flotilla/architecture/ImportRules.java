@@ -138,6 +138,23 @@ final class ImportRules {
             .haveFullyQualifiedName("io.flotilla.broker.partition.Partition")
             .because("every client protocol must pass through broker.api");
 
+    /** Lists what the runtime may use, so that the rule also covers features that do not exist yet. */
+    static final ArchRule COORDINATOR_RUNTIME_KNOWS_NO_FEATURE = classes()
+            .that()
+            .resideInAPackage("io.flotilla.broker.coordinator.runtime..")
+            .should()
+            .onlyDependOnClassesThat()
+            .resideInAnyPackage(
+                    "java..",
+                    "org.jspecify..",
+                    "org.slf4j..",
+                    "io.flotilla.model..",
+                    "io.flotilla.broker.coordinator.runtime..",
+                    "io.flotilla.broker.log..",
+                    "io.flotilla.broker.metadata..",
+                    "io.flotilla.broker.partition..")
+            .because("every coordinator shares the runtime, and plugs in through CoordinatorStateMachine");
+
     static final ArchRule FILES_BEHIND_THE_DISK_PORT = noClasses()
             .that()
             .resideOutsideOfPackages(

@@ -53,6 +53,14 @@ class RuleViolationsTest {
     }
 
     @Test
+    void coordinatorRuntimeThatImportsAFeatureIsRejected() throws IOException {
+        assertRejected(
+                ImportRules.COORDINATOR_RUNTIME_KNOWS_NO_FEATURE,
+                "package io.flotilla.broker.queue; public class Queue {}",
+                "package io.flotilla.broker.coordinator.runtime; class Shard { io.flotilla.broker.queue.Queue q; }");
+    }
+
+    @Test
     void unknownRootPackageIsRejected() throws IOException {
         assertRejected(ImportRules.KNOWN_ROOTS, "package io.flotilla.misc; class Thing {}");
     }

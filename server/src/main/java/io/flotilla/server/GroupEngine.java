@@ -1,15 +1,16 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.api.InternalTopicCreator;
 import io.flotilla.broker.api.RevisionWaiter;
 import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.group.GroupLagCollector;
 import io.flotilla.broker.api.group.GroupRequestRouter;
-import io.flotilla.broker.api.group.OffsetsTopicCreator;
 import io.flotilla.broker.api.group.OffsetsTopicGrower;
 import io.flotilla.broker.api.group.PartitionLagClient;
-import io.flotilla.broker.coordinator.GroupCoordinatorService;
-import io.flotilla.broker.coordinator.OffsetsPartitions;
-import io.flotilla.broker.coordinator.PartitionShardLogs;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
+import io.flotilla.broker.coordinator.runtime.PartitionShardLog;
 import io.flotilla.broker.group.GroupQuota;
 import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.group.assignor.RangeAssignor;
@@ -30,23 +31,27 @@ import java.util.concurrent.TimeUnit;
 /** This broker's group coordinator, with its event loop and services. Stopped before the partitions. */
 final class GroupEngine {
     private final BrokerContext base;
-    final OffsetsPartitions offsetsPartitions;
+    final CoordinatorLocator offsetsPartitions;
     private final PartitionLoop loop;
     private final GroupQuota quota;
     private final GroupCoordinatorService shards;
 
     GroupEngine(BrokerContext base, GroupSettings settings) {
         this.base = base;
-        this.offsetsPartitions = new OffsetsPartitions(base.image, base.image);
+        this.offsetsPartitions = new CoordinatorLocator(GroupCoordinatorService.OFFSETS_TOPIC, base.image, base.image);
         this.loop = new PartitionLoop(LoopSettings.defaults(), base.clock);
         Groups.Quota limits = base.config.groups().quota();
         this.quota = GroupQuota.of(limits.groupsMax(), limits.memberBytesMax(), limits.offsetBytesMax());
         this.shards = new GroupCoordinatorService(
-                new GroupCoordinatorService.Ports(
+                new CoordinatorRuntime.Ports(
                         base.config.nodeId(),
                         loop,
                         base.clock,
-                        new PartitionShardLogs(base.registry::find, base.ports.readers(), base.clock),
+                        PartitionShardLog.factory(
+                                GroupCoordinatorService.OFFSETS_TOPIC,
+                                base.registry::find,
+                                base.ports.readers(),
+                                base.clock),
                         offsetsPartitions),
                 settings,
                 List.of(new UniformAssignor(), new RangeAssignor()),
@@ -95,12 +100,13 @@ final class GroupEngine {
 
     GroupApi api(GrpcControllerForwarder controller, RevisionWaiter revisions) {
         Groups.Offsets offsets = base.config.groups().offsets();
-        OffsetsTopicCreator topic = new OffsetsTopicCreator(
+        InternalTopicCreator topic = new InternalTopicCreator(
+                GroupCoordinatorService.OFFSETS_TOPIC,
                 controller,
                 revisions,
                 base.image,
-                new OffsetsTopicCreator.Environment(base.clock, base.ports.uuids()),
-                new OffsetsTopicCreator.Settings(offsets.partitions(), offsets.replicationFactor()));
+                new InternalTopicCreator.Environment(base.clock, base.ports.uuids()),
+                new InternalTopicCreator.Settings(offsets.partitions(), offsets.replicationFactor()));
         GroupRequestRouter queries = new GroupRequestRouter(base.peers, base.image, offsetsPartitions, base.image);
         return new GroupApi(shards, queries, topic, offsetsPartitions, base.image, base.security.authorizer());
     }

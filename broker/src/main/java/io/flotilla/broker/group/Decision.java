@@ -2,6 +2,7 @@ package io.flotilla.broker.group;
 
 import io.flotilla.broker.group.request.MemberNotification;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.record.CoordinatorRecord;
 import java.util.List;
 
 /**
@@ -15,7 +16,10 @@ import java.util.List;
  * @param deletions a summary of the deleted offsets and groups, for logging
  */
 public record Decision<R>(
-        List<GroupRecord> records, Result<R> result, List<MemberNotification> notifications, List<Deletion> deletions) {
+        List<CoordinatorRecord> records,
+        Result<R> result,
+        List<MemberNotification> notifications,
+        List<Deletion> deletions) {
     public Decision {
         records = List.copyOf(records);
         notifications = List.copyOf(notifications);

@@ -3,6 +3,7 @@ package io.flotilla.broker.group;
 import io.flotilla.broker.group.Decision.Nothing;
 import io.flotilla.broker.group.request.MemberNotification;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.record.CoordinatorRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,7 +12,7 @@ import java.util.TreeMap;
 /** Builds a {@link Decision}. Each added change is applied to the state immediately and becomes one of its records. */
 final class DecisionBuilder {
     private final Groups groups;
-    private final List<GroupRecord> records = new ArrayList<>();
+    private final List<CoordinatorRecord> records = new ArrayList<>();
     private final List<MemberNotification> notifications = new ArrayList<>();
     /** The groups that lost offsets or all their state, with the number of offsets. */
     private final Map<String, Integer> deletedOffsets = new TreeMap<>();

@@ -24,6 +24,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.record.CoordinatorRecord;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -80,7 +81,7 @@ public final class GroupCore {
      *
      * @throws IllegalArgumentException if the bytes are not a group record
      */
-    public void replay(GroupRecord record) {
+    public void replay(CoordinatorRecord record) {
         Invariant.check(!loaded, "a record was replayed after loading finished");
         GroupRecordSerde.decode(record).ifPresent(context.groups()::apply);
     }
@@ -405,7 +406,7 @@ public final class GroupCore {
     }
 
     /** The persistent state as records, whose replay gives an equal state. For tests. */
-    public Collection<GroupRecord> snapshot() {
+    public Collection<CoordinatorRecord> snapshot() {
         return context.groups().snapshot().stream()
                 .map(GroupRecordSerde::encode)
                 .toList();

@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.proto.internal.v1.GroupKey;
 import io.flotilla.proto.internal.v1.GroupMemberKey;
 import io.flotilla.proto.internal.v1.GroupMemberValue;
@@ -27,13 +28,13 @@ import org.jspecify.annotations.Nullable;
 final class GroupRecordSerde {
     private GroupRecordSerde() {}
 
-    static GroupRecord encode(StateChange change) {
+    static CoordinatorRecord encode(StateChange change) {
         GroupRecordValue value = value(change);
-        return new GroupRecord(key(change).toByteArray(), value == null ? null : value.toByteArray());
+        return new CoordinatorRecord(key(change).toByteArray(), value == null ? null : value.toByteArray());
     }
 
     /** Empty for a record type that this version does not know. */
-    static Optional<StateChange> decode(GroupRecord record) {
+    static Optional<StateChange> decode(CoordinatorRecord record) {
         try {
             byte[] bytes = record.value();
             return decode(

@@ -18,6 +18,7 @@ import io.flotilla.broker.group.request.OffsetCommit;
 import io.flotilla.broker.group.request.OffsetResult;
 import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.record.CoordinatorRecord;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -34,7 +35,7 @@ final class GroupFixture {
     static final String GROUP = "readers";
 
     final ClusterTopics topics = new ClusterTopics();
-    final List<GroupRecord> log = new ArrayList<>();
+    final List<CoordinatorRecord> log = new ArrayList<>();
     /** The last assignment sent on each connection. */
     final Map<Long, Assignment> assignments = new TreeMap<>();
 
@@ -285,7 +286,7 @@ final class GroupFixture {
     }
 
     /** Decodes records to text, for comparison. */
-    static List<String> state(Collection<GroupRecord> records) {
+    static List<String> state(Collection<CoordinatorRecord> records) {
         return records.stream()
                 .map(record -> GroupRecordSerde.decode(record).orElseThrow().toString())
                 .toList();

@@ -8,6 +8,7 @@ import io.flotilla.broker.group.request.Heartbeat;
 import io.flotilla.broker.group.request.JoinParams;
 import io.flotilla.broker.group.request.ListedGroup;
 import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.model.record.CoordinatorRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +23,7 @@ class GroupScaleTest {
     void aMillionCommitsAreReplayed() {
         group.topics.create("big", 1_000);
         group.topicsChanged();
-        List<GroupRecord> records = new ArrayList<>();
+        List<CoordinatorRecord> records = new ArrayList<>();
         for (int partition = 0; partition < 1_000; partition++) {
             records.addAll(group.commits("", 0, GroupFixture.offset("big", partition, partition))
                     .records());

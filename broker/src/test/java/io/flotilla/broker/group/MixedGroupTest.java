@@ -16,6 +16,7 @@ import io.flotilla.broker.group.request.GroupState;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.record.CoordinatorRecord;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -179,7 +180,7 @@ class MixedGroupTest {
         classicGroup("a", NONE, assignment(BOTH));
         int before = group.log.size();
         group.joins("n", "bills");
-        List<GroupRecord> all = List.copyOf(group.log);
+        List<CoordinatorRecord> all = List.copyOf(group.log);
 
         for (int size = before; size <= all.size(); size++) {
             group.log.clear();

@@ -3,6 +3,7 @@ package io.flotilla.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.group.request.MemberNotification;
+import io.flotilla.model.record.CoordinatorRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ final class ModelRuntime {
 
     private final GroupSettings settings;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
-    private List<GroupRecord> log = new ArrayList<>();
+    private List<CoordinatorRecord> log = new ArrayList<>();
     private int committed;
 
     ModelRuntime(GroupSettings settings) {
@@ -85,9 +86,9 @@ final class ModelRuntime {
         for (int offset = 0; offset < log.size(); offset++) {
             last.put(ByteBuffer.wrap(log.get(offset).key()), offset);
         }
-        List<GroupRecord> left = new ArrayList<>();
+        List<CoordinatorRecord> left = new ArrayList<>();
         for (int offset = 0; offset < log.size(); offset++) {
-            GroupRecord record = log.get(offset);
+            CoordinatorRecord record = log.get(offset);
             if (offset >= below || last.get(ByteBuffer.wrap(record.key())) == offset) {
                 left.add(record);
             }

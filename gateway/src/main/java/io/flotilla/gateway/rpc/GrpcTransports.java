@@ -1,7 +1,7 @@
 package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.api.metadata.MetadataApi;
-import io.flotilla.broker.coordinator.OffsetsPartitions;
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.metadata.GrpcChannels;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.fetch.FetchTransport;
@@ -32,7 +32,7 @@ public record GrpcTransports(
         GrpcChannels channels,
         MetadataApi metadata,
         Supplier<MetadataImage> image,
-        OffsetsPartitions coordinators)
+        CoordinatorLocator coordinators)
         implements Transports {
     @Override
     public WatchTransport watch(CallContext caller, Executor loop) {

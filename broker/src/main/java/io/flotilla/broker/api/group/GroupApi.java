@@ -6,8 +6,9 @@ import static io.flotilla.model.security.AclOperation.READ;
 
 import io.flotilla.broker.api.AuthorizedItems;
 import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.coordinator.GroupCoordinatorService;
-import io.flotilla.broker.coordinator.OffsetsPartitions;
+import io.flotilla.broker.api.InternalTopicCreator;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.group.GroupRequestValidation;
 import io.flotilla.broker.group.request.FetchedOffset;
 import io.flotilla.broker.group.request.JoinParams;
@@ -49,16 +50,16 @@ public final class GroupApi {
     private final AtomicLong connectionIds = new AtomicLong();
     private final GroupCoordinatorService coordinator;
     private final GroupRequestRouter router;
-    private final OffsetsTopicCreator topic;
-    private final OffsetsPartitions offsetsPartitions;
+    private final InternalTopicCreator topic;
+    private final CoordinatorLocator offsetsPartitions;
     private final BrokerEndpoints endpoints;
     private final GroupAuthorizer authorizer;
 
     public GroupApi(
             GroupCoordinatorService coordinator,
             GroupRequestRouter router,
-            OffsetsTopicCreator topic,
-            OffsetsPartitions offsetsPartitions,
+            InternalTopicCreator topic,
+            CoordinatorLocator offsetsPartitions,
             BrokerEndpoints endpoints,
             Authorizer authorizer) {
         this.authorizer = new GroupAuthorizer(authorizer);

@@ -5,7 +5,7 @@ import static io.flotilla.model.security.AclOperation.READ;
 
 import io.flotilla.broker.api.AuthorizedItems;
 import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.coordinator.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.group.request.Assignment;
 import io.flotilla.broker.group.request.NamedTopic;
 import io.flotilla.broker.group.request.OffsetCommit;

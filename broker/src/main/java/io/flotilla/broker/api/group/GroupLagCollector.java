@@ -1,7 +1,7 @@
 package io.flotilla.broker.api.group;
 
 import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.coordinator.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.group.request.FetchedOffset;
 import io.flotilla.broker.group.request.GroupOffsets;
 import io.flotilla.model.id.PartitionId;

@@ -1,7 +1,7 @@
 package io.flotilla.broker.api.group;
 
 import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.coordinator.OffsetsPartitions;
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.partition.context.BrokerEndpoints;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.peer.PeerClient;
@@ -49,12 +49,12 @@ public final class GroupRequestRouter {
     private final PeerClient peers;
     private final PartitionLagClient lags;
     private final Supplier<MetadataImage> image;
-    private final OffsetsPartitions places;
+    private final CoordinatorLocator places;
     private final BrokerEndpoints endpoints;
 
     /** @param image the applied metadata */
     public GroupRequestRouter(
-            PeerClient peers, Supplier<MetadataImage> image, OffsetsPartitions places, BrokerEndpoints endpoints) {
+            PeerClient peers, Supplier<MetadataImage> image, CoordinatorLocator places, BrokerEndpoints endpoints) {
         this.peers = peers;
         this.lags = new PartitionLagClient(peers, image);
         this.image = image;
@@ -148,7 +148,7 @@ public final class GroupRequestRouter {
     }
 
     CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request, CallContext caller) {
-        OffsetsPartitions.Location place = places.locate(request.getGroup()).orElse(null);
+        CoordinatorLocator.Location place = places.locate(request.getGroup()).orElse(null);
         if (place == null || !place.state().hasLeader()) {
             return CompletableFuture.failedFuture(
                     places.notCoordinator(request.getGroup()).exception());
@@ -169,7 +169,7 @@ public final class GroupRequestRouter {
         Map<Integer, List<String>> requested = new TreeMap<>();
         Map<String, R> results = new LinkedHashMap<>();
         for (String group : new TreeSet<>(groups)) {
-            OffsetsPartitions.Location place = places.locate(group).orElse(null);
+            CoordinatorLocator.Location place = places.locate(group).orElse(null);
             if (place == null) {
                 results.put(group, failed.apply(group, notFound(group)));
             } else if (!place.state().hasLeader()) {

@@ -6,8 +6,8 @@ import static io.flotilla.model.security.AclOperation.READ;
 
 import com.google.protobuf.Message;
 import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.coordinator.GroupCoordinatorService;
-import io.flotilla.broker.coordinator.GroupListing;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.group.GroupListing;
 import io.flotilla.broker.group.Decision;
 import io.flotilla.broker.group.Decision.Nothing;
 import io.flotilla.broker.group.EventTime;

@@ -1,8 +1,8 @@
 package io.flotilla.broker.api.group;
 
 import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.coordinator.GroupCoordinatorService;
-import io.flotilla.broker.coordinator.GroupListing;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.group.GroupListing;
 import io.flotilla.broker.group.request.GroupDescription;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.peer.CompletableFutures;

@@ -1,7 +1,7 @@
 package io.flotilla.broker.api.group;
 
-import io.flotilla.broker.coordinator.GroupCoordinatorService;
-import io.flotilla.broker.coordinator.MemberStream;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.group.MemberStream;
 import io.flotilla.broker.group.request.Assignment;
 import io.flotilla.broker.group.request.JoinParams;
 import io.flotilla.broker.group.request.MemberStreamId;

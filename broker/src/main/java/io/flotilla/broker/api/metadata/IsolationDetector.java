@@ -1,6 +1,6 @@
 package io.flotilla.broker.api.metadata;
 
-import io.flotilla.broker.coordinator.OffsetsPartitions;
+import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.broker.isr.Isolation;
 import io.flotilla.broker.isr.LastContactTimes;
 import io.flotilla.model.id.InternalTopics;
@@ -50,7 +50,7 @@ public record IsolationDetector(int brokerId, long sessionNanos, LastContactTime
                         .filter(offsets -> isIsolatedLeader(
                                 image,
                                 offsets.name(),
-                                OffsetsPartitions.partitionOf(
+                                InternalTopic.partitionOf(
                                         group, offsets.partitions().size())))
                         .isPresent();
     }

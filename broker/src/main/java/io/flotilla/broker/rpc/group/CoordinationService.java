@@ -2,7 +2,7 @@ package io.flotilla.broker.rpc.group;
 
 import io.flotilla.broker.api.group.GroupMessages;
 import io.flotilla.broker.api.group.LocalGroupHandler;
-import io.flotilla.broker.coordinator.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.rpc.ServiceBuilder;
 import io.flotilla.broker.rpc.replication.ReplicaAdmission;
 import io.flotilla.proto.internal.v1.CoordinateRequest;

@@ -2,7 +2,7 @@ package io.flotilla.broker.rpc.group;
 
 import io.flotilla.broker.api.group.GroupMessages;
 import io.flotilla.broker.api.group.MemberConnection;
-import io.flotilla.broker.coordinator.MemberStream;
+import io.flotilla.broker.coordinator.group.MemberStream;
 import io.flotilla.broker.group.request.Assignment;
 import io.flotilla.broker.rpc.ResponseQueue;
 import io.flotilla.model.call.CallContext;

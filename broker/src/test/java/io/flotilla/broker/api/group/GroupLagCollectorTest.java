@@ -3,9 +3,10 @@ package io.flotilla.broker.api.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.coordinator.GroupCoordinatorService;
-import io.flotilla.broker.coordinator.OffsetsPartitions;
-import io.flotilla.broker.coordinator.ScriptedLog;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
+import io.flotilla.broker.coordinator.runtime.ScriptedLog;
 import io.flotilla.broker.group.GroupQuota;
 import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.group.assignor.UniformAssignor;
@@ -55,9 +56,10 @@ class GroupLagCollectorTest {
     private final PartitionLoop shardLoop = new PartitionLoop(LoopSettings.defaults(), loop);
     private final ScriptedLog log = new ScriptedLog();
     private final List<MetadataImage> image = new ArrayList<>(List.of(MetadataImage.EMPTY));
-    private final OffsetsPartitions places = new OffsetsPartitions(this::image, broker -> "client" + broker + ":9092");
+    private final CoordinatorLocator places = new CoordinatorLocator(
+            GroupCoordinatorService.OFFSETS_TOPIC, this::image, broker -> "client" + broker + ":9092");
     private final GroupCoordinatorService shards = new GroupCoordinatorService(
-            new GroupCoordinatorService.Ports(1, shardLoop, loop, (partition, epoch) -> log, places),
+            new CoordinatorRuntime.Ports(1, shardLoop, loop, (partition, epoch) -> log, places),
             GroupSettings.defaults(),
             List.of(new UniformAssignor()),
             GroupQuota.unlimited());

@@ -3,9 +3,10 @@ package io.flotilla.broker.api.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.coordinator.GroupCoordinatorService;
-import io.flotilla.broker.coordinator.OffsetsPartitions;
-import io.flotilla.broker.coordinator.ScriptedLog;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
+import io.flotilla.broker.coordinator.runtime.ScriptedLog;
 import io.flotilla.broker.group.GroupQuota;
 import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.group.assignor.UniformAssignor;
@@ -29,12 +30,13 @@ import org.junit.jupiter.api.Test;
 class KafkaGroupApiTest {
     private final SimulatedLoop loop = new SimulatedLoop();
     private final GroupCoordinatorService shards = new GroupCoordinatorService(
-            new GroupCoordinatorService.Ports(
+            new CoordinatorRuntime.Ports(
                     1,
                     new PartitionLoop(LoopSettings.defaults(), loop),
                     loop,
                     (partition, epoch) -> new ScriptedLog(),
-                    new OffsetsPartitions(() -> MetadataImage.EMPTY, broker -> "")),
+                    new CoordinatorLocator(
+                            GroupCoordinatorService.OFFSETS_TOPIC, () -> MetadataImage.EMPTY, broker -> "")),
             GroupSettings.defaults(),
             List.of(new UniformAssignor()),
             GroupQuota.unlimited());

@@ -3,13 +3,14 @@ package io.flotilla.broker.rpc.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.ListenableFuture;
+import io.flotilla.broker.api.InternalTopicCreator;
 import io.flotilla.broker.api.RevisionWaiter;
 import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.group.GroupRequestRouter;
-import io.flotilla.broker.api.group.OffsetsTopicCreator;
-import io.flotilla.broker.coordinator.GroupCoordinatorService;
-import io.flotilla.broker.coordinator.OffsetsPartitions;
-import io.flotilla.broker.coordinator.ScriptedLog;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
+import io.flotilla.broker.coordinator.runtime.ScriptedLog;
 import io.flotilla.broker.group.GroupQuota;
 import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.group.assignor.UniformAssignor;
@@ -84,9 +85,10 @@ class GroupsServiceTest {
     private final FakeQuorum quorum = new FakeQuorum(3, controller);
     private final GrpcChannels toController = quorum.channels();
     private final List<MetadataImage> image = new ArrayList<>(List.of(MetadataImage.EMPTY));
-    private final OffsetsPartitions places = new OffsetsPartitions(this::image, broker -> "client" + broker + ":9092");
+    private final CoordinatorLocator places = new CoordinatorLocator(
+            GroupCoordinatorService.OFFSETS_TOPIC, this::image, broker -> "client" + broker + ":9092");
     private final GroupCoordinatorService shards = new GroupCoordinatorService(
-            new GroupCoordinatorService.Ports(1, shardLoop, loop, (partition, epoch) -> log, places),
+            new CoordinatorRuntime.Ports(1, shardLoop, loop, (partition, epoch) -> log, places),
             GroupSettings.defaults(),
             List.of(new UniformAssignor()),
             GroupQuota.unlimited());
@@ -100,7 +102,8 @@ class GroupsServiceTest {
                     shards,
                     new GroupRequestRouter(
                             new GrpcPeerClient(toBrokers, loop), this::image, places, id -> "client" + id + ":9092"),
-                    new OffsetsTopicCreator(
+                    new InternalTopicCreator(
+                            GroupCoordinatorService.OFFSETS_TOPIC,
                             new GrpcControllerForwarder(
                                     loop,
                                     loop,
@@ -108,8 +111,8 @@ class GroupsServiceTest {
                                             toController, new ActiveController(quorum.endpoints()), 1, 10_000)),
                             new RevisionWaiter(stage.applied(), loop, loop),
                             this::image,
-                            new OffsetsTopicCreator.Environment(loop, () -> new UUID(8, 8)),
-                            new OffsetsTopicCreator.Settings(1, 0)),
+                            new InternalTopicCreator.Environment(loop, () -> new UUID(8, 8)),
+                            new InternalTopicCreator.Settings(1, 0)),
                     places,
                     id -> "client" + id + ":9092",
                     Authorizer.DISABLED),

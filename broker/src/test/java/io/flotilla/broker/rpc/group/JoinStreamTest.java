@@ -3,9 +3,10 @@ package io.flotilla.broker.rpc.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.api.group.MemberConnection;
-import io.flotilla.broker.coordinator.GroupCoordinatorService;
-import io.flotilla.broker.coordinator.OffsetsPartitions;
-import io.flotilla.broker.coordinator.ScriptedLog;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
+import io.flotilla.broker.coordinator.runtime.ScriptedLog;
 import io.flotilla.broker.group.GroupQuota;
 import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.group.assignor.UniformAssignor;
@@ -38,12 +39,15 @@ class JoinStreamTest {
             CallContext.internal("test"),
             new MemberConnection(
                     new GroupCoordinatorService(
-                            new GroupCoordinatorService.Ports(
+                            new CoordinatorRuntime.Ports(
                                     1,
                                     new PartitionLoop(LoopSettings.defaults(), clock),
                                     clock,
                                     (partition, epoch) -> new ScriptedLog(),
-                                    new OffsetsPartitions(() -> MetadataImage.EMPTY, broker -> "")),
+                                    new CoordinatorLocator(
+                                            GroupCoordinatorService.OFFSETS_TOPIC,
+                                            () -> MetadataImage.EMPTY,
+                                            broker -> "")),
                             GroupSettings.defaults(),
                             List.of(new UniformAssignor()),
                             GroupQuota.unlimited()),

@@ -1,0 +1,195 @@
+package io.flotilla.broker.coordinator.group;
+
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
+import io.flotilla.broker.coordinator.runtime.InternalTopic;
+import io.flotilla.broker.group.Decision;
+import io.flotilla.broker.group.Decision.Nothing;
+import io.flotilla.broker.group.EventTime;
+import io.flotilla.broker.group.GroupCore;
+import io.flotilla.broker.group.GroupQuota;
+import io.flotilla.broker.group.GroupSettings;
+import io.flotilla.broker.group.GroupTopics;
+import io.flotilla.broker.group.assignor.Assignor;
+import io.flotilla.broker.group.classic.ClassicResponse;
+import io.flotilla.broker.group.request.FetchedOffset;
+import io.flotilla.broker.group.request.GroupDescription;
+import io.flotilla.broker.group.request.GroupOffsets;
+import io.flotilla.broker.group.request.GroupState;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.broker.group.request.NamedPartitions;
+import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.group.request.OffsetResult;
+import io.flotilla.broker.metadata.MetadataChange;
+import io.flotilla.broker.metadata.MetadataListener;
+import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.MetadataImage;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+
+/**
+ * Coordinates the groups of the offsets partitions that this broker leads, on a {@link CoordinatorRuntime}. Any thread
+ * may call it; callbacks and streams are called on the runtime's loop, or on the caller's thread if its queue is full.
+ */
+public final class GroupCoordinatorService implements MetadataListener {
+    public static final InternalTopic OFFSETS_TOPIC = new InternalTopic(InternalTopics.CONSUMER_OFFSETS, "group");
+
+    private final CoordinatorRuntime<GroupStateMachine> runtime;
+
+    /** Shared by the shards, because each image costs a comparison of all topics. Loop thread only. */
+    private GroupTopics topics = GroupTopics.NONE;
+
+    /** @param assignors one or more with different names; the first is the default */
+    public GroupCoordinatorService(
+            CoordinatorRuntime.Ports ports, GroupSettings settings, List<Assignor> assignors, GroupQuota quota) {
+        this.runtime = new CoordinatorRuntime<>(
+                ports,
+                () -> new GroupStateMachine(new GroupCore(settings, assignors, quota), ports.clock(), this::topicsOf),
+                TopicChanges::affectGroups);
+    }
+
+    private GroupTopics topicsOf(MetadataImage image) {
+        topics = topics.next(image);
+        return topics;
+    }
+
+    @Override
+    public void onChange(MetadataChange change) {
+        runtime.onChange(change);
+    }
+
+    /** See {@link CoordinatorRuntime#stop}. */
+    public void stop(Runnable onStopped) {
+        runtime.stop(onStopped);
+    }
+
+    // ---- member streams ------------------------------------------------------------------------------------------
+
+    /** Adds a new member, or attaches the stream to a member that reconnects. */
+    public void join(JoinParams join, MemberStream stream) {
+        runtime.withShard(join.group(), shard -> MemberRequests.join(shard, join, stream), stream::end);
+    }
+
+    public void heartbeat(Heartbeat heartbeat, MemberStream stream) {
+        runtime.withShard(
+                heartbeat.stream().group(), shard -> MemberRequests.heartbeat(shard, heartbeat, stream), stream::end);
+    }
+
+    public void leave(MemberStreamId id, boolean releaseInstanceId, MemberStream stream) {
+        runtime.withShard(id.group(), shard -> MemberRequests.leave(shard, id, releaseInstanceId, stream), stream::end);
+    }
+
+    /** Reports a stream that closed without a leave request. */
+    public void disconnected(MemberStreamId id) {
+        runtime.notifyShard(id.group(), shard -> MemberRequests.disconnected(shard, id));
+    }
+
+    // ---- requests ------------------------------------------------------------------------------------------------
+
+    /** Commits offsets, with one result for each. */
+    public void commit(OffsetCommit commit, ResultCallback<List<OffsetResult>> callback) {
+        submit(commit.group(), (core, now) -> core.commit(commit, now), callback);
+    }
+
+    /** @param partitions empty means all */
+    public void fetchOffsets(
+            String group,
+            List<NamedPartitions> partitions,
+            boolean renew,
+            ResultCallback<List<FetchedOffset>> callback) {
+        submit(
+                group,
+                (core, now) -> renew ? core.renewOffsets(group, partitions, now) : core.fetchOffsets(group, partitions),
+                callback);
+    }
+
+    public void describe(String group, ResultCallback<GroupDescription> callback) {
+        submit(group, (core, now) -> core.describe(group), callback);
+    }
+
+    /** Deletes a group that has no members. */
+    public void delete(String group, ResultCallback<Nothing> callback) {
+        submit(group, (core, now) -> core.delete(group), callback);
+    }
+
+    /** Atomically sets or deletes offsets of a group that has no members. */
+    public void reset(String group, List<OffsetCommit.Entry> offsets, ResultCallback<List<OffsetResult>> callback) {
+        submit(group, (core, now) -> core.reset(group, offsets, now), callback);
+    }
+
+    /**
+     * Lists the groups that this broker coordinates.
+     *
+     * @param states only groups in these; empty means all
+     */
+    public void list(Set<GroupState> states, ResultCallback<GroupListing> callback) {
+        runtime.submitToAll(
+                shard -> shard.run((core, now) -> core.list(states)),
+                (groups, errors) -> callback.onResult(new GroupListing(groups, errors)),
+                callback::onFailure);
+    }
+
+    /** Returns the committed offsets of all groups on this broker, except those of shards that are loading. */
+    public void offsets(ResultCallback<List<GroupOffsets>> callback) {
+        runtime.submitToAll(
+                shard -> shard.run((core, now) -> core.offsets()),
+                (groups, errors) -> callback.onResult(groups),
+                callback::onFailure);
+    }
+
+    /** Runs an operation on the group's core, and responds once the state that it saw is committed. */
+    public <R> void submit(
+            String group, BiFunction<GroupCore, EventTime, Decision<R>> operation, ResultCallback<R> callback) {
+        runtime.submit(group, groups -> groups.run(operation), callback);
+    }
+
+    /** Like {@link #submit}, for a JoinGroup or SyncGroup request, which a later operation may complete. */
+    public void submitParked(
+            String group,
+            long requestId,
+            BiFunction<GroupCore, EventTime, Decision<Optional<ClassicResponse>>> operation,
+            ResultCallback<ClassicResponse> callback) {
+        runtime.withShard(
+                group,
+                shard -> shard.ifLoaded(
+                        groups ->
+                                shard.submit(loaded -> loaded.run(operation), groups.parked.park(requestId, callback)),
+                        callback::onFailure),
+                callback::onFailure);
+    }
+
+    /**
+     * Like {@link #submit}, for a classic Heartbeat. As in Kafka, it succeeds while the groups are loading: the member
+     * gets a full session afterwards. Leadership is still confirmed (R15), because an isolated leader never finishes
+     * loading.
+     */
+    public void submitHeartbeat(
+            String group,
+            BiFunction<GroupCore, EventTime, Decision<Nothing>> operation,
+            ResultCallback<Nothing> callback) {
+        runtime.withShard(
+                group,
+                shard -> shard.submit(groups -> groups.run(operation), new ResultCallback<>() {
+                    @Override
+                    public void onResult(Nothing nothing) {
+                        callback.onResult(nothing);
+                    }
+
+                    @Override
+                    public void onFailure(FlotillaError error) {
+                        if (error.code() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) {
+                            shard.afterConfirmation(callback).onResult(Nothing.NOTHING);
+                        } else {
+                            callback.onFailure(error);
+                        }
+                    }
+                }),
+                callback::onFailure);
+    }
+}

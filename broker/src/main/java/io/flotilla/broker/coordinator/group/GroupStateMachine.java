@@ -1,0 +1,121 @@
+package io.flotilla.broker.coordinator.group;
+
+import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
+import io.flotilla.broker.coordinator.runtime.CoordinatorStateMachine;
+import io.flotilla.broker.group.Decision;
+import io.flotilla.broker.group.EventTime;
+import io.flotilla.broker.group.GroupCore;
+import io.flotilla.broker.group.GroupTopics;
+import io.flotilla.broker.group.request.ListedGroup;
+import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.time.Clock;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The groups of one offsets partition, with the streams and parked requests of their members. Converts each decision of
+ * {@link GroupCore} into a result for the runtime. Loop thread only.
+ */
+final class GroupStateMachine implements CoordinatorStateMachine {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupStateMachine.class);
+    private static final String DELETED_ON_REQUEST = "requested by a client, or the topic was deleted";
+
+    final MemberStreams streams = new MemberStreams();
+    final ParkedRequests parked = new ParkedRequests();
+
+    private final GroupCore core;
+    private final Clock clock;
+    private final Function<MetadataImage, GroupTopics> topics;
+
+    GroupStateMachine(GroupCore core, Clock clock, Function<MetadataImage, GroupTopics> topics) {
+        this.core = core;
+        this.clock = clock;
+        this.topics = topics;
+    }
+
+    <R> CoordinatorResult<R> run(BiFunction<GroupCore, EventTime, Decision<R>> operation) {
+        return toResult(operation.apply(core, now()), DELETED_ON_REQUEST);
+    }
+
+    /** Starts the member's grace period, unless its stream was already removed. Returns whether it did. */
+    boolean onDisconnected(MemberStreamId stream) {
+        if (!streams.remove(stream.connection())) {
+            return false;
+        }
+        LOG.debug("Stream of member {} of group '{}' closed", stream.memberId(), stream.group());
+        core.disconnected(stream, now());
+        return true;
+    }
+
+    @Override
+    public void replay(long offset, CoordinatorRecord record) {
+        core.replay(record);
+    }
+
+    @Override
+    public CoordinatorResult<?> onLoaded(MetadataImage image) {
+        return toResult(core.loaded(topics.apply(image), now()), DELETED_ON_REQUEST);
+    }
+
+    @Override
+    public CoordinatorResult<?> onMetadata(MetadataImage image) {
+        return toResult(core.topicsChanged(topics.apply(image), now()), DELETED_ON_REQUEST);
+    }
+
+    @Override
+    public long nextDeadlineNanos() {
+        return core.nextDeadlineNanos();
+    }
+
+    @Override
+    public CoordinatorResult<?> tick() {
+        return toResult(core.tick(now()), "expired");
+    }
+
+    @Override
+    public void onUnloaded(FlotillaError reason) {
+        core.release();
+        streams.endAll(reason);
+        parked.failAll(reason);
+    }
+
+    @Override
+    public int keyCount() {
+        return core.list(Set.of()).result() instanceof Decision.Accepted<List<ListedGroup>> all
+                ? all.value().size()
+                : 0;
+    }
+
+    private <R> CoordinatorResult<R> toResult(Decision<R> decision, String deletionCause) {
+        return new CoordinatorResult<>(decision.records(), callback -> {
+            decision.deletions().forEach(deletion -> logDeletion(deletion, deletionCause));
+            if (decision.result() instanceof Decision.Accepted<R> accepted) {
+                callback.onResult(accepted.value());
+            } else if (decision.result() instanceof Decision.Rejected<R> rejected) {
+                callback.onFailure(rejected.error());
+            }
+            streams.push(decision.notifications());
+            parked.push(decision.notifications());
+        });
+    }
+
+    private static void logDeletion(Decision.Deletion deletion, String cause) {
+        if (deletion.wholeGroup()) {
+            LOG.info(
+                    "Deleted group '{}' and its {} committed offsets: {}", deletion.group(), deletion.offsets(), cause);
+        } else {
+            LOG.info("Deleted {} committed offsets of group '{}': {}", deletion.offsets(), deletion.group(), cause);
+        }
+    }
+
+    private EventTime now() {
+        return new EventTime(clock.nanos(), clock.wallMs(), clock.expiryMs());
+    }
+}

@@ -1,0 +1,120 @@
+package io.flotilla.broker.coordinator.group;
+
+import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
+import io.flotilla.broker.group.Decision;
+import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.Heartbeat;
+import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.model.error.FlotillaError;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Handles the requests that arrive on a {@link MemberStream}. A request other than a join is dropped while the shard is
+ * loading, because unloading has already closed its stream. Loop thread only.
+ */
+final class MemberRequests {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberRequests.class);
+
+    private MemberRequests() {}
+
+    /**
+     * A reconnecting member gets its assignment without a write, so leadership must be confirmed: an isolated
+     * coordinator would return partitions that another member owns by now.
+     */
+    static void join(CoordinatorShard<GroupStateMachine> shard, JoinParams join, MemberStream stream) {
+        var id = new MemberStreamId(join.group(), join.memberId(), join.peer().connection());
+        shard.ifLoaded(
+                groups -> shard.submit(
+                        loaded -> {
+                            loaded.streams.add(id.connection(), stream);
+                            return loaded.run((core, now) -> core.join(join, now));
+                        },
+                        callback(shard, groups, id, stream, assignment -> {
+                            logJoin(join, assignment);
+                            groups.streams.onJoined(id.connection(), assignment);
+                        })),
+                stream::end);
+    }
+
+    private static void logJoin(JoinParams join, Assignment assignment) {
+        LOG.atLevel(join.memberEpoch() == 0 ? Level.INFO : Level.DEBUG)
+                .log(
+                        "Member {} of group '{}' at {} joined or reconnected with epoch {}",
+                        join.memberId(),
+                        join.group(),
+                        join.peer().host(),
+                        assignment.memberEpoch());
+    }
+
+    static void heartbeat(CoordinatorShard<GroupStateMachine> shard, Heartbeat heartbeat, MemberStream stream) {
+        shard.ifLoaded(groups -> {
+            // Heartbeats write nothing, so they would keep succeeding while a new coordinator expires the member.
+            shard.ifIsolated(error -> {
+                if (groups.streams.remove(heartbeat.stream().connection())) {
+                    stream.end(error);
+                }
+            });
+            shard.submitUnchecked(
+                    loaded -> loaded.run((core, now) -> core.heartbeat(heartbeat, now)),
+                    callback(shard, groups, heartbeat.stream(), stream, stream::onHeartbeatAccepted));
+        });
+    }
+
+    static void leave(
+            CoordinatorShard<GroupStateMachine> shard,
+            MemberStreamId id,
+            boolean releaseInstanceId,
+            MemberStream stream) {
+        shard.ifLoaded(groups -> shard.submitUnchecked(
+                loaded -> loaded.run((core, now) -> core.leave(id, releaseInstanceId, now)), new ResultCallback<>() {
+                    @Override
+                    public void onResult(Decision.Nothing nothing) {
+                        LOG.info("Member {} is leaving group '{}'", id.memberId(), id.group());
+                        groups.streams.remove(id.connection());
+                        stream.onLeft();
+                    }
+
+                    @Override
+                    public void onFailure(FlotillaError error) {
+                        groups.streams.remove(id.connection());
+                        stream.end(error);
+                    }
+                }));
+    }
+
+    static void disconnected(CoordinatorShard<GroupStateMachine> shard, MemberStreamId id) {
+        shard.ifLoaded(groups -> {
+            if (groups.onDisconnected(id)) {
+                shard.onDeadlineChanged();
+            }
+        });
+    }
+
+    /** A callback that disconnects the member if its request fails. */
+    private static <R> ResultCallback<R> callback(
+            CoordinatorShard<GroupStateMachine> shard,
+            GroupStateMachine groups,
+            MemberStreamId id,
+            MemberStream stream,
+            Consumer<R> onResult) {
+        return new ResultCallback<>() {
+            @Override
+            public void onResult(R response) {
+                onResult.accept(response);
+            }
+
+            @Override
+            public void onFailure(FlotillaError error) {
+                if (groups.onDisconnected(id)) {
+                    shard.onDeadlineChanged();
+                }
+                stream.end(error);
+            }
+        };
+    }
+}

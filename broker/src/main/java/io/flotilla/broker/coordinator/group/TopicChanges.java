@@ -1,0 +1,31 @@
+package io.flotilla.broker.coordinator.group;
+
+import io.flotilla.broker.metadata.MetadataChange;
+import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.delta.MetadataRecord.PartitionSet;
+import io.flotilla.model.delta.MetadataRecord.TopicCreated;
+import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
+import io.flotilla.model.id.PartitionId;
+
+/** Selects the metadata changes that the group coordinator must process. */
+final class TopicChanges {
+    private TopicChanges() {}
+
+    /** Whether the feature level changed, or a topic was created, deleted or extended. Reads only the delta. */
+    static boolean affectGroups(MetadataChange change) {
+        return change.before().featureLevel() != change.after().featureLevel()
+                || change.delta()
+                        .map(delta -> delta.records().stream().anyMatch(record -> changesTopics(record, change)))
+                        .orElse(true);
+    }
+
+    private static boolean changesTopics(MetadataRecord record, MetadataChange change) {
+        if (record instanceof PartitionSet set) {
+            return change.before()
+                    .topics()
+                    .partition(new PartitionId(set.topic(), set.partition()))
+                    .isEmpty();
+        }
+        return record instanceof TopicCreated || record instanceof TopicRemoved;
+    }
+}

@@ -1,0 +1,93 @@
+package io.flotilla.broker.coordinator.runtime;
+
+import io.flotilla.broker.partition.context.BrokerEndpoints;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.LeaderHint;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicImage;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Finds a key's coordinator: the leader of the internal topic's partition that stores the key. Thread-safe. */
+public final class CoordinatorLocator {
+    private static final long RETRY_AFTER_MS = 100;
+
+    private final InternalTopic topic;
+    private final Supplier<MetadataImage> image;
+    private final BrokerEndpoints endpoints;
+
+    /** The partition that stores a key. */
+    public record Location(int partition, PartitionState state) {}
+
+    /** @param image the applied metadata */
+    public CoordinatorLocator(InternalTopic topic, Supplier<MetadataImage> image, BrokerEndpoints endpoints) {
+        this.topic = topic;
+        this.image = image;
+        this.endpoints = endpoints;
+    }
+
+    InternalTopic internalTopic() {
+        return topic;
+    }
+
+    /** Empty until the first coordinator lookup creates the topic. */
+    public Optional<TopicImage> topic() {
+        return topic.in(image.get());
+    }
+
+    /** The feature level, which decides what records the topic may hold; 0 before any metadata. */
+    public int featureLevel() {
+        MetadataImage now = image.get();
+        return now.revision() > 0 ? now.featureLevel() : 0;
+    }
+
+    /** Empty while the topic does not exist. */
+    public Optional<Location> locate(String key) {
+        return topic().flatMap(found -> {
+            int number = InternalTopic.partitionOf(key, found.partitions().size());
+            return found.partition(number).map(state -> new Location(number, state));
+        });
+    }
+
+    /** The error for a key that this broker does not coordinate. It names the coordinator if there is one. */
+    public FlotillaError notCoordinator(String key) {
+        String subject = topic.keyType() + " '" + key + "'";
+        return locate(key)
+                .map(location -> notCoordinator(subject, location))
+                .orElseGet(() -> FlotillaError.notApplied(
+                                ErrorCode.COORDINATOR_NOT_AVAILABLE,
+                                subject + " has no coordinator yet: call FindCoordinators first")
+                        .withRetryAfterMs(RETRY_AFTER_MS));
+    }
+
+    /** The error for all keys of a partition that this broker does not lead in the given image. */
+    FlotillaError notCoordinatorOf(int partition, MetadataImage now) {
+        return topic.in(now)
+                .flatMap(found -> found.partition(partition))
+                .map(state -> notCoordinator("the requested " + topic.keyType() + "s", new Location(partition, state)))
+                .orElseGet(() -> FlotillaError.notApplied(
+                        ErrorCode.NOT_COORDINATOR,
+                        "partition " + topic.name() + "-" + partition + " no longer exists"));
+    }
+
+    private FlotillaError notCoordinator(String subject, Location location) {
+        PartitionState state = location.state();
+        String partition = topic.name() + "-" + location.partition();
+        if (!state.hasLeader()) {
+            return FlotillaError.notApplied(
+                            ErrorCode.COORDINATOR_NOT_AVAILABLE,
+                            "partition " + partition + ", which coordinates " + subject
+                                    + ", has no leader at the moment")
+                    .withRetryAfterMs(RETRY_AFTER_MS);
+        }
+        LeaderHint hint = new LeaderHint(state.leader(), endpoints.clientEndpoint(state.leader()), state.leaderEpoch());
+        return FlotillaError.notApplied(
+                        ErrorCode.NOT_COORDINATOR,
+                        "the coordinator of " + subject + " is broker " + state.leader() + ", which leads " + partition
+                                + " in epoch " + state.leaderEpoch())
+                .withLeader(hint)
+                .withRetryAfterMs(RETRY_AFTER_MS);
+    }
+}

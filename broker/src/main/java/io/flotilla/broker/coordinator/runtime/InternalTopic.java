@@ -1,0 +1,47 @@
+package io.flotilla.broker.coordinator.runtime;
+
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.image.TopicImage;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The topic in which one kind of coordinator stores its state.
+ *
+ * @param keyType what a coordinator key names, such as "group"; for messages
+ */
+public record InternalTopic(String name, String keyType) {
+    /** The maximum batch size. The records of one operation should fit in one batch. */
+    static final int BATCH_BYTES_MAX = 16 << 20;
+
+    private static final int SEGMENT_BYTES = 100 << 20;
+
+    /** The partition that stores a key, by the same hash as Kafka's coordinators. */
+    public static int partitionOf(String key, int partitions) {
+        return (key.hashCode() & Integer.MAX_VALUE) % partitions;
+    }
+
+    /** The configs to create the topic with: compacted, retained indefinitely and synced, whatever the defaults. */
+    public static Map<String, String> configs() {
+        return new TreeMap<>(Map.of(
+                TopicConfigKey.CLEANUP_POLICY.key(), "compact",
+                TopicConfigKey.DURABILITY.key(), "synced",
+                TopicConfigKey.RETENTION_MS.key(), "-1",
+                TopicConfigKey.RETENTION_BYTES.key(), "-1",
+                TopicConfigKey.SEGMENT_BYTES.key(), Integer.toString(SEGMENT_BYTES),
+                TopicConfigKey.MAX_MESSAGE_BYTES.key(), Integer.toString(BATCH_BYTES_MAX)));
+    }
+
+    /** Empty until the first coordinator lookup creates the topic. */
+    public Optional<TopicImage> in(MetadataImage image) {
+        return image.topics().named(name);
+    }
+
+    /** The identity with which the broker creates and writes the topic. */
+    public CallContext caller() {
+        return CallContext.internal(keyType + "-coordinator");
+    }
+}

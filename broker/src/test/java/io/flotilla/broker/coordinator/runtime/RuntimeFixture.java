@@ -1,0 +1,91 @@
+package io.flotilla.broker.coordinator.runtime;
+
+import io.flotilla.broker.metadata.Cluster;
+import io.flotilla.broker.metadata.MetadataChange;
+import io.flotilla.broker.metadata.MetadataListener;
+import io.flotilla.broker.partition.loop.LoopSettings;
+import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/** Broker 1's side of an internal topic with one partition. The cluster also has topic orders, with two. */
+public final class RuntimeFixture {
+    private static final TopicId TOPIC_ID = new TopicId(new UUID(7, 7));
+
+    public final ManualClock clock = new ManualClock();
+    public final ScriptedLog log = new ScriptedLog();
+
+    private final PartitionLoop loop = new PartitionLoop(LoopSettings.defaults(), clock);
+    private final InternalTopic topic;
+    private MetadataListener listener = change -> {};
+    private MetadataImage image = Cluster.change(
+                    Cluster.threeBrokers(), Cluster.orders(Cluster.led(1, 0, 0), Cluster.led(2, 0, 0)))
+            .after();
+    private int leaderEpoch;
+
+    public RuntimeFixture(InternalTopic topic) {
+        this.topic = topic;
+    }
+
+    public CoordinatorRuntime.Ports ports() {
+        var locator = new CoordinatorLocator(topic, () -> image, broker -> "client" + broker + ":9092");
+        return new CoordinatorRuntime.Ports(1, loop, clock, (partition, epoch) -> log, locator);
+    }
+
+    public RuntimeFixture listen(MetadataListener coordinator) {
+        listener = coordinator;
+        return this;
+    }
+
+    /** Starts the next leader epoch. If broker 1 leads it, a new shard loads the same log. */
+    public RuntimeFixture elect(int leader) {
+        leaderEpoch++;
+        PartitionState state = Cluster.led(leader, leaderEpoch, leaderEpoch);
+        return apply(
+                leaderEpoch == 1
+                        ? Cluster.change(image, Cluster.topic(topic.name(), TOPIC_ID, state))
+                        : Cluster.change(image, new MetadataRecord.PartitionSet(TOPIC_ID, 0, state)));
+    }
+
+    RuntimeFixture createTopic(String name) {
+        var id = new TopicId(new UUID(8, name.hashCode()));
+        return apply(Cluster.change(image, Cluster.topic(name, id, Cluster.led(2, 0, 0))));
+    }
+
+    private RuntimeFixture apply(MetadataChange change) {
+        image = change.after();
+        listener.onChange(change);
+        return runLoop();
+    }
+
+    /** Sends a request and runs the loop. */
+    public <R> Response<R> call(Consumer<ResultCallback<R>> request) {
+        Response<R> response = new Response<>();
+        request.accept(response);
+        runLoop();
+        return response;
+    }
+
+    public RuntimeFixture advanceMs(long ms) {
+        for (long left = ms; left > 0; left -= 50) {
+            clock.advanceMs(Math.min(50, left));
+            runLoop();
+        }
+        return this;
+    }
+
+    /** Runs the loop until it is idle. */
+    public RuntimeFixture runLoop() {
+        for (int iterations = 0; loop.runOne() > 0; iterations++) {
+            if (iterations > 10_000) {
+                throw new AssertionError("the loop never becomes idle");
+            }
+        }
+        return this;
+    }
+}
