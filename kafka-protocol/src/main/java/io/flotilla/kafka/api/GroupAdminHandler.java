@@ -1,7 +1,6 @@
 package io.flotilla.kafka.api;
 
 import com.google.common.base.CaseFormat;
-import io.flotilla.broker.api.group.KafkaGroupApi;
 import io.flotilla.broker.group.classic.ClassicState;
 import io.flotilla.broker.group.classic.Generation;
 import io.flotilla.broker.group.request.ClassicView;
@@ -16,13 +15,13 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.Resource;
+import io.flotilla.proto.v1.GroupResult;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
@@ -60,12 +59,8 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
         };
     }
 
-    private KafkaGroupApi api() {
-        return context.groups().kafka();
-    }
-
     private CompletionStage<ListGroupsResponseData> list(ListGroupsRequestData body) {
-        return api().list(caller).thenApply(listing -> {
+        return context.groups().listLocalGroups(caller).thenApply(listing -> {
             var response = new ListGroupsResponseData();
             if (!listing.errors().isEmpty()) {
                 return response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
@@ -101,14 +96,14 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
     }
 
     /** Each group succeeds or fails independently. */
-    private static <T, R> CompletableFuture<List<R>> each(
+    private <R> CompletableFuture<List<R>> describe(
             List<String> groups,
-            Function<String, CompletableFuture<T>> call,
-            BiFunction<String, T, R> succeeded,
+            BiFunction<String, GroupDescription, R> succeeded,
             BiFunction<String, FlotillaError, R> failed) {
         return CompletableFutures.allAsList(groups.stream()
                 .distinct()
-                .map(group -> call.apply(group)
+                .map(group -> context.groups()
+                        .describeLocalGroup(group, caller)
                         .handle((result, failure) -> failure == null
                                 ? succeeded.apply(group, result)
                                 : failed.apply(group, KafkaErrors.of(failure))))
@@ -116,9 +111,8 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
     }
 
     private CompletionStage<DescribeGroupsResponseData> describeClassic(DescribeGroupsRequestData body) {
-        return each(
+        return describe(
                         body.groups(),
-                        group -> api().describe(group, caller),
                         (group, found) -> found.classic()
                                 .map(GroupAdminHandler::classic)
                                 .orElseGet(() -> asClassic(found))
@@ -204,9 +198,8 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
     }
 
     private CompletionStage<ConsumerGroupDescribeResponseData> describeConsumer(ConsumerGroupDescribeRequestData body) {
-        return each(
+        return describe(
                         body.groupIds(),
-                        group -> api().describe(group, caller),
                         (group, found) -> consumer(found)
                                 .setAuthorizedOperations(operations(group, body.includeAuthorizedOperations())),
                         GroupAdminHandler::consumerFailure)
@@ -260,17 +253,21 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
     }
 
     private CompletionStage<DeleteGroupsResponseData> delete(DeleteGroupsRequestData body) {
-        return each(
-                        body.groupsNames(),
-                        group -> api().delete(group, caller),
-                        (group, deleted) -> new DeletableGroupResult().setGroupId(group),
-                        (group, error) -> new DeletableGroupResult()
-                                .setGroupId(group)
-                                .setErrorCode(KafkaErrors.ofCoordinator(error).code()))
-                .thenApply(results -> {
-                    var response = new DeleteGroupsResponseData();
-                    results.forEach(response.results()::add);
-                    return response;
-                });
+        List<CompletableFuture<GroupResult>> deletions = body.groupsNames().stream()
+                .distinct()
+                .map(group -> context.groups().deleteLocalGroup(group, caller))
+                .toList();
+        return CompletableFutures.allAsList(deletions).thenApply(results -> {
+            var response = new DeleteGroupsResponseData();
+            for (GroupResult result : results) {
+                Errors error =
+                        result.hasError() ? KafkaErrors.ofCoordinator(KafkaErrors.of(result.getError())) : Errors.NONE;
+                response.results()
+                        .add(new DeletableGroupResult()
+                                .setGroupId(result.getGroup())
+                                .setErrorCode(error.code()));
+            }
+            return response;
+        });
     }
 }

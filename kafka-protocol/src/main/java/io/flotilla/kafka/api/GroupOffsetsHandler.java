@@ -110,7 +110,6 @@ record GroupOffsetsHandler(KafkaContext context) {
                 body.generationIdOrMemberEpoch(),
                 offsets);
         return context.groups()
-                .kafka()
                 .commit(commit, caller)
                 .handle((results, failure) -> failure != null
                         ? Collections.nCopies(offsets.size(), commitError(KafkaErrors.of(failure), version))
@@ -140,26 +139,22 @@ record GroupOffsetsHandler(KafkaContext context) {
                                 .distinct()
                                 .toList()))
                 .toList();
-        return context.groups()
-                .kafka()
-                .deleteOffsets(body.groupId(), named, caller)
-                .thenApply(results -> {
-                    var response = new OffsetDeleteResponseData();
-                    ByTopic.of(results, result -> result.topic().name()).forEach((name, partitions) -> {
-                        var topic = new OffsetDeleteResponseTopic().setName(name);
-                        response.topics().add(topic);
-                        for (OffsetResult result : partitions) {
-                            Errors error = result.error()
-                                    .map(KafkaErrors::ofCoordinator)
-                                    .orElse(Errors.NONE);
-                            topic.partitions()
-                                    .add(new OffsetDeleteResponsePartition()
-                                            .setPartitionIndex(result.partition())
-                                            .setErrorCode(error.code()));
-                        }
-                    });
-                    return response;
-                });
+        return context.groups().deleteOffsets(body.groupId(), named, caller).thenApply(results -> {
+            var response = new OffsetDeleteResponseData();
+            ByTopic.of(results, result -> result.topic().name()).forEach((name, partitions) -> {
+                var topic = new OffsetDeleteResponseTopic().setName(name);
+                response.topics().add(topic);
+                for (OffsetResult result : partitions) {
+                    Errors error =
+                            result.error().map(KafkaErrors::ofCoordinator).orElse(Errors.NONE);
+                    topic.partitions()
+                            .add(new OffsetDeleteResponsePartition()
+                                    .setPartitionIndex(result.partition())
+                                    .setErrorCode(error.code()));
+                }
+            });
+            return response;
+        });
     }
 
     CompletableFuture<OffsetFetchResponseData> fetch(KafkaRequest request, CallContext caller) {
@@ -198,8 +193,7 @@ record GroupOffsetsHandler(KafkaContext context) {
             }
         }
         return context.groups()
-                .kafka()
-                .fetchOffsets(group.groupId(), all ? Optional.empty() : Optional.of(wanted), caller)
+                .fetchStoredOffsets(group.groupId(), all ? Optional.empty() : Optional.of(wanted), caller)
                 .handle((found, failure) -> {
                     var response = new OffsetFetchResponseGroup().setGroupId(group.groupId());
                     if (failure != null) {

@@ -119,7 +119,7 @@ final class ClassicConsumer extends KafkaMember {
         boolean late = !under.equals(plan);
         long sentNanos = nowNanos();
         client.call(
-                api -> api.kafka().commit(commit, CALLER),
+                api -> api.commit(commit, CALLER),
                 results -> {
                     fence.requireCurrent("a commit", under, sentNanos);
                     stepWithin(1_000);

@@ -4,20 +4,28 @@ import static io.flotilla.model.security.AclOperation.DELETE;
 import static io.flotilla.model.security.AclOperation.DESCRIBE;
 import static io.flotilla.model.security.AclOperation.READ;
 
+import com.google.protobuf.Message;
 import io.flotilla.broker.api.AuthorizedItems;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.api.InternalTopicCreator;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.group.GroupListing;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.group.GroupRequestValidation;
 import io.flotilla.broker.group.request.FetchedOffset;
+import io.flotilla.broker.group.request.GroupDescription;
 import io.flotilla.broker.group.request.JoinParams;
+import io.flotilla.broker.group.request.ListedGroup;
 import io.flotilla.broker.group.request.NamedPartitions;
+import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.group.request.OffsetResult;
 import io.flotilla.broker.partition.context.BrokerEndpoints;
+import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
@@ -30,20 +38,27 @@ import io.flotilla.proto.v1.FetchOffsetsResponse;
 import io.flotilla.proto.v1.FindCoordinatorsRequest;
 import io.flotilla.proto.v1.FindCoordinatorsResponse;
 import io.flotilla.proto.v1.GroupCoordinator;
+import io.flotilla.proto.v1.GroupResult;
 import io.flotilla.proto.v1.ListGroupsRequest;
 import io.flotilla.proto.v1.ListGroupsResponse;
 import io.flotilla.proto.v1.ResetOffsetsRequest;
 import io.flotilla.proto.v1.ResetOffsetsResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Predicate;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
- * Consumer group requests. Membership, offset commits and offset fetches need this broker to be the coordinator; other
- * requests are forwarded. An invalid request may throw a FlotillaException. Thread-safe; never blocks.
+ * Consumer group requests of every protocol, each authorized and audited in one place. Membership, offset commits and
+ * fetches, and Kafka's admin requests need this broker to be the coordinator; native admin requests are forwarded. An
+ * invalid request may throw a FlotillaException, and futures fail with one. Thread-safe; never blocks.
  */
 public final class GroupApi {
 
@@ -90,13 +105,12 @@ public final class GroupApi {
     /** @param mayBeEmpty whether the empty group id is valid, as it is for Kafka's clients */
     public CompletionStage<FindCoordinatorsResponse> findCoordinators(
             FindCoordinatorsRequest request, boolean mayBeEmpty, CallContext caller) {
-        GroupRequestRouter.checkCount(request.getGroupsCount());
-        var groups = new AuthorizedItems<>(request.getGroupsList(), group -> authorizer.check(caller, DESCRIBE, group));
+        AuthorizedItems<String> groups = authorize(request.getGroupsList(), DESCRIBE, caller);
         return groups.run(
                         List.<GroupCoordinator>of(),
                         allowed -> topic.ensureExists()
                                 .thenApply(image -> allowed.stream()
-                                        .map(group -> coordinator(group, mayBeEmpty))
+                                        .map(group -> locate(group, mayBeEmpty))
                                         .toList()))
                 .thenApply(found -> FindCoordinatorsResponse.newBuilder()
                         .addAllCoordinators(groups.merge(
@@ -110,79 +124,184 @@ public final class GroupApi {
     }
 
     public CompletionStage<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request, CallContext caller) {
-        return authorizer
-                .commit(GroupMessages.commit(request), caller, coordinator)
+        return commit(GroupMessages.commit(request), caller)
                 .thenApply(all -> CommitOffsetsResponse.newBuilder()
                         .addAllResults(all.stream().map(GroupMessages::result).toList())
                         .build());
     }
 
-    /** Fails if the request names a topic that the caller may not describe; a request for all omits those. */
-    public CompletionStage<FetchOffsetsResponse> fetchOffsets(FetchOffsetsRequest request, CallContext caller) {
-        List<NamedPartitions> wanted = GroupMessages.partitions(request.getPartitionsList());
-        Optional<FlotillaError> denied = authorizer
-                .check(caller, request.getRenew() ? READ : DESCRIBE, request.getGroup())
-                .or(() -> wanted.stream()
-                        .flatMap(each -> authorizer.check(caller, DESCRIBE, each.topic()).stream())
-                        .filter(error -> error.code() != ErrorCode.UNKNOWN_TOPIC_ID)
-                        .findFirst());
-        if (denied.isPresent()) {
-            return CompletableFuture.failedFuture(denied.get().exception());
-        }
-        return CallbackFuture.<List<FetchedOffset>>of(
-                        reply -> coordinator.fetchOffsets(request.getGroup(), wanted, request.getRenew(), reply))
-                .thenApply(all -> FetchOffsetsResponse.newBuilder()
-                        .addAllOffsets(all.stream()
-                                .filter(offset -> authorizer.acls().mayDescribeTopic(caller, offset.topic()))
-                                .map(GroupMessages::committed)
-                                .toList())
-                        .build());
-    }
-
-    public CompletionStage<ListGroupsResponse> listGroups(ListGroupsRequest request, CallContext caller) {
-        return router.list(request, caller).thenApply(all -> {
-            Predicate<String> listable = authorizer.listable(caller);
-            return all.toBuilder()
-                    .clearGroups()
-                    .addAllGroups(all.getGroupsList().stream()
-                            .filter(group -> listable.test(group.getGroup()))
-                            .toList())
-                    .build();
+    /** Needs READ on the group, and on each offset's topic. */
+    public CompletableFuture<List<OffsetResult>> commit(OffsetCommit commit, CallContext caller) {
+        return authorizer.ifAllowed(caller, READ, commit.group(), () -> {
+            var offsets =
+                    new AuthorizedItems<>(commit.offsets(), offset -> authorizer.check(caller, READ, offset.topic()));
+            return offsets.run(
+                            List.<OffsetResult>of(),
+                            allowed -> CallbackFuture.<List<OffsetResult>>of(
+                                    reply -> coordinator.commit(commit.withOffsets(allowed), reply)))
+                    .thenApply(results -> offsets.merge(
+                            results,
+                            (offset, error) ->
+                                    new OffsetResult(offset.topic(), offset.partition(), Optional.of(error))));
         });
     }
 
-    public CompletionStage<DescribeGroupsResponse> describeGroups(DescribeGroupsRequest request, CallContext caller) {
-        GroupRequestRouter.checkCount(request.getGroupsCount());
-        var groups = new AuthorizedItems<>(request.getGroupsList(), group -> authorizer.check(caller, DESCRIBE, group));
-        return groups.run(
-                        DescribeGroupsResponse.getDefaultInstance(),
-                        allowed -> router.describe(
-                                request.toBuilder()
-                                        .clearGroups()
-                                        .addAllGroups(allowed)
-                                        .build(),
-                                caller))
-                .thenApply(found -> DescribeGroupsResponse.newBuilder()
-                        .addAllGroups(groups.merge(
-                                found.getGroupsList().stream()
-                                        .map(group -> authorizer.visible(group, caller))
-                                        .toList(),
-                                LocalGroupHandler::failed))
+    /** Fails if the request names a topic that the caller may not describe; a request for all omits those. */
+    public CompletionStage<FetchOffsetsResponse> fetchOffsets(FetchOffsetsRequest request, CallContext caller) {
+        String group = request.getGroup();
+        List<NamedPartitions> wanted = GroupMessages.partitions(request.getPartitionsList());
+        return fetch(
+                        group,
+                        request.getRenew() ? READ : DESCRIBE,
+                        caller,
+                        reply -> wanted.stream()
+                                .flatMap(each -> authorizer.check(caller, DESCRIBE, each.topic()).stream())
+                                .filter(error -> error.code() != ErrorCode.UNKNOWN_TOPIC_ID)
+                                .findFirst()
+                                .ifPresentOrElse(
+                                        reply::onFailure,
+                                        () -> coordinator.fetchOffsets(group, wanted, request.getRenew(), reply)))
+                .thenApply(all -> FetchOffsetsResponse.newBuilder()
+                        .addAllOffsets(
+                                all.stream().map(GroupMessages::committed).toList())
                         .build());
     }
 
+    /**
+     * Kafka's OffsetFetch, which also returns negative offsets. Omits the topics that the caller may not describe.
+     *
+     * @param wanted absent means all
+     */
+    public CompletableFuture<List<FetchedOffset>> fetchStoredOffsets(
+            String group, Optional<List<NamedPartitions>> wanted, CallContext caller) {
+        return fetch(
+                group,
+                DESCRIBE,
+                caller,
+                reply -> coordinator.submit(group, (core, now) -> core.storedOffsets(group, wanted), reply));
+    }
+
+    private CompletableFuture<List<FetchedOffset>> fetch(
+            String group,
+            AclOperation operation,
+            CallContext caller,
+            Consumer<ResultCallback<List<FetchedOffset>>> read) {
+        return authorizer
+                .ifAllowed(caller, operation, group, () -> CallbackFuture.of(read))
+                .thenApply(offsets -> offsets.stream()
+                        .filter(offset -> authorizer.acls().mayDescribeTopic(caller, offset.topic()))
+                        .toList());
+    }
+
+    public CompletionStage<ListGroupsResponse> listGroups(ListGroupsRequest request, CallContext caller) {
+        return router.list(request, caller)
+                .thenApply(all -> all.toBuilder()
+                        .clearGroups()
+                        .addAllGroups(authorizer.listable(all.getGroupsList(), group -> group.getGroup(), caller))
+                        .build());
+    }
+
+    /** Kafka's ListGroups: only the groups that this broker coordinates. */
+    public CompletableFuture<GroupListing> listLocalGroups(CallContext caller) {
+        return CallbackFuture.<GroupListing>of(reply -> coordinator.list(Set.of(), reply))
+                .thenApply(all ->
+                        new GroupListing(authorizer.listable(all.groups(), ListedGroup::group, caller), all.errors()));
+    }
+
+    /** Omits the topics that the caller may not describe. */
+    public CompletionStage<DescribeGroupsResponse> describeGroups(DescribeGroupsRequest request, CallContext caller) {
+        return describe(
+                        request.getGroupsList(),
+                        caller,
+                        allowed -> router.describe(
+                                        request.toBuilder()
+                                                .clearGroups()
+                                                .addAllGroups(allowed)
+                                                .build(),
+                                        caller)
+                                .thenApply(found -> found.getGroupsList().stream()
+                                        .map(group -> authorizer.visible(group, caller))
+                                        .toList()),
+                        LocalGroupHandler::failed)
+                .thenApply(all ->
+                        DescribeGroupsResponse.newBuilder().addAllGroups(all).build());
+    }
+
+    /** Kafka's describe requests. As in Kafka, a group that is not classic also needs DESCRIBE on its topics. */
+    public CompletableFuture<GroupDescription> describeLocalGroup(String group, CallContext caller) {
+        return describe(
+                        List.of(group),
+                        caller,
+                        allowed -> CallbackFuture.<GroupDescription>of(reply -> coordinator.describe(group, reply))
+                                .thenApply(found -> List.of(authorizer.requireVisible(found, caller))),
+                        (denied, error) -> {
+                            throw error.exception();
+                        })
+                .thenApply(found -> found.get(0));
+    }
+
+    private <R> CompletableFuture<List<R>> describe(
+            List<String> names,
+            CallContext caller,
+            Function<List<String>, CompletableFuture<List<R>>> lookup,
+            BiFunction<String, FlotillaError, R> denied) {
+        AuthorizedItems<String> groups = authorize(names, DESCRIBE, caller);
+        return groups.run(List.<R>of(), lookup).thenApply(found -> groups.merge(found, denied));
+    }
+
     public CompletionStage<DeleteGroupsResponse> deleteGroups(DeleteGroupsRequest request, CallContext caller) {
-        GroupRequestRouter.checkCount(request.getGroupsCount());
-        var groups = new AuthorizedItems<>(request.getGroupsList(), group -> authorizer.check(caller, DELETE, group));
+        return delete(request.getGroupsList(), caller, allowed -> router.delete(allowed, caller))
+                .thenApply(all ->
+                        DeleteGroupsResponse.newBuilder().addAllResults(all).build());
+    }
+
+    /** Kafka's DeleteGroups. The error, if any, is in the result. */
+    public CompletableFuture<GroupResult> deleteLocalGroup(String group, CallContext caller) {
+        return delete(List.of(group), caller, new LocalGroupHandler(coordinator)::delete)
+                .thenApply(all -> all.get(0));
+    }
+
+    private CompletableFuture<List<GroupResult>> delete(
+            List<String> names,
+            CallContext caller,
+            Function<DeleteGroupsRequest, CompletableFuture<DeleteGroupsResponse>> handler) {
+        AuthorizedItems<String> groups = authorize(names, DELETE, caller);
         return groups.run(DeleteGroupsResponse.getDefaultInstance(), allowed -> {
-                    var reduced = DeleteGroupsRequest.newBuilder()
+                    var request = DeleteGroupsRequest.newBuilder()
                             .addAllGroups(allowed)
                             .build();
-                    return authorizer.acls().audit().change(caller, reduced, router.delete(reduced, caller));
+                    return audited(caller, request, handler.apply(request));
                 })
-                .thenApply(deleted -> DeleteGroupsResponse.newBuilder()
-                        .addAllResults(groups.merge(deleted.getResultsList(), LocalGroupHandler::result))
-                        .build());
+                .thenApply(deleted -> groups.merge(deleted.getResultsList(), LocalGroupHandler::result));
+    }
+
+    /** Kafka's OffsetDelete. Needs DELETE on the group, and READ on each topic. */
+    public CompletableFuture<List<OffsetResult>> deleteOffsets(
+            String group, List<NamedPartitions> partitions, CallContext caller) {
+        return authorizer.ifAllowed(caller, DELETE, group, () -> {
+            List<NamedPartitions> allowed = new ArrayList<>();
+            List<OffsetResult> denied = new ArrayList<>();
+            var request = ResetOffsetsRequest.newBuilder().setGroup(group);
+            for (NamedPartitions each : partitions) {
+                Optional<FlotillaError> error = authorizer.check(caller, READ, each.topic());
+                if (error.isPresent()) {
+                    each.partitions()
+                            .forEach(partition -> denied.add(new OffsetResult(each.topic(), partition, error)));
+                } else {
+                    allowed.add(each);
+                    each.partitions()
+                            .forEach(partition -> request.addOffsetsBuilder()
+                                    .setPartition(partition)
+                                    .getTopicBuilder()
+                                    .setName(each.topic().name()));
+                }
+            }
+            CompletableFuture<List<OffsetResult>> deleted = CallbackFuture.of(
+                    reply -> coordinator.submit(group, (core, now) -> core.deleteOffsets(group, allowed), reply));
+            return audited(caller, request.build(), deleted)
+                    .thenApply(results ->
+                            Stream.concat(results.stream(), denied.stream()).toList());
+        });
     }
 
     /** Creates the group if it does not exist. Needs READ on it and on every topic, and DELETE to delete offsets. */
@@ -199,16 +318,20 @@ public final class GroupApi {
                         .findFirst());
         return denied.isPresent()
                 ? CompletableFuture.failedFuture(denied.get().exception())
-                : authorizer
-                        .acls()
-                        .audit()
-                        .change(
-                                caller,
-                                request,
-                                topic.ensureExists().thenCompose(image -> router.reset(request, caller)));
+                : audited(caller, request, topic.ensureExists().thenCompose(image -> router.reset(request, caller)));
     }
 
-    private GroupCoordinator coordinator(String group, boolean mayBeEmpty) {
+    private AuthorizedItems<String> authorize(List<String> groups, AclOperation operation, CallContext caller) {
+        GroupRequestRouter.checkCount(groups.size());
+        return new AuthorizedItems<>(groups, group -> authorizer.check(caller, operation, group));
+    }
+
+    /** @param request for a Kafka request, its native equivalent */
+    private <R> CompletableFuture<R> audited(CallContext caller, Message request, CompletionStage<R> result) {
+        return authorizer.acls().audit().change(caller, request, result);
+    }
+
+    private GroupCoordinator locate(String group, boolean mayBeEmpty) {
         GroupCoordinator.Builder found =
                 GroupCoordinator.newBuilder().setGroup(group).setBrokerId(-1);
         Optional<FlotillaError> invalid = GroupRequestValidation.group(group, mayBeEmpty);

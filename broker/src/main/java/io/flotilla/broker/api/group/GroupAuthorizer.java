@@ -3,19 +3,15 @@ package io.flotilla.broker.api.group;
 import static io.flotilla.model.security.AclOperation.DESCRIBE;
 import static io.flotilla.model.security.AclOperation.READ;
 
-import io.flotilla.broker.api.AuthorizedItems;
-import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.group.request.Assignment;
+import io.flotilla.broker.group.request.GroupDescription;
 import io.flotilla.broker.group.request.NamedTopic;
-import io.flotilla.broker.group.request.OffsetCommit;
-import io.flotilla.broker.group.request.OffsetResult;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
-import io.flotilla.proto.v1.GroupDescription;
 import io.flotilla.proto.v1.GroupPartitions;
 import io.flotilla.proto.v1.MemberDescription;
 import java.util.Collection;
@@ -23,10 +19,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
-/** The ACL checks that the native and Kafka's group requests share. Thread-safe. */
+/** ACL checks and response filters for group requests. Thread-safe. */
 record GroupAuthorizer(Authorizer acls) {
     <T> CompletableFuture<T> ifAllowed(
             CallContext caller, AclOperation operation, String group, Supplier<? extends CompletionStage<T>> action) {
@@ -49,26 +47,12 @@ record GroupAuthorizer(Authorizer acls) {
                         .findFirst());
     }
 
-    /** Needs READ on the group, and on each offset's topic. */
-    CompletableFuture<List<OffsetResult>> commit(
-            OffsetCommit commit, CallContext caller, GroupCoordinatorService coordinator) {
-        return ifAllowed(caller, READ, commit.group(), () -> {
-            var offsets = new AuthorizedItems<>(commit.offsets(), offset -> check(caller, READ, offset.topic()));
-            return offsets.run(
-                            List.<OffsetResult>of(),
-                            allowed -> CallbackFuture.<List<OffsetResult>>of(
-                                    reply -> coordinator.commit(commit.withOffsets(allowed), reply)))
-                    .thenApply(results -> offsets.merge(
-                            results,
-                            (offset, error) ->
-                                    new OffsetResult(offset.topic(), offset.partition(), Optional.of(error))));
-        });
-    }
-
-    /** DESCRIBE on the cluster lists every group. */
-    Predicate<String> listable(CallContext caller) {
+    /** The groups that the caller may describe. DESCRIBE on the cluster lists every group. */
+    <G> List<G> listable(List<G> groups, Function<G, String> name, CallContext caller) {
         boolean all = acls.allows(caller, DESCRIBE, Resource.CLUSTER);
-        return group -> all || acls.allows(caller, DESCRIBE, Resource.group(group));
+        return groups.stream()
+                .filter(group -> all || acls.allows(caller, DESCRIBE, Resource.group(name.apply(group))))
+                .toList();
     }
 
     /** Withholds the topics that a regular expression matched and the member may not see. */
@@ -83,12 +67,26 @@ record GroupAuthorizer(Authorizer acls) {
                 assignment.pending());
     }
 
-    GroupDescription visible(GroupDescription group, CallContext caller) {
+    /** Throws unless the group is classic, or the caller may describe all topics that are assigned to its members. */
+    GroupDescription requireVisible(GroupDescription group, CallContext caller) {
+        if (group.classic().isEmpty()
+                && group.members().stream()
+                        .flatMap(member -> Stream.concat(member.assigned().stream(), member.target().stream()))
+                        .anyMatch(topic -> !acls.mayDescribeTopic(caller, topic.topic()))) {
+            throw FlotillaError.notApplied(
+                            ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+                            "the group has topics that this client may not describe")
+                    .exception();
+        }
+        return group;
+    }
+
+    io.flotilla.proto.v1.GroupDescription visible(io.flotilla.proto.v1.GroupDescription group, CallContext caller) {
         if (acls.isUnrestricted(caller.principal())) {
             return group;
         }
         Predicate<String> topics = topic -> acls.mayDescribeTopic(caller, topic);
-        GroupDescription.Builder shown = group.toBuilder()
+        var shown = group.toBuilder()
                 .clearOffsets()
                 .addAllOffsets(group.getOffsetsList().stream()
                         .filter(offset -> topics.test(offset.getTopic().getName()))
