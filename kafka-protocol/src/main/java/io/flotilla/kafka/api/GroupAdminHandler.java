@@ -55,7 +55,8 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
             case LIST_GROUPS -> list(request.body(ListGroupsRequestData.class));
             case DESCRIBE_GROUPS -> describeClassic(request.body(DescribeGroupsRequestData.class));
             case CONSUMER_GROUP_DESCRIBE -> describeConsumer(request.body(ConsumerGroupDescribeRequestData.class));
-            default -> delete(request.body(DeleteGroupsRequestData.class));
+            case DELETE_GROUPS -> delete(request.body(DeleteGroupsRequestData.class));
+            default -> throw request.noHandler();
         };
     }
 

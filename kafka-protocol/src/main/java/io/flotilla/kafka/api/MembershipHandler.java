@@ -65,7 +65,8 @@ record MembershipHandler(KafkaContext context, KafkaRequest request, CallContext
             case SYNC_GROUP -> sync(request.body(SyncGroupRequestData.class));
             case HEARTBEAT -> heartbeat(request.body(HeartbeatRequestData.class));
             case LEAVE_GROUP -> leave(request.body(LeaveGroupRequestData.class));
-            default -> poll(request.body(ConsumerGroupHeartbeatRequestData.class));
+            case CONSUMER_GROUP_HEARTBEAT -> poll(request.body(ConsumerGroupHeartbeatRequestData.class));
+            default -> throw request.noHandler();
         };
     }
 
