@@ -1,7 +1,6 @@
 package io.flotilla.broker.group;
 
 import static io.flotilla.broker.group.GroupFixture.GROUP;
-import static io.flotilla.broker.group.GroupFixture.create;
 import static io.flotilla.broker.group.GroupFixture.offset;
 import static io.flotilla.broker.group.GroupFixture.rejection;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class CommittedOffsetsTest {
     private static final long WEEK_MS = TimeUnit.DAYS.toMillis(7);
 
-    private final GroupFixture group = create();
+    private final GroupFixture group = GroupFixture.create();
 
     @Test
     void committedOffsetIsFetchedUnchangedBeforeAndAfterFailover() {

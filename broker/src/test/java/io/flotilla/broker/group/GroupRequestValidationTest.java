@@ -1,6 +1,5 @@
 package io.flotilla.broker.group;
 
-import static io.flotilla.broker.group.GroupFixture.create;
 import static io.flotilla.broker.group.GroupFixture.matching;
 import static io.flotilla.broker.group.GroupFixture.names;
 import static io.flotilla.broker.group.GroupFixture.rejection;
@@ -18,7 +17,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class GroupRequestValidationTest {
-    private final GroupFixture group = create();
+    private final GroupFixture group = GroupFixture.create();
 
     @Test
     void groupIdMustHave1To1024Bytes() {

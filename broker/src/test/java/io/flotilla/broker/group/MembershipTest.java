@@ -1,7 +1,6 @@
 package io.flotilla.broker.group;
 
 import static io.flotilla.broker.group.GroupFixture.asInstance;
-import static io.flotilla.broker.group.GroupFixture.create;
 import static io.flotilla.broker.group.GroupFixture.matching;
 import static io.flotilla.broker.group.GroupFixture.names;
 import static io.flotilla.broker.group.GroupFixture.owning;
@@ -15,7 +14,7 @@ import io.flotilla.model.error.ErrorCode;
 import org.junit.jupiter.api.Test;
 
 class MembershipTest {
-    private final GroupFixture group = create();
+    private final GroupFixture group = GroupFixture.create();
 
     @Test
     void firstMemberIsAssignedAllPartitions() {
