@@ -148,7 +148,7 @@ class MixedGroupTest {
         ByteString plain = assignment(BOTH);
         classicGroup("a", NONE, plain.substring(0, plain.size() - Integer.BYTES).concat(hex("00000001ff")));
 
-        assertThat(rejectedUpgrade().message()).contains("cannot apply over from its assignor 'range'");
+        assertThat(rejectedUpgrade().message()).contains("cannot take over from its assignor 'range'");
     }
 
     @Test
