@@ -140,13 +140,13 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void aKilledMemberIsReplaced() throws InterruptedException {
+    void aKilledMemberIsReplaced() throws IOException, InterruptedException {
         CLUSTER.createTopic("deaths", PARTITIONS, 3);
-        Path journal = CLUSTER.folder().resolve("victim");
+        Path history = CLUSTER.folder().resolve("victim");
         try (PollingMember one = new PollingMember(member("deaths"), "deaths");
                 PollingMember two = new PollingMember(member("deaths"), "deaths")) {
             awaitBalanced("two members", one, two);
-            Process victim = GroupReader.start(bootstrap(), "deaths", "deaths", journal, false);
+            Process victim = GroupReader.start(bootstrap(), "deaths", history, 0);
             try {
                 Await.until(
                         "a third member has joined",
@@ -162,13 +162,13 @@ class ConsumerGroupTest {
 
     /** A suspended process keeps its connections open, so only the session timeout can detect it. */
     @Test
-    void aFrozenMemberIsReplaced() throws InterruptedException, IOException {
+    void aFrozenMemberIsReplaced() throws IOException, InterruptedException {
         CLUSTER.createTopic("frosts", PARTITIONS, 3);
-        Path journal = CLUSTER.folder().resolve("frozen");
+        Path history = CLUSTER.folder().resolve("frozen");
         try (PollingMember one = new PollingMember(member("frosts"), "frosts");
                 PollingMember two = new PollingMember(member("frosts"), "frosts")) {
             awaitBalanced("two members", one, two);
-            Process victim = GroupReader.start(bootstrap(), "frosts", "frosts", journal, false);
+            Process victim = GroupReader.start(bootstrap(), "frosts", history, 0);
             try {
                 Await.until(
                         "a third member has joined",

@@ -2,12 +2,15 @@ package io.flotilla.system.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.chaos.history.Op;
 import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +32,7 @@ class GroupFaultsTest {
     private static final int RECORDS_BETWEEN_MAX = 20_000;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final String TOPIC = "fire";
+    private static final String TOPIC = "faults";
     private static final Clock CLOCK = new SystemClock();
 
     @RegisterExtension
@@ -46,15 +49,15 @@ class GroupFaultsTest {
     }
 
     @Test
-    void everyRecordIsConsumedAndRedeliveredOnlyAfterAMemberKill() {
+    void everyRecordIsConsumedAndRedeliveredOnlyAfterAMemberKill() throws IOException {
         CLUSTER.createTopic(TOPIC, PARTITIONS, NODES);
         GroupReaders readers = new GroupReaders(
                 CLUSTER.config(Map.of()).get("bootstrap.servers"),
                 TOPIC,
-                CLUSTER.folder().resolve("journals"));
-        Map<Integer, List<Integer>> acknowledged;
+                CLUSTER.folder().resolve("histories"));
+        Map<TopicPartition, List<Integer>> acknowledged;
         try (readers;
-                KeyedLoad load = KeyedLoad.on(CLUSTER, TOPIC, readers::read)) {
+                AckedLoad load = AckedLoad.on(CLUSTER, TOPIC).pacedBy(readers::consumed)) {
             for (int slot = 0; slot < MEMBERS; slot++) {
                 readers.start(slot);
             }
@@ -66,29 +69,28 @@ class GroupFaultsTest {
             }
             load.end();
             assertThat(load.failures()).isEmpty();
-            acknowledged = load.acknowledged();
+            acknowledged = load.ackedByOffset();
             Await.nothingLacks(TIMEOUT, () -> lag(acknowledged));
         }
-        GroupHistory.Verdict verdict =
-                GroupHistory.judge(readers.events(), KeyedLoad.KEYS, readers.killedAtNanos(), acknowledged);
+        GroupHistory.Result result = GroupHistory.check(readers.history(), AckedLoad.KEYS, acknowledged);
         System.out.printf(
-                "groups under fire, seed %d, %d s: %s, %d records, %d read again, longest pause %d ms, coordinator"
-                        + " asked %d times, %d violations%n",
+                "group faults, seed %d, %d s: %s, %d records, %d redelivered, longest pause %d ms, coordinator"
+                        + " sampled %d times, %d violations%n",
                 SEED,
                 SECONDS,
                 injected,
-                verdict.fresh(),
-                verdict.repeated(),
+                result.delivered(),
+                result.redelivered(),
                 longestPauseMs(readers),
                 view.samples(),
-                verdict.violations().size());
-        assertThat(verdict.violations()).as("seed " + SEED).isEmpty();
+                result.violations().size());
+        assertThat(result.violations()).as("seed " + SEED).isEmpty();
         assertThat(view.violations()).as("seed " + SEED).isEmpty();
         assertThat(view.samples()).isPositive();
         assertThat(lag(acknowledged)).isEmpty();
     }
 
-    private void injectFault(GroupReaders readers) {
+    private void injectFault(GroupReaders readers) throws IOException {
         Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
         int slot = random.nextInt(MEMBERS);
         injected.merge(fault, 1, Integer::sum);
@@ -115,20 +117,20 @@ class GroupFaultsTest {
 
     /** Waits until this many more records are consumed, sampling the coordinator meanwhile. */
     private void awaitMore(GroupReaders readers, long records) {
-        long wanted = readers.read() + records;
+        long wanted = readers.consumed() + records;
         Await.nothingLacks(TIMEOUT, () -> {
             view.sample();
-            return readers.read() >= wanted ? "" : "records read: " + readers.read() + " of " + wanted;
+            return readers.consumed() >= wanted ? "" : "records read: " + readers.consumed() + " of " + wanted;
         });
     }
 
     /** Describes the partitions with acknowledged records that the group has not committed; empty if there are none. */
-    private static String lag(Map<Integer, List<Integer>> acknowledged) {
+    private static String lag(Map<TopicPartition, List<Integer>> acknowledged) {
         Map<TopicPartition, CommittedOffset> committed =
                 CLUSTER.admin().groups().listConsumerGroupOffsets(TOPIC);
-        Map<Integer, String> lags = new TreeMap<>();
+        Map<TopicPartition, String> lags = new TreeMap<>();
         acknowledged.forEach((partition, numbers) -> {
-            CommittedOffset offset = committed.get(new TopicPartition(TOPIC, partition));
+            CommittedOffset offset = committed.get(partition);
             if (offset == null || offset.offset() < numbers.size()) {
                 lags.put(partition, offset + " of " + numbers.size());
             }
@@ -138,9 +140,9 @@ class GroupFaultsTest {
 
     /** The longest time in which no member read anything. */
     private static long longestPauseMs(GroupReaders readers) {
-        long[] times = readers.events().stream()
-                .filter(event -> event.kind() == GroupEvent.Kind.READ)
-                .mapToLong(GroupEvent::atNanos)
+        long[] times = readers.history().stream()
+                .filter(op -> op.f() == Op.Act.POLL)
+                .mapToLong(Op::tNanos)
                 .sorted()
                 .toArray();
         long longest = 0;

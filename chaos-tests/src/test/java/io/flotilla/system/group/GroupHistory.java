@@ -1,160 +1,148 @@
 package io.flotilla.system.group;
 
 import io.flotilla.chaos.checker.GroupPartitionRules;
+import io.flotilla.chaos.history.Mop;
+import io.flotilla.chaos.history.Op;
+import io.flotilla.chaos.history.Op.Act;
+import io.flotilla.chaos.history.OpType;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.AckedLoad;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
- * Judges what the members of one group did to one topic. Record {@code n} has key {@code n % keys}, and a producer sent
- * the numbers in their order. Beyond {@link GroupPartitionRules}:
+ * Checks the history of one group on a topic that an {@link AckedLoad} wrote. Not thread-safe.
+ *
+ * <p>The chaos checker must allow any member to be evicted. This knows which members were killed, so in addition to
+ * {@link GroupPartitionRules} it requires that:
  *
  * <ul>
- *   <li>nothing is read again, unless whoever read it was killed and it was not committed;
- *   <li>the records of a key are first read in the order in which they were sent;
- *   <li>no member that lives is removed.
+ *   <li>a record is redelivered only if the member that last received it was killed;
+ *   <li>the records of a key are first delivered in the order in which they were sent;
+ *   <li>no live member is evicted, and none leaves without revoking its partitions.
  * </ul>
- *
- * <p>Times of different members are compared only where one event is the cause of another. For one thread.
  */
 final class GroupHistory {
     private final int keys;
-    private final Map<String, Long> killedAtNanos;
-    private final Map<Integer, Partition> partitions = new TreeMap<>();
-    private final Map<Integer, Integer> lastOfKey = new HashMap<>();
+    private final Set<String> killed = new HashSet<>();
+    private final Map<String, Partition> partitions = new TreeMap<>();
+    private final Map<Long, Long> lastOfKey = new HashMap<>();
     private final List<String> violations = new ArrayList<>();
-    private long fresh;
-    private long repeated;
+    /** Describes the operation being applied, for violation messages. */
+    private Supplier<String> context = () -> "";
 
-    /** What is known of a partition. */
-    private static final class Partition {
-        private final List<String> broken = new ArrayList<>();
-        private final GroupPartitionRules rules = new GroupPartitionRules((kind, violation) -> broken.add(violation));
-        /** By offset: who read the record last. */
-        private final List<String> readers = new ArrayList<>();
+    private long delivered;
+    private long redelivered;
 
-        /** By offset. */
-        private final List<Integer> numbers = new ArrayList<>();
+    private final class Partition {
+        final GroupPartitionRules rules = new GroupPartitionRules((kind, violation) -> report(violation));
+        /** By offset, the member that last received the record. */
+        final List<String> readers = new ArrayList<>();
+        /** By offset, the record's number. */
+        final List<Long> numbers = new ArrayList<>();
     }
 
-    /**
-     * What became of it all.
-     *
-     * @param fresh records that were read
-     * @param repeated records that were read again
-     */
-    record Verdict(long fresh, long repeated, List<String> violations) {}
+    /** The number of distinct records delivered, the number of redeliveries, and the violations. */
+    record Result(long delivered, long redelivered, List<String> violations) {}
 
-    private GroupHistory(int keys, Map<String, Long> killedAtNanos) {
+    private GroupHistory(int keys) {
         this.keys = keys;
-        this.killedAtNanos = killedAtNanos;
     }
 
     /**
-     * Judges a history.
+     * Checks a history in which every member has left or was killed.
      *
-     * @param killedAtNanos members that were killed, and when
-     * @param acknowledged by partition, the numbers at its offsets; what was not acknowledged is -1
+     * @param keys record n has the key n modulo this
+     * @param acknowledged as {@link AckedLoad#ackedByOffset} returns it
      */
-    static Verdict judge(
-            List<GroupEvent> events,
-            int keys,
-            Map<String, Long> killedAtNanos,
-            Map<Integer, List<Integer>> acknowledged) {
-        GroupHistory history = new GroupHistory(keys, killedAtNanos);
-        events.stream().sorted(Comparator.comparingLong(GroupEvent::atNanos)).forEach(history::happened);
-        acknowledged.forEach(history::wasAcknowledged);
-        return new Verdict(history.fresh, history.repeated, List.copyOf(history.violations));
+    static Result check(List<Op> ops, int keys, Map<TopicPartition, List<Integer>> acknowledged) {
+        GroupHistory history = new GroupHistory(keys);
+        ops.forEach(history::apply);
+        history.partitions.forEach((name, partition) -> partition
+                .rules
+                .owner()
+                .filter(owner -> !history.killed.contains(owner))
+                .ifPresent(owner -> history.violations.add(owner + " left without revoking " + name)));
+        acknowledged.forEach(history::checkDelivered);
+        return new Result(history.delivered, history.redelivered, history.violations);
     }
 
-    private void happened(GroupEvent event) {
-        if (event.kind() == GroupEvent.Kind.CLOSED) {
-            partitions.forEach((number, partition) -> check(
-                    partition.rules.owner().filter(event.life()::equals).isEmpty(),
-                    event,
-                    "left while it held partition " + number));
+    private void apply(Op op) {
+        String member = "member " + op.process();
+        if (op.f() == Act.KILL) {
+            killed.add(member);
+        }
+        for (Mop mop : op.mops()) {
+            context = () -> member + " in op " + op.idx() + ", " + op.f() + " " + mop;
+            Mop.AtOffset at = (Mop.AtOffset) mop;
+            Partition partition = partition(at.key());
+            GroupPartitionRules rules = partition.rules;
+            switch (op.f()) {
+                case GROUP_ASSIGN -> {
+                    rules.owner().filter(killed::contains).ifPresent(rules::revoke);
+                    rules.assign(member);
+                }
+                case POLL -> read(member, partition, (Mop.Read) mop);
+                case COMMIT -> rules.commit(member, at.offset());
+                case GROUP_REVOKE -> {
+                    if (op.type() != OpType.OK) {
+                        report("a live member was evicted");
+                    }
+                    rules.revoke(member);
+                }
+                default -> throw new IllegalArgumentException(op.toString());
+            }
+        }
+    }
+
+    private void read(String member, Partition partition, Mop.Read read) {
+        int offset = Math.toIntExact(read.offset());
+        long number = read.value();
+        partition.rules.read(member, offset, 1);
+        if (offset < partition.readers.size()) {
+            redelivered++;
+            String previous = partition.readers.set(offset, member);
+            if (!killed.contains(previous)) {
+                report("already delivered to " + previous + ", which was not killed");
+            }
+            if (partition.numbers.get(offset) != number) {
+                report("the offset held another record before");
+            }
             return;
         }
-        Partition partition = partitions.computeIfAbsent(event.partition(), unseen -> new Partition());
-        GroupPartitionRules rules = partition.rules;
-        switch (event.kind()) {
-            case ASSIGNED -> {
-                rules.owner().filter(owner -> isDead(owner, event)).ifPresent(rules::revoke);
-                rules.assign(event.life());
-            }
-            case READ -> read(event, partition);
-            case COMMITTED -> rules.commit(event.life(), event.offset());
-            case LOST, REVOKED -> {
-                check(event.kind() == GroupEvent.Kind.REVOKED, event, "was removed alive");
-                rules.revoke(event.life());
-            }
-            default -> throw new IllegalArgumentException(event.line());
-        }
-        partition.broken.forEach(violation -> check(false, event, violation));
-        partition.broken.clear();
-    }
-
-    private void read(GroupEvent event, Partition partition) {
-        long begins = event.offset();
-        partition.rules.read(event.life(), begins, event.numbers().length);
-        for (int i = 0; i < event.numbers().length; i++) {
-            int offset = Math.toIntExact(begins) + i;
-            int number = event.numbers()[i];
-            if (offset < partition.readers.size()) {
-                readAgain(event, partition, offset, number);
-            } else {
-                readFirst(event, partition, number);
-            }
-        }
-    }
-
-    private void readAgain(GroupEvent event, Partition partition, int offset, int number) {
-        String reader = partition.readers.set(offset, event.life());
-        check(isDead(reader, event), event, reader + ", which lived, had read offset " + offset);
-        check(partition.numbers.get(offset) == number, event, "another record than before at offset " + offset);
-        repeated++;
-    }
-
-    private void readFirst(GroupEvent event, Partition partition, int number) {
-        partition.readers.add(event.life());
+        delivered++;
+        partition.readers.add(member);
         partition.numbers.add(number);
-        Integer before = lastOfKey.put(number % keys, number);
-        int wanted = before == null ? number % keys : before + keys;
-        check(number == wanted, event, number + " came where " + wanted + " was to come");
-        fresh++;
+        Long previous = lastOfKey.put(number % keys, number);
+        long expected = previous == null ? number % keys : previous + keys;
+        if (number != expected) {
+            report("expected record " + expected + " of this key, not " + number);
+        }
     }
 
-    private boolean isDead(String life, GroupEvent event) {
-        Long atNanos = killedAtNanos.get(life);
-        return atNanos != null && atNanos <= event.atNanos();
-    }
-
-    private void wasAcknowledged(int number, List<Integer> sent) {
-        List<Integer> seen = partitions.containsKey(number) ? partitions.get(number).numbers : List.of();
-        for (int offset = 0; offset < sent.size(); offset++) {
-            int expected = sent.get(offset);
-            int found = offset < seen.size() ? seen.get(offset) : -1;
+    private void checkDelivered(TopicPartition name, List<Integer> acknowledged) {
+        List<Long> numbers = partition(name.toString()).numbers;
+        for (int offset = 0; offset < acknowledged.size(); offset++) {
+            int expected = acknowledged.get(offset);
+            long found = offset < numbers.size() ? numbers.get(offset) : -1;
             if (expected >= 0 && expected != found) {
-                violations.add("partition " + number + ": " + expected + " was acknowledged at offset " + offset
-                        + ", and " + (found < 0 ? "nothing" : found) + " was read there");
+                violations.add("%s: %d was acknowledged at offset %d, and %s was read there"
+                        .formatted(name, expected, offset, found < 0 ? "nothing" : found));
             }
         }
     }
 
-    private void check(boolean holds, GroupEvent event, String complaint) {
-        if (!holds) {
-            violations.add("%s at %d: %s of partition %d from offset %d (%d records): %s"
-                    .formatted(
-                            event.life(),
-                            event.atNanos(),
-                            event.kind(),
-                            event.partition(),
-                            event.offset(),
-                            event.numbers().length,
-                            complaint));
-        }
+    private Partition partition(String name) {
+        return partitions.computeIfAbsent(name, absent -> new Partition());
+    }
+
+    private void report(String violation) {
+        violations.add(context.get() + ": " + violation);
     }
 }

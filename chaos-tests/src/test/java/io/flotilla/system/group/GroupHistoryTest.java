@@ -1,14 +1,14 @@
 package io.flotilla.system.group;
 
-import static io.flotilla.system.group.GroupEvent.Kind.ASSIGNED;
-import static io.flotilla.system.group.GroupEvent.Kind.CLOSED;
-import static io.flotilla.system.group.GroupEvent.Kind.COMMITTED;
-import static io.flotilla.system.group.GroupEvent.Kind.LOST;
-import static io.flotilla.system.group.GroupEvent.Kind.READ;
-import static io.flotilla.system.group.GroupEvent.Kind.REVOKED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.chaos.history.Mop;
+import io.flotilla.chaos.history.Op;
+import io.flotilla.chaos.history.Op.Act;
+import io.flotilla.chaos.history.OpType;
+import io.flotilla.client.TopicPartition;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,169 +17,177 @@ import org.junit.jupiter.api.Test;
 /** Each violation that GroupHistory must report, and similar histories that it must accept. */
 class GroupHistoryTest {
     private static final int KEYS = 1;
+    private static final int A = 1;
+    private static final int B = 2;
+    private static final TopicPartition PARTITION = new TopicPartition("t", 0);
 
-    private final List<GroupEvent> events = new ArrayList<>();
-    private final Map<String, Long> killedAtNanos = new HashMap<>();
-    private final Map<Integer, List<Integer>> acknowledged = new HashMap<>();
+    private final List<Op> ops = new ArrayList<>();
+    private final Map<TopicPartition, List<Integer>> acknowledged = new HashMap<>();
 
     @Test
     void gracefulHandoverIsAccepted() {
-        happens("a", ASSIGNED).reads("a", 0, 0, 1).commits("a", 2).happens("a", REVOKED);
-        happens("b", ASSIGNED).reads("b", 2, 2, 3).happens("b", REVOKED).happens("b", CLOSED);
-        acknowledged.put(0, List.of(0, 1, 2, 3));
-        assertThat(verdict()).isEqualTo(new GroupHistory.Verdict(4, 0, List.of()));
+        assigned(A).reads(A, 0, 0, 1).commits(A, 2).revokes(A);
+        assigned(B).reads(B, 2, 2, 3).revokes(B);
+        acknowledged.put(PARTITION, List.of(0, 1, 2, 3));
+        assertThat(result()).isEqualTo(new GroupHistory.Result(4, 0, List.of()));
     }
 
     @Test
     void uncommittedRecordsOfAKilledMemberMayBeRedelivered() {
-        happens("a", ASSIGNED).reads("a", 0, 0, 1).commits("a", 1).dies("a");
-        happens("b", ASSIGNED).reads("b", 1, 1, 2);
-        assertThat(verdict()).isEqualTo(new GroupHistory.Verdict(3, 1, List.of()));
+        assigned(A).reads(A, 0, 0, 1).commits(A, 1).dies(A);
+        assigned(B).reads(B, 1, 1, 2);
+        assertThat(result()).isEqualTo(new GroupHistory.Result(3, 1, List.of()));
     }
 
     @Test
     void recordsOfALiveMemberMustNotBeRedelivered() {
-        happens("a", ASSIGNED).reads("a", 0, 0, 1).happens("a", REVOKED).happens("b", ASSIGNED);
-        reads("b", 1, 1, 2);
-        assertThat(violations()).singleElement().asString().contains("a, which lived, had read offset 1");
+        assigned(A).reads(A, 0, 0, 1).revokes(A).assigned(B);
+        reads(B, 1, 1, 2);
+        assertThat(violations())
+                .singleElement()
+                .asString()
+                .contains("already delivered to member 1, which was not killed");
     }
 
     @Test
     void committedRecordsMustNotBeRedelivered() {
-        happens("a", ASSIGNED).reads("a", 0, 0, 1).commits("a", 2).dies("a");
-        happens("b", ASSIGNED).reads("b", 1, 1, 2);
+        assigned(A).reads(A, 0, 0, 1).commits(A, 2).dies(A);
+        assigned(B).reads(B, 1, 1, 2);
         assertThat(violations()).singleElement().asString().contains("2 was committed");
     }
 
     @Test
     void twoOwnersAreReported() {
-        happens("a", ASSIGNED).happens("b", ASSIGNED);
-        assertThat(violations()).singleElement().asString().contains("still owned by a");
+        assigned(A).assigned(B);
+        assertThat(violations()).singleElement().asString().contains("still owned by member 1");
     }
 
     @Test
     void assignmentBeforeTheOwnerIsKilledIsReported() {
-        happens("a", ASSIGNED).happens("b", ASSIGNED).dies("a");
-        assertThat(violations()).singleElement().asString().contains("still owned by a");
+        assigned(A).assigned(B).dies(A);
+        assertThat(violations()).singleElement().asString().contains("still owned by member 1");
     }
 
     @Test
     void readAfterRevocationIsReported() {
-        happens("a", ASSIGNED).reads("a", 0, 0).happens("a", REVOKED).reads("a", 1, 1);
+        assigned(A).reads(A, 0, 0).revokes(A).reads(A, 1, 1);
         assertThat(violations()).singleElement().asString().contains("owned by no member");
     }
 
     @Test
     void readByThePreviousOwnerIsReported() {
-        happens("a", ASSIGNED).reads("a", 0, 0).happens("a", REVOKED).happens("b", ASSIGNED);
-        reads("b", 1, 1).reads("a", 2, 2).reads("b", 3, 3);
-        assertThat(violations()).anyMatch(violation -> violation.contains("owned by b"));
+        assigned(A).reads(A, 0, 0).revokes(A).assigned(B);
+        reads(B, 1, 1).reads(A, 2, 2).reads(B, 3, 3);
+        assertThat(violations()).anyMatch(violation -> violation.contains("owned by member 2"));
     }
 
     @Test
     void skippedOffsetIsReported() {
-        happens("a", ASSIGNED).reads("a", 0, 0).reads("a", 2, 2);
+        assigned(A).reads(A, 0, 0).reads(A, 2, 2);
         assertThat(violations()).anyMatch(violation -> violation.contains("the first undelivered offset is 1"));
     }
 
     @Test
     void newOwnerThatSkipsUndeliveredRecordsIsReported() {
-        happens("a", ASSIGNED).reads("a", 0, 0).dies("a").happens("b", ASSIGNED).reads("b", 3, 3);
+        assigned(A).reads(A, 0, 0).dies(A).assigned(B).reads(B, 3, 3);
         assertThat(violations()).anyMatch(violation -> violation.contains("the first undelivered offset is 1"));
     }
 
     @Test
     void rewindWithinAnAssignmentIsReported() {
-        happens("a", ASSIGNED).reads("a", 0, 0, 1).reads("a", 1, 1);
+        assigned(A).reads(A, 0, 0, 1).reads(A, 1, 1);
         assertThat(violations()).anyMatch(violation -> violation.contains("expected offset 2"));
     }
 
     @Test
     void reorderingWithinAKeyIsReported() {
-        happens("a", ASSIGNED).reads("a", 0, 1, 0);
-        assertThat(violations()).anyMatch(violation -> violation.contains("1 came where 0 was to come"));
+        assigned(A).reads(A, 0, 1, 0);
+        assertThat(violations()).anyMatch(violation -> violation.contains("expected record 0 of this key, not 1"));
     }
 
     @Test
     void gapWithinAKeyIsReported() {
-        happens("a", ASSIGNED).reads("a", 0, 0, 2);
-        assertThat(violations()).singleElement().asString().contains("2 came where 1 was to come");
+        assigned(A).reads(A, 0, 0, 2);
+        assertThat(violations()).singleElement().asString().contains("expected record 1 of this key, not 2");
     }
 
     @Test
     void differentRecordOnRedeliveryIsReported() {
-        happens("a", ASSIGNED).reads("a", 0, 0).dies("a").happens("b", ASSIGNED).reads("b", 0, 1);
-        assertThat(violations()).singleElement().asString().contains("another record than before at offset 0");
+        assigned(A).reads(A, 0, 0).dies(A).assigned(B).reads(B, 0, 1);
+        assertThat(violations()).singleElement().asString().contains("the offset held another record before");
     }
 
     @Test
     void commitThatRewindsOrPassesThePositionIsReported() {
-        happens("a", ASSIGNED).reads("a", 0, 0, 1).commits("a", 2).commits("a", 1);
+        assigned(A).reads(A, 0, 0, 1).commits(A, 2).commits(A, 1);
         assertThat(violations()).singleElement().asString().contains("2 was committed before");
-        commits("a", 3);
+        commits(A, 3);
         assertThat(violations()).hasSize(2).last().asString().contains("no member had read that far");
     }
 
     @Test
     void evictionOfALiveMemberIsReported() {
-        happens("a", ASSIGNED).happens("a", LOST);
-        assertThat(violations()).singleElement().asString().contains("was removed alive");
+        assigned(A).add(A, OpType.INFO, Act.GROUP_REVOKE, position(-1));
+        assertThat(violations()).singleElement().asString().contains("a live member was evicted");
     }
 
     @Test
     void leavingWithoutRevocationIsReported() {
-        happens("a", ASSIGNED).happens("a", CLOSED);
-        assertThat(violations()).singleElement().asString().contains("left while it held partition 0");
+        assigned(A);
+        assertThat(GroupHistory.check(ops, KEYS, acknowledged).violations())
+                .containsExactly("member 1 left without revoking t-0");
     }
 
     @Test
     void unreadAcknowledgedTailIsReported() {
-        happens("a", ASSIGNED).reads("a", 0, 0);
-        acknowledged.put(0, List.of(0, -1, 1));
-        assertThat(violations())
-                .containsExactly("partition 0: 1 was acknowledged at offset 2, and nothing was read there");
+        assigned(A).reads(A, 0, 0);
+        acknowledged.put(PARTITION, List.of(0, -1, 1));
+        assertThat(violations()).containsExactly("t-0: 1 was acknowledged at offset 2, and nothing was read there");
     }
 
     @Test
     void unreadPartitionIsReported() {
-        acknowledged.put(3, List.of(0));
-        assertThat(violations())
-                .containsExactly("partition 3: 0 was acknowledged at offset 0, and nothing was read there");
+        acknowledged.put(new TopicPartition("t", 3), List.of(0));
+        assertThat(violations()).containsExactly("t-3: 0 was acknowledged at offset 0, and nothing was read there");
     }
 
-    @Test
-    void aLineTellsAll() {
-        GroupEvent event = new GroupEvent(12, "a", READ, 3, 40, new int[] {7, 8});
-        assertThat(GroupEvent.parse("a", event.line()))
-                .usingRecursiveComparison()
-                .isEqualTo(event);
+    private GroupHistoryTest assigned(int member) {
+        return add(member, OpType.OK, Act.GROUP_ASSIGN, position(-1));
     }
 
-    private GroupHistoryTest happens(String life, GroupEvent.Kind kind) {
-        events.add(GroupEvent.of(events.size(), life, kind, kind == CLOSED ? -1 : 0));
+    private GroupHistoryTest revokes(int member) {
+        return add(member, OpType.OK, Act.GROUP_REVOKE, position(-1));
+    }
+
+    private GroupHistoryTest reads(int member, long offset, int... numbers) {
+        Mop[] reads = new Mop[numbers.length];
+        Arrays.setAll(reads, i -> new Mop.Read(PARTITION.toString(), offset + i, numbers[i]));
+        return add(member, OpType.OK, Act.POLL, reads);
+    }
+
+    private GroupHistoryTest commits(int member, long offset) {
+        return add(member, OpType.OK, Act.COMMIT, position(offset));
+    }
+
+    private GroupHistoryTest dies(int member) {
+        return add(member, OpType.OK, Act.KILL);
+    }
+
+    private GroupHistoryTest add(int member, OpType type, Act act, Mop... mops) {
+        ops.add(new Op(ops.size(), member, type, act, List.of(mops), ops.size()));
         return this;
     }
 
-    private GroupHistoryTest reads(String life, long offset, int... numbers) {
-        events.add(new GroupEvent(events.size(), life, READ, 0, offset, numbers));
-        return this;
+    private static Mop position(long offset) {
+        return new Mop.Position(PARTITION.toString(), offset);
     }
 
-    private GroupHistoryTest commits(String life, long offset) {
-        events.add(new GroupEvent(events.size(), life, COMMITTED, 0, offset, new int[0]));
-        return this;
-    }
-
-    private GroupHistoryTest dies(String life) {
-        killedAtNanos.put(life, (long) events.size());
-        return this;
-    }
-
-    private GroupHistory.Verdict verdict() {
-        return GroupHistory.judge(events, KEYS, killedAtNanos, acknowledged);
+    /** Kills both members at the end, so that a history need not revoke their partitions. */
+    private GroupHistory.Result result() {
+        return GroupHistory.check(dies(A).dies(B).ops, KEYS, acknowledged);
     }
 
     private List<String> violations() {
-        return verdict().violations();
+        return result().violations();
     }
 }

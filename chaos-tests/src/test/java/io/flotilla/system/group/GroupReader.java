@@ -1,5 +1,11 @@
 package io.flotilla.system.group;
 
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.flotilla.chaos.history.HistoryWriter;
+import io.flotilla.chaos.history.Mop;
+import io.flotilla.chaos.history.Op;
+import io.flotilla.chaos.history.Op.Act;
+import io.flotilla.chaos.history.OpType;
 import io.flotilla.client.CommitFailedException;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRebalanceListener;
@@ -7,53 +13,49 @@ import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.OffsetAndMetadata;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.FlotillaException;
-import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.NodeProcess;
-import java.io.FileOutputStream;
+import java.io.File;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a group in a JVM of its own, which can be killed: SIGKILL ends it, SIGTERM makes it leave. Writes what it
- * sees to a journal, which outlives it, before anything can be committed.
+ * A group member in its own JVM, which SIGKILL crashes and SIGTERM makes leave. It flushes each poll to a history file
+ * before the records can be committed.
  */
 final class GroupReader implements ConsumerRebalanceListener {
-    /** Polls between commits, where it commits itself. */
-    private static final int POLLS_PER_COMMIT = 5;
-
+    private static final int POLLS_PER_MANUAL_COMMIT = 5;
     private static final Duration POLL = Duration.ofMillis(100);
-    private static final Clock CLOCK = new SystemClock();
 
     private final Consumer consumer;
-    private final boolean commits;
-    private final OutputStream journal;
-    /** By partition: behind what was read. */
+    private final boolean manualCommits;
+    private final int process;
+    private final HistoryWriter history;
+    /** The next offset of each owned partition that has delivered records. */
     private final Map<TopicPartition, OffsetAndMetadata> positions = new TreeMap<>();
 
     private volatile boolean leaving;
 
-    private GroupReader(Consumer consumer, boolean commits, OutputStream journal) {
+    private GroupReader(Consumer consumer, boolean manualCommits, int process, HistoryWriter history) {
         this.consumer = consumer;
-        this.commits = commits;
-        this.journal = journal;
+        this.manualCommits = manualCommits;
+        this.process = process;
+        this.history = history;
     }
 
-    /** Polls until it is ended: bootstrap servers, group, topic, journal, whether it commits itself. */
+    /** The arguments are the bootstrap servers, the topic, the history file and the process number. */
     public static void main(String[] args) throws IOException {
-        boolean commits = Boolean.parseBoolean(args[4]);
+        int process = Integer.parseInt(args[3]);
+        boolean manualCommits = process % 2 == 1;
         Consumer consumer = new Consumer(Map.of(
                 "bootstrap.servers",
                 args[0],
@@ -64,148 +66,114 @@ final class GroupReader implements ConsumerRebalanceListener {
                 "auto.commit.interval.ms",
                 "500",
                 "enable.auto.commit",
-                Boolean.toString(!commits)));
-        GroupReader reader = new GroupReader(consumer, commits, new FileOutputStream(args[3]));
+                Boolean.toString(!manualCommits)));
+        HistoryWriter history = new HistoryWriter(Path.of(args[2]), new SystemClock());
+        GroupReader reader = new GroupReader(consumer, manualCommits, process, history);
         Thread polls = Thread.currentThread();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> reader.leave(polls), "leave"));
-        reader.run(args[2]);
+        reader.run(args[1]);
     }
 
     private void leave(Thread polls) {
         leaving = true;
-        try {
-            polls.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Uninterruptibles.joinUninterruptibly(polls);
     }
 
     private void run(String topic) {
         try (consumer) {
             consumer.subscribe(List.of(topic), this);
             for (int polls = 1; !leaving; polls++) {
-                List<GroupEvent> read = new ArrayList<>();
-                consumer.poll(POLL).forEach(record -> add(read, record));
-                write(read);
-                if (commits && polls % POLLS_PER_COMMIT == 0) {
+                record(
+                        OpType.OK,
+                        Act.POLL,
+                        consumer.poll(POLL).stream().map(this::read).toList());
+                if (manualCommits && polls % POLLS_PER_MANUAL_COMMIT == 0) {
                     commit(positions);
                 }
             }
         }
-        write(List.of(event(GroupEvent.Kind.CLOSED, -1)));
     }
 
-    /** Adds a record to the last run of its partition, if it continues that. */
-    private void add(List<GroupEvent> read, ConsumerRecord record) {
-        int number = Integer.parseInt(text(record.value()));
-        if (!text(record.key()).equals(KeyedLoad.key(number))) {
-            throw new IllegalStateException(number + " has the key " + text(record.key()));
+    private Mop read(ConsumerRecord record) {
+        int number = Integer.parseInt(new String(record.value(), StandardCharsets.UTF_8));
+        String key = new String(record.key(), StandardCharsets.UTF_8);
+        if (!key.equals(AckedLoad.key(number))) {
+            throw new IllegalStateException(number + " has the key " + key);
         }
         positions.put(record.topicPartition(), new OffsetAndMetadata(record.offset() + 1));
-        int last = read.size() - 1;
-        GroupEvent run = last < 0 ? null : read.get(last);
-        if (run != null
-                && run.partition() == record.partition()
-                && run.offset() + run.numbers().length == record.offset()) {
-            int[] longer = Arrays.copyOf(run.numbers(), run.numbers().length + 1);
-            longer[longer.length - 1] = number;
-            read.set(last, new GroupEvent(run.atNanos(), "", run.kind(), run.partition(), run.offset(), longer));
-        } else {
-            read.add(new GroupEvent(
-                    CLOCK.nanos(), "", GroupEvent.Kind.READ, record.partition(), record.offset(), new int[] {number}));
-        }
+        return new Mop.Read(record.topicPartition().toString(), record.offset(), number);
     }
 
-    private static String text(byte @Nullable [] bytes) {
-        return new String(Objects.requireNonNull(bytes), StandardCharsets.UTF_8);
-    }
-
-    /** What cannot be committed is read again, by whom the coordinator chooses. */
+    /** Records the commit only if the coordinator acknowledges it. */
     private void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
         try {
             consumer.commitSync(offsets);
-        } catch (CommitFailedException | FlotillaException refused) {
+        } catch (CommitFailedException | FlotillaException failed) {
             return;
         }
-        List<GroupEvent> committed = new ArrayList<>();
-        offsets.forEach((partition, offset) -> committed.add(new GroupEvent(
-                CLOCK.nanos(), "", GroupEvent.Kind.COMMITTED, partition.partition(), offset.offset(), new int[0])));
-        write(committed);
+        List<Mop> committed = new ArrayList<>();
+        offsets.forEach((partition, offset) -> committed.add(new Mop.Position(partition.toString(), offset.offset())));
+        record(OpType.OK, Act.COMMIT, committed);
     }
 
     @Override
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-        tell(GroupEvent.Kind.ASSIGNED, partitions);
+        recordRebalance(OpType.OK, Act.GROUP_ASSIGN, partitions);
     }
 
     @Override
     public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-        Map<TopicPartition, OffsetAndMetadata> going = new TreeMap<>(positions);
-        going.keySet().retainAll(partitions);
-        if (commits) {
-            commit(going);
+        Map<TopicPartition, OffsetAndMetadata> revoked = new TreeMap<>(positions);
+        revoked.keySet().retainAll(partitions);
+        if (manualCommits) {
+            commit(revoked);
         }
         positions.keySet().removeAll(partitions);
-        tell(GroupEvent.Kind.REVOKED, partitions);
+        recordRebalance(OpType.OK, Act.GROUP_REVOKE, partitions);
     }
 
     @Override
     public void onPartitionsLost(Collection<TopicPartition> partitions) {
         positions.keySet().removeAll(partitions);
-        tell(GroupEvent.Kind.LOST, partitions);
+        recordRebalance(OpType.INFO, Act.GROUP_REVOKE, partitions);
     }
 
-    private void tell(GroupEvent.Kind kind, Collection<TopicPartition> partitions) {
-        write(partitions.stream()
-                .map(partition -> event(kind, partition.partition()))
-                .toList());
+    private void recordRebalance(OpType type, Act act, Collection<TopicPartition> partitions) {
+        record(
+                type,
+                act,
+                partitions.stream()
+                        .map(partition -> new Mop.Position(partition.toString(), -1))
+                        .toList());
     }
 
-    private static GroupEvent event(GroupEvent.Kind kind, int partition) {
-        return GroupEvent.of(CLOCK.nanos(), "", kind, partition);
-    }
-
-    /** Writes lines at once: the kernel has them when this returns. */
-    private void write(List<GroupEvent> events) {
-        StringBuilder lines = new StringBuilder();
-        events.forEach(event -> lines.append(event.line()).append('\n'));
-        try {
-            journal.write(lines.toString().getBytes(StandardCharsets.UTF_8));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+    private void record(OpType type, Act act, List<? extends Mop> mops) {
+        if (!mops.isEmpty()) {
+            history.write(process, type, act, mops);
+            history.flush();
         }
     }
 
     /**
-     * Starts it. What it prints goes beside the journal.
+     * Starts a member of the group that has the topic's name. Its output goes to a file next to the history.
      *
-     * @param commits whether it commits itself, instead of having that done every half second
+     * @param process its number in the history; an odd one commits manually, an even one auto-commits twice a second
      */
-    static Process start(String bootstrap, String group, String topic, Path journal, boolean commits) {
+    static Process start(String bootstrap, String topic, Path history, int process) throws IOException {
         List<String> command = new ArrayList<>();
         command.add(ProcessHandle.current().info().command().orElse("java"));
         command.addAll(NodeProcess.quickStart());
-        command.addAll(List.of(
-                "-Xmx128m",
-                "-XX:+UseSerialGC",
-                "-cp",
-                NodeProcess.distribution() + "/*:"
-                        + Path.of("target", "test-classes").toAbsolutePath(),
-                GroupReader.class.getName(),
-                bootstrap,
-                group,
-                topic,
-                journal.toString(),
-                Boolean.toString(commits)));
-        try {
-            return new ProcessBuilder(command)
-                    .redirectErrorStream(true)
-                    .redirectOutput(
-                            ProcessBuilder.Redirect.appendTo(journal.resolveSibling(journal.getFileName() + ".log")
-                                    .toFile()))
-                    .start();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        String classPath = NodeProcess.distribution() + "/*:" + location(Op.class) + ":" + location(GroupReader.class);
+        command.addAll(List.of("-Xmx128m", "-XX:+UseSerialGC", "-cp", classPath, GroupReader.class.getName()));
+        command.addAll(List.of(bootstrap, topic, history.toString(), Integer.toString(process)));
+        return new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(new File(history + ".log"))
+                .start();
+    }
+
+    private static Path location(Class<?> type) {
+        return Path.of(URI.create(
+                type.getProtectionDomain().getCodeSource().getLocation().toString()));
     }
 }

@@ -1,144 +1,120 @@
 package io.flotilla.system.group;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.chaos.history.HistoryFile;
+import io.flotilla.chaos.history.HistoryTail;
+import io.flotilla.chaos.history.Op;
+import io.flotilla.chaos.history.Op.Act;
+import io.flotilla.chaos.history.OpType;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
- * The members of one group, each a process that is started again after it was ended, and their journals, which a thread
- * of its own reads as they grow. The test's thread starts and ends members.
+ * The {@link GroupReader} processes of one group, and their merged history. The test's thread starts and stops members;
+ * any thread may call {@link #consumed}.
  */
 final class GroupReaders implements AutoCloseable {
-    private static final Duration END = Duration.ofSeconds(60);
-    private static final long PAUSE_NANOS = 5_000_000;
+    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(60);
     private static final Clock CLOCK = new SystemClock();
 
     private final String bootstrap;
     private final String topic;
     private final Path folder;
+    /** The latest member in each slot. */
     private final Map<Integer, Member> members = new TreeMap<>();
-    private final Map<String, Long> killedAtNanos = new HashMap<>();
-    private final Thread follower = new Thread(this::follow, "journals");
-    /** Of all lives; guarded by this. */
-    private final List<Journal> journals = new ArrayList<>();
 
-    private volatile long read;
-    private volatile boolean ending;
-    private int lives;
+    // Guarded by this. The tails are indexed by process number.
+    private final List<HistoryTail> tails = new ArrayList<>();
+    private final List<Op> ops = new ArrayList<>();
+    private long consumed;
 
-    private record Member(String life, Process process) {}
+    private record Member(int number, Process process) {}
 
-    /** Members of the group that has the topic's name; journals come into the folder. */
+    /** The group has the topic's name. The members write their histories to the folder. */
     GroupReaders(String bootstrap, String topic, Path folder) {
         this.bootstrap = bootstrap;
         this.topic = topic;
         this.folder = folder;
-        follower.start();
     }
 
-    /** Starts a member in a place. Every other life commits itself. */
-    void start(int place) {
-        String life = "member-" + place + "-" + lives;
-        Path path = folder.resolve(life);
-        try {
-            Files.createDirectories(folder);
-            Files.createFile(path);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        members.put(place, new Member(life, GroupReader.start(bootstrap, topic, topic, path, lives % 2 == 1)));
-        lives++;
+    synchronized void start(int slot) throws IOException {
+        int number = tails.size();
+        Path history = Files.createFile(Files.createDirectories(folder).resolve("member-" + number));
+        tails.add(new HistoryTail(history));
+        members.put(slot, new Member(number, GroupReader.start(bootstrap, topic, history, number)));
+    }
+
+    /** Sends SIGKILL and waits for the exit. The history gets a KILL operation of the member's process. */
+    void kill(int slot) {
+        Member member = running(slot);
         synchronized (this) {
-            journals.add(new Journal(life, path));
+            ops.add(new Op(0, member.number(), OpType.OK, Act.KILL, List.of(), CLOCK.nanos()));
         }
-    }
-
-    /** SIGKILL; returns when it is gone. */
-    void kill(int place) {
-        Member member = running(place);
-        killedAtNanos.put(member.life(), CLOCK.nanos());
         member.process().destroyForcibly();
-        awaitEnd(place);
+        awaitExit(member);
     }
 
-    /** SIGTERM: it leaves; returns when it is gone. */
-    void leave(int place) {
-        running(place).process().destroy();
-        awaitEnd(place);
+    /** Sends SIGTERM, on which the member leaves the group, and waits for the exit. */
+    void leave(int slot) {
+        Member member = running(slot);
+        member.process().destroy();
+        awaitExit(member);
     }
 
-    private Member running(int place) {
-        Member member = members.get(place);
-        if (member == null || !member.process().isAlive()) {
-            throw new AssertionError("no member runs in place " + place + "; see " + folder + ", " + member);
-        }
+    private Member running(int slot) {
+        Member member = members.get(slot);
+        assertThat(member.process().isAlive())
+                .as("%s is running; see %s", member, folder)
+                .isTrue();
         return member;
     }
 
-    private void awaitEnd(int place) {
+    private static void awaitExit(Member member) {
+        Await.until(member + " exits", EXIT_TIMEOUT, () -> !member.process().isAlive());
+    }
+
+    /** Reads the histories to their current ends, and returns the number of delivered records, with redeliveries. */
+    synchronized long consumed() {
         try {
-            Member member = members.get(place);
-            if (member != null && !member.process().waitFor(END.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new AssertionError(member.life() + " still runs after " + END);
+            for (HistoryTail tail : tails) {
+                for (Op op : tail.poll()) {
+                    ops.add(op);
+                    consumed += op.f() == Act.POLL ? op.mops().size() : 0;
+                }
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
+        return consumed;
     }
 
-    /** Records that polls returned, those that came again included. */
-    long read() {
-        return read;
+    /** The operations of all members in time order. Complete after {@link #close}. */
+    synchronized List<Op> history() {
+        return HistoryFile.merge(List.of(ops));
     }
 
-    /** Members that were killed, and when. */
-    Map<String, Long> killedAtNanos() {
-        return Map.copyOf(killedAtNanos);
-    }
-
-    /** All that was written. Only after {@link #close}. */
-    synchronized List<GroupEvent> events() {
-        return journals.stream().flatMap(journal -> journal.events().stream()).toList();
-    }
-
-    private void follow() {
-        while (!ending) {
-            readOn();
-            LockSupport.parkNanos(PAUSE_NANOS);
-        }
-        readOn();
-    }
-
-    private synchronized void readOn() {
-        journals.forEach(Journal::readOn);
-        read = journals.stream().mapToLong(Journal::records).sum();
-    }
-
-    /** Lets every member leave, and reads the journals to their ends. */
+    /** Makes every member leave, and reads the rest of the histories. */
     @Override
-    public void close() {
+    public synchronized void close() throws IOException {
         members.values().forEach(member -> member.process().destroy());
         try {
-            members.keySet().forEach(this::awaitEnd);
+            members.values().forEach(GroupReaders::awaitExit);
+            consumed();
         } finally {
             members.values().forEach(member -> member.process().destroyForcibly());
-            ending = true;
-            try {
-                follower.join();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+            for (HistoryTail tail : tails) {
+                tail.close();
             }
         }
     }

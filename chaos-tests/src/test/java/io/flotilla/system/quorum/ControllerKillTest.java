@@ -34,7 +34,6 @@ class ControllerKillTest {
         CLUSTER.createTopic(new NewTopic("both", 0, 0, Map.of(), Map.of(0, replicas)));
         PartitionDescription led = CLUSTER.led("both", 0);
         assertThat(led.leader()).isEqualTo(victim);
-        AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "both")) {
             load.awaitMore(2_000);
             CLUSTER.node(victim).kill();
@@ -46,11 +45,8 @@ class ControllerKillTest {
             CLUSTER.awaitOtherLeader("both", led);
             CLUSTER.node(victim).start();
             CLUSTER.awaitFullIsr();
-            load.end();
-            verdict = load.judge();
+            load.verify().assertNoFailures().assertIntact();
         }
-        assertThat(verdict.failures()).isEmpty();
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         assertThat(CLUSTER.awaitEqualReplicas("both")).hasSize(3);
     }
 }

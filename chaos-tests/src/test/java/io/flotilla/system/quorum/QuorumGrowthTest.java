@@ -50,10 +50,7 @@ class QuorumGrowthTest {
             transferTo(
                     voters().stream().filter(id -> id != leader()).findFirst().orElseThrow());
             load.awaitMore(RECORDS);
-            load.end();
-            AckedLoad.Verdict verdict = load.judge();
-            assertThat(verdict.failures()).isEmpty();
-            assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+            load.verify().assertNoFailures().assertIntact();
         }
         assertThat(CLUSTER.admin().listTopics())
                 .contains("carried", "of-three", "of-five", "of-three-others", "after-a-restart");

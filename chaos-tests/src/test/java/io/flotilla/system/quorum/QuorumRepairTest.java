@@ -42,10 +42,7 @@ class QuorumRepairTest {
             load.awaitMore(RECORDS);
             loseAllBut(3);
             load.awaitMore(RECORDS);
-            load.end();
-            AckedLoad.Verdict verdict = load.judge();
-            assertThat(verdict.failures()).isEmpty();
-            assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+            load.verify().assertNoFailures().assertIntact();
         }
         assertThat(CLUSTER.awaitEqualReplicas("carried")).hasSize(4);
     }

@@ -98,17 +98,13 @@ class SplitRolesTest {
         CLUSTER.createTopic(new NewTopic(topic, 2, 2, ONE_REPLICA_IS_ENOUGH, Map.of()));
         CLUSTER.awaitFullIsr();
         CLUSTER.awaitVotersInSync();
-        AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, topic)) {
             load.awaitMore(RECORDS);
             fault.inject(load);
             CLUSTER.awaitFullIsr();
             load.awaitMore(RECORDS);
-            load.end();
-            verdict = load.judge();
+            load.verify().assertNoFailures().assertIntact();
         }
-        assertThat(verdict.failures()).isEmpty();
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         assertThat(CLUSTER.awaitEqualReplicas(topic)).hasSize(4);
     }
 }

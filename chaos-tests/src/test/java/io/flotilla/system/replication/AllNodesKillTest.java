@@ -21,7 +21,6 @@ class AllNodesKillTest {
     @Test
     void acknowledgedRecordsSurviveAKillOfAllNodes() {
         CLUSTER.createTopic("all", 2, 3);
-        AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "all")) {
             for (int kill = 0; kill < KILLS; kill++) {
                 load.awaitMore(RECORDS_BETWEEN);
@@ -31,11 +30,8 @@ class AllNodesKillTest {
                 CLUSTER.awaitFullIsr();
             }
             load.awaitMore(RECORDS_BETWEEN);
-            load.end();
-            verdict = load.judge();
+            load.verify().assertNoFailures().assertIntact();
         }
-        assertThat(verdict.failures()).isEmpty();
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         assertThat(CLUSTER.awaitEqualReplicas("all")).hasSize(6);
     }
 }

@@ -119,17 +119,13 @@ class FalseSuspicionTest {
     private static void assertNoLossDuring(String topic, Runnable fault) {
         CLUSTER.createTopic(topic, PARTITIONS, NODES);
         CLUSTER.awaitFullIsr();
-        AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, topic)) {
             load.awaitMore(RECORDS);
             fault.run();
             load.awaitMore(RECORDS);
             CLUSTER.awaitFullIsr();
-            load.end();
-            verdict = load.judge();
+            load.verify().assertNoFailures().assertIntact();
         }
-        assertThat(verdict.failures()).isEmpty();
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         assertThat(CLUSTER.awaitEqualReplicas(topic)).hasSize(PARTITIONS * NODES);
     }
 }

@@ -33,19 +33,17 @@ class LeaderKillTest {
     @Test
     void acknowledgedRecordsSurviveLeaderKills() {
         CLUSTER.createTopic("leaders", PARTITIONS, 3);
-        AckedLoad.Verdict verdict;
+        AckedLoad.Result result;
         int kills;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "leaders")) {
             kills = SECONDS > 0 ? killForSeconds(load) : killAtOnce(load);
             load.awaitMore(RECORDS_BETWEEN);
-            load.end();
-            verdict = load.judge();
+            result = load.verify();
         }
         System.out.printf(
                 "%d leaders killed, %d acknowledged, %d lost, %d repeated, %d out of order%n",
-                kills, verdict.acked(), verdict.lost(), verdict.repeated(), verdict.reordered());
-        assertThat(verdict.failures()).isEmpty();
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+                kills, result.acked(), result.lost(), result.duplicated(), result.reordered());
+        result.assertNoFailures().assertIntact();
         assertThat(CLUSTER.awaitEqualReplicas("leaders")).hasSize(PARTITIONS * 3);
     }
 

@@ -82,7 +82,6 @@ class LeadershipTest {
     @Test
     void controlledShutdownOfALeaderFailsNoSend() {
         CLUSTER.createTopic("handed", 2, 3);
-        AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "handed")) {
             load.awaitMore(1_500);
             CLUSTER.awaitFullIsr();
@@ -94,11 +93,8 @@ class LeadershipTest {
             load.awaitMore(1_500);
             node.start();
             CLUSTER.awaitFullIsr();
-            load.end();
-            verdict = load.judge();
+            load.verify().assertNoFailures().assertIntact();
         }
-        assertThat(verdict.failures()).isEmpty();
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         assertThat(CLUSTER.awaitEqualReplicas("handed")).hasSize(6);
     }
 }

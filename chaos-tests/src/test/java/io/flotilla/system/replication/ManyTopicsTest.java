@@ -160,14 +160,10 @@ class ManyTopicsTest {
     }
 
     private static void write(int number) {
-        AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, name(number))) {
             load.awaitMore(RECORDS);
-            load.end();
-            verdict = load.judge();
+            load.verify().assertNoFailures().assertIntact();
         }
-        assertThat(verdict.failures()).isEmpty();
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
     }
 
     private static String name(int number) {

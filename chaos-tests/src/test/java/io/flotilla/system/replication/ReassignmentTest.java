@@ -35,7 +35,6 @@ class ReassignmentTest {
     @Test
     void acknowledgedRecordsSurviveReassignmentAndPreferredElection() {
         create("moved");
-        AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "moved")) {
             load.awaitMore(1_500);
             // Partition 0 loses its leader, partition 1 keeps it, and partition 2 shrinks to two replicas.
@@ -51,11 +50,8 @@ class ReassignmentTest {
                 });
             }
             load.awaitMore(1_500);
-            load.end();
-            verdict = load.judge();
+            load.verify().assertNoFailures().assertIntact();
         }
-        assertThat(verdict.failures()).isEmpty();
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         assertThat(CLUSTER.partition("moved", 0).replicas()).containsExactly(4, 2, 3);
         assertThat(CLUSTER.partition("moved", 1).replicas()).containsExactly(2, 4, 3);
         assertThat(CLUSTER.partition("moved", 2).replicas()).containsExactly(3, 4);
@@ -85,8 +81,7 @@ class ReassignmentTest {
             throttle(ConfigChange.delete("follower.replication.throttled.rate"));
             awaitMoved("kept");
             assertThat(CLUSTER.partition("kept", 0).replicas()).containsExactly(1, 2, 4);
-            load.end();
-            assertThat(load.judge()).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+            load.verify().assertIntact();
         }
     }
 
@@ -99,10 +94,9 @@ class ReassignmentTest {
                     .createPartitions(List.of(new NewPartitions("grown", 2 * PARTITIONS)))
                     .forEach(OperationResult::orThrow);
             load.awaitMore(1_500);
-            load.end();
-            AckedLoad.Verdict verdict = load.judge();
-            assertThat(verdict.failures()).isEmpty();
-            assertThat(verdict.lost() + verdict.repeated() + verdict.denied()).isZero();
+            AckedLoad.Result result = load.verify();
+            assertThat(result.failures()).isEmpty();
+            assertThat(result.lost() + result.duplicated() + result.aborted()).isZero();
         }
         assertThat(CLUSTER.awaitEqualReplicas("grown")).hasSize(6 * PARTITIONS);
     }

@@ -35,7 +35,7 @@ class RepeatedKillTest {
         CLUSTER.createTopic("killed", PARTITIONS, 1);
         Random random = new Random(KILLS);
         List<Long> recoveriesMs = new ArrayList<>();
-        AckedLoad.Verdict verdict;
+        AckedLoad.Result result;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "killed").valuesOf(500)) {
             for (int kill = 0; kill < KILLS; kill++) {
                 load.awaitMore(1 + random.nextInt(RECORDS_BETWEEN_MAX));
@@ -43,21 +43,20 @@ class RepeatedKillTest {
                 recoveriesMs.add(msUntilAcknowledged(load));
             }
             load.awaitMore(RECORDS_BETWEEN_MAX);
-            load.end();
-            verdict = load.judge();
+            result = load.verify();
         }
         Collections.sort(recoveriesMs);
         System.out.printf(
                 "%d kills, %d acknowledged, %d lost, %d repeated; from the start of the process to the first"
                         + " acknowledgement: least %d ms, median %d ms, most %d ms%n",
                 KILLS,
-                verdict.acked(),
-                verdict.lost(),
-                verdict.repeated(),
+                result.acked(),
+                result.lost(),
+                result.duplicated(),
                 recoveriesMs.get(0),
                 recoveriesMs.get(KILLS / 2),
                 recoveriesMs.get(KILLS - 1));
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+        result.assertIntact();
         assertThat(CLUSTER.node(1).output()).doesNotContain("is damaged", "is corrupt");
     }
 

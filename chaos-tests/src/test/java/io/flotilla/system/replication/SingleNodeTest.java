@@ -1,7 +1,5 @@
 package io.flotilla.system.replication;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.TestCluster;
 import org.junit.jupiter.api.Tag;
@@ -18,16 +16,12 @@ class SingleNodeTest {
     @Test
     void acknowledgedRecordsSurviveAKillOfTheOnlyNode() {
         CLUSTER.createTopic("single", 2, 1);
-        AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "single")) {
             load.awaitMore(2_000);
             CLUSTER.node(1).kill();
             CLUSTER.node(1).start();
             load.awaitMore(2_000);
-            load.end();
-            verdict = load.judge();
+            load.verify().assertNoFailures().assertIntact();
         }
-        assertThat(verdict.failures()).isEmpty();
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
     }
 }

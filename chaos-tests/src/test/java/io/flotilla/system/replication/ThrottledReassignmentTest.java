@@ -75,7 +75,6 @@ class ThrottledReassignmentTest {
         CLUSTER.createTopic(new NewTopic(TOPIC, 0, 0, Map.of(), before));
         CLUSTER.awaitFullIsr();
         CLUSTER.awaitVotersInSync();
-        AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, TOPIC)) {
             load.valuesOf(FILL_CHARS).awaitMore(FILL_RECORDS);
             load.valuesOf(1).atMost(500).awaitMore(100);
@@ -94,12 +93,9 @@ class ThrottledReassignmentTest {
             CLUSTER.node(leader).start();
             awaitMoved();
             load.awaitMore(200);
-            load.end();
-            verdict = load.judge();
+            load.verify().assertNoFailures().assertIntact();
         }
         assertThat(violations).as("throttle violations in %s samples", samples).isEmpty();
-        assertThat(verdict.failures()).isEmpty();
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         assertThat(replicas()).isEqualTo(targets);
         assertThat(CLUSTER.awaitEqualReplicas(TOPIC)).hasSize(PARTITIONS * 3);
     }

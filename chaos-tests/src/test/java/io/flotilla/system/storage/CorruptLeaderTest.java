@@ -45,15 +45,13 @@ class CorruptLeaderTest {
     void consumerThatHitsCorruptionIsServedByANewLeaderAndTheLogIsRepaired() {
         CLUSTER.createTopic("damaged", 1, 3);
         PartitionDescription before = CLUSTER.led("damaged", 0);
-        AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, "damaged")) {
             load.awaitMore(RECORDS);
             load.end();
             CLUSTER.awaitEqualReplicas("damaged");
             Segments.flipBit(segment(before, "damaged"), 0);
-            verdict = load.judge();
+            load.verify().assertIntact();
         }
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         CLUSTER.awaitRepaired("damaged", before);
         assertThat(CLUSTER.awaitEqualReplicas("damaged")).hasSize(3);
     }
@@ -75,8 +73,7 @@ class CorruptLeaderTest {
             CLUSTER.node(absent).start();
             CLUSTER.awaitRepaired("needed", before);
             load.awaitMore(200);
-            load.end();
-            assertThat(load.judge()).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+            load.verify().assertIntact();
         }
         assertThat(CLUSTER.awaitEqualReplicas("needed")).hasSize(3);
     }

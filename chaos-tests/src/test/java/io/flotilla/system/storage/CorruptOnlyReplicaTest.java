@@ -82,9 +82,9 @@ class CorruptOnlyReplicaTest {
 
             CLUSTER.admin().electLeaders(ElectionKind.UNCLEAN, List.of(PARTITION));
             CLUSTER.led("only", 0);
-            AckedLoad.Verdict verdict = load.judge();
-            assertThat(verdict.lost()).isBetween(1, verdict.acked() - 1);
-            assertThat(verdict.repeated() + verdict.reordered() + verdict.denied())
+            AckedLoad.Result result = load.verify();
+            assertThat(result.lost()).isBetween(1, result.acked() - 1);
+            assertThat(result.duplicated() + result.reordered() + result.aborted())
                     .isZero();
             assertThat(Files.readAllBytes(segment)).isEqualTo(stored);
         }

@@ -45,8 +45,7 @@ class DivergentReplicaTest {
             awaitQuarantined(divergent, "follower");
             CLUSTER.awaitFullIsr();
             load.awaitMore(200);
-            load.end();
-            assertThat(load.judge()).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+            load.verify().assertIntact();
             assertThat(CLUSTER.led("follower", 0).leaderEpoch()).isEqualTo(before.leaderEpoch());
             assertThat(CLUSTER.node(divergent).output()).contains("a majority of the replicas holds other records");
             assertThat(scrub(divergent).damagedLogs()).isEqualTo(damaged + 1);
@@ -65,8 +64,7 @@ class DivergentReplicaTest {
             alterFirstSegment(before.leader(), "leader");
             CLUSTER.awaitRepaired("leader", before);
             load.awaitMore(200);
-            load.end();
-            assertThat(load.judge()).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+            load.verify().assertIntact();
         }
         assertThat(CLUSTER.awaitEqualReplicas("leader")).hasSize(3);
     }

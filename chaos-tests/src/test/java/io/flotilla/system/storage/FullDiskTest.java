@@ -102,8 +102,7 @@ class FullDiskTest {
             DISK.resize(3 * DISK_MIB);
             load.awaitMore(500);
             assertThat(CLUSTER.node(1).output().substring(refusing)).contains(RESUMED);
-            load.end();
-            assertThat(load.judge()).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+            load.verify().assertIntact();
         }
     }
 
@@ -125,8 +124,7 @@ class FullDiskTest {
 
             Files.delete(filler);
             load.awaitMore(500);
-            load.end();
-            assertThat(load.judge()).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+            load.verify().assertIntact();
         }
         assertThat(CLUSTER.node(1).output()).doesNotContain("is offline until this node is restarted");
         CLUSTER.node(1).kill();

@@ -44,7 +44,6 @@ class LogDirMovesTest {
     void leaderAndFollowerReplicasMoveUnderLoadAndResumeAfterAKill() throws IOException {
         CLUSTER.createTopic(TOPIC, 1, 3);
         CLUSTER.awaitFullIsr();
-        AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, TOPIC).valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
             load.valuesOf(1).atMost(RECORDS_PER_SECOND);
@@ -83,11 +82,8 @@ class LogDirMovesTest {
             removeThrottle(follower);
             awaitMoved(follower, target);
             load.awaitMore(500);
-            load.end();
-            verdict = load.judge();
+            load.verify().assertNoFailures().assertIntact();
         }
-        assertThat(verdict.failures()).isEmpty();
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
         assertThat(CLUSTER.awaitEqualReplicas(TOPIC)).hasSize(3);
     }
 

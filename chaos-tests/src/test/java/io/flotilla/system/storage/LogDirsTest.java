@@ -101,7 +101,6 @@ class LogDirsTest {
         TreeSet<Integer> hit = new TreeSet<>(dirs(name, victim).get(failing).replicas().stream()
                 .map(ReplicaDescription::partition)
                 .toList());
-        AckedLoad.Verdict verdict;
         try (AckedLoad load = AckedLoad.on(CLUSTER, name).valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
 
@@ -114,11 +113,8 @@ class LogDirsTest {
                     TIMEOUT,
                     () -> hit.stream().anyMatch(partition -> isInSync(name, partition, victim)) ? "still in sync" : "");
             load.awaitMore(RECORDS);
-            load.end();
-            verdict = load.judge();
+            load.verify().assertNoFailures().assertIntact();
         }
-        assertThat(verdict).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
-        assertThat(verdict.failures()).isEmpty();
         assertThat(CLUSTER.node(victim).isRunning()).isTrue();
         assertThat(topic.partitions())
                 .allSatisfy(partition -> assertThat(isInSync(name, partition.partition(), victim))

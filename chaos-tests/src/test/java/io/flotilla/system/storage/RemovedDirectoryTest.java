@@ -32,13 +32,10 @@ class RemovedDirectoryTest {
     @Test
     void logsInTheRemainingDirectoryStayOnline() {
         CLUSTER.createTopic(TOPIC, PARTITIONS, 1);
-        AckedLoad.Verdict before;
         try (AckedLoad load = AckedLoad.on(CLUSTER, TOPIC)) {
             load.awaitMore(RECORDS);
-            load.end();
-            before = load.judge();
+            load.verify().assertIntact();
         }
-        assertThat(before).matches(AckedLoad.Verdict::isFlawless);
         Set<Integer> kept = partitionsIn(0);
         assertThat(kept).hasSize(PARTITIONS / 2);
         Map<Integer, Long> ends = ends(kept);

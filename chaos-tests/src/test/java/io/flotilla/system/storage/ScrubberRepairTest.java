@@ -40,8 +40,7 @@ class ScrubberRepairTest {
             Segments.flipBit(segments.get(0), Segments.size(segments.get(0)) / 2);
             CLUSTER.awaitRepaired("closed", before);
             load.awaitMore(200);
-            load.end();
-            assertThat(load.judge()).matches(AckedLoad.Verdict::isFlawless, "nothing lost, repeated or reordered");
+            load.verify().assertIntact();
         }
         assertThat(CLUSTER.awaitEqualReplicas("closed")).hasSize(3);
     }

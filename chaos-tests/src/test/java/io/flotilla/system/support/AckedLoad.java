@@ -1,9 +1,13 @@
 package io.flotilla.system.support;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.base.Strings;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.RecordMetadata;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
@@ -12,125 +16,155 @@ import io.flotilla.testkit.internal.Await;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends numbered records to a topic from a thread of its own, an idempotent producer with acks=all, and remembers what
- * became of each; then reads the topic and judges. The test's thread starts, ends and judges it.
+ * Sends numbered records from its own thread through an idempotent producer with acks=all, and verifies afterwards that
+ * the topic holds the acknowledged ones. The test's thread controls and closes it.
+ *
+ * <p>Unlike the chaos workloads it keeps thousands of records in flight, and it needs a few bytes per record where the
+ * chaos checker needs several objects, so that long runs of millions of records fit in the test's heap.
  */
 public final class AckedLoad implements AutoCloseable {
-    private static final int KEYS = 97;
-    private static final int NUMBERS_MAX = 2_000_000;
+    /** Record n has the value n and the key n modulo this. */
+    public static final int KEYS = 97;
+
     private static final int IN_FLIGHT_MAX = 2_000;
-    private static final int BURST = 20;
-    private static final long PAUSE_NANOS = 4_000_000;
-    private static final int PAUSES_PER_SECOND = 250;
-    private static final Duration PROGRESS = Duration.ofSeconds(90);
-    /** Records that may take so long. */
-    private static final int STRETCH = 10_000;
+    private static final int UNCONSUMED_MAX = 5_000;
+    private static final int BURSTS_PER_SECOND = 250;
+    private static final long PAUSE_NANOS = 1_000_000_000 / BURSTS_PER_SECOND;
+    private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(90);
+    /** PROGRESS_TIMEOUT applies to each step of this many acknowledgements. */
+    private static final int PROGRESS_RECORDS = 10_000;
 
     private static final Duration POLL = Duration.ofSeconds(1);
-    private static final int SILENT_POLLS_MAX = 20;
-
-    private static final byte ACKED = 1;
-    private static final byte NOT_APPLIED = 2;
+    private static final int EMPTY_POLLS_MAX = 20;
 
     private final TestCluster cluster;
     private final String topic;
-    private final Producer producer;
-    private final Thread sender;
-    private final Semaphore room = new Semaphore(IN_FLIGHT_MAX);
-    /** By number; written by the producer's callbacks before the counter beside it rises. */
-    private final byte[] fates = new byte[NUMBERS_MAX];
+    private final Semaphore inFlight = new Semaphore(IN_FLIGHT_MAX);
+    private Producer producer;
+    private Thread sender;
 
-    private final AtomicInteger acked = new AtomicInteger();
-    private final AtomicInteger failed = new AtomicInteger();
+    // The outcomes, guarded by this. The bit sets are indexed by record number.
+    private final BitSet acked = new BitSet();
+    private final BitSet notApplied = new BitSet();
+    private final Map<TopicPartition, List<Integer>> ackedByOffset = new TreeMap<>();
     private final List<FlotillaError> failures = new ArrayList<>();
+
     private volatile int sent;
-    private volatile int chars = 1;
-    private volatile int burst = BURST;
+    private volatile int valueChars = 1;
+    private volatile int burst = 20;
+    private volatile LongSupplier consumed = () -> Long.MAX_VALUE;
     private volatile boolean ending;
 
     private AckedLoad(TestCluster cluster, String topic) {
         this.cluster = cluster;
         this.topic = topic;
-        this.producer = new Producer(cluster.config(Map.of("linger.ms", "2", "delivery.timeout.ms", "120000")));
-        this.sender = new Thread(this::send, "load-" + topic);
     }
 
-    /** Starts to send, at most some thousand records a second. */
+    /** Starts sending, at most 5,000 records per second. */
     public static AckedLoad on(TestCluster cluster, String topic) {
         AckedLoad load = new AckedLoad(cluster, topic);
-        load.sender.start();
+        load.start();
         return load;
     }
 
+    public static String key(int number) {
+        return "key-" + number % KEYS;
+    }
+
+    private void start() {
+        producer = new Producer(cluster.config(Map.of("linger.ms", "2", "delivery.timeout.ms", "120000")));
+        sender = new Thread(this::send, "load-" + topic);
+        sender.start();
+    }
+
     private void send() {
-        for (int number = 0; number < NUMBERS_MAX && !ending; number++) {
-            room.acquireUninterruptibly();
+        while (!ending) {
+            inFlight.acquireUninterruptibly();
+            int number = sent;
             sent = number + 1;
-            int fate = number;
+            String value = Strings.padStart(Integer.toString(number), valueChars, '0');
             var unused = producer.send(
-                    ProducerRecord.of(topic, "key-" + number % KEYS, value(number)),
-                    (done, failure) -> ended(fate, failure));
+                    ProducerRecord.of(topic, key(number), value),
+                    (metadata, failure) -> onCompletion(number, metadata, failure));
             if (number % burst == 0) {
-                LockSupport.parkNanos(PAUSE_NANOS);
+                do {
+                    LockSupport.parkNanos(PAUSE_NANOS);
+                } while (!ending && acked() - consumed.getAsLong() > UNCONSUMED_MAX);
             }
         }
     }
 
-    /** The number, behind as many zeros as it takes. */
-    private String value(int number) {
-        String digits = Integer.toString(number);
-        return "0".repeat(Math.max(0, chars - digits.length())) + digits;
-    }
-
-    /** Values that are sent from now on have at least so many characters. */
-    public AckedLoad valuesOf(int charsMin) {
-        chars = charsMin;
-        return this;
-    }
-
-    /** From now on at most so many records a second, 250 or more. */
-    public AckedLoad atMost(int recordsPerSecond) {
-        burst = Math.max(1, recordsPerSecond / PAUSES_PER_SECOND);
-        return this;
-    }
-
-    private void ended(int number, @Nullable FlotillaException failure) {
-        if (failure == null) {
-            fates[number] = ACKED;
-            acked.incrementAndGet();
-        } else {
-            fates[number] = failure.error().outcome() == Outcome.NOT_APPLIED ? NOT_APPLIED : 0;
+    private synchronized void onCompletion(int number, RecordMetadata metadata, @Nullable FlotillaException failure) {
+        inFlight.release();
+        if (failure != null) {
+            notApplied.set(number, failure.error().outcome() == Outcome.NOT_APPLIED);
             failures.add(failure.error());
-            failed.incrementAndGet();
+            return;
         }
-        room.release();
+        acked.set(number);
+        List<Integer> numbers = ackedByOffset.computeIfAbsent(
+                new TopicPartition(topic, metadata.partition()), partition -> new ArrayList<>());
+        while (numbers.size() <= metadata.offset()) {
+            numbers.add(-1);
+        }
+        numbers.set(Math.toIntExact(metadata.offset()), number);
     }
 
-    public int acked() {
-        return acked.get();
+    /** Pads later values with leading zeros to this length. */
+    public AckedLoad valuesOf(int chars) {
+        valueChars = chars;
+        return this;
     }
 
-    /** Waits until so many more records are acknowledged, for as long as it goes on. */
+    /** Changes the rate limit; the minimum is 250. */
+    public AckedLoad atMost(int recordsPerSecond) {
+        burst = Math.max(1, recordsPerSecond / BURSTS_PER_SECOND);
+        return this;
+    }
+
+    /** Sends as fast as the consumers read, up to 20,000 records per second, given their total record count. */
+    public AckedLoad pacedBy(LongSupplier consumedRecords) {
+        consumed = consumedRecords;
+        return atMost(20_000);
+    }
+
+    public synchronized int acked() {
+        return acked.cardinality();
+    }
+
+    /** For each partition, the record number that was acknowledged at each offset, or -1. Call after {@link #end}. */
+    public synchronized Map<TopicPartition, List<Integer>> ackedByOffset() {
+        return Collections.unmodifiableMap(ackedByOffset);
+    }
+
+    public synchronized List<FlotillaError> failures() {
+        return List.copyOf(failures);
+    }
+
+    /** Waits for this many more acknowledgements, and fails only if they stall. */
     public void awaitMore(int records) {
         int wanted = acked() + records;
         while (acked() < wanted) {
-            int next = Math.min(wanted, acked() + STRETCH);
-            Await.nothingLacks(PROGRESS, () -> acked() >= next ? "" : "acknowledgements: " + acked() + " of " + next);
+            int next = Math.min(wanted, acked() + PROGRESS_RECORDS);
+            Await.nothingLacks(
+                    PROGRESS_TIMEOUT, () -> acked() >= next ? "" : "acknowledgements: " + acked() + " of " + next);
         }
     }
 
-    /** Stops sending and waits for the last answers. */
+    /** Stops sending and waits for the outstanding responses. */
     public void end() {
         ending = true;
         try {
@@ -141,30 +175,33 @@ public final class AckedLoad implements AutoCloseable {
         producer.flush();
     }
 
-    /** What a fresh reader finds in the topic, compared with what was acknowledged. Only after {@link #end}. */
-    public Verdict judge() {
-        int[] seen = new int[sent];
-        Map<TopicPartition, Integer> lastOfPartition = new TreeMap<>();
+    /** Ends the load, reads the topic with a new consumer and compares it with the acknowledgements. */
+    public Result verify() {
+        end();
+        int[] copies = new int[sent];
+        Map<TopicPartition, Integer> lastNumbers = new TreeMap<>();
         int[] reordered = {0};
         readAll(record -> {
-            int number = Integer.parseInt(text(record.value()));
-            seen[number]++;
-            Integer before = lastOfPartition.put(record.topicPartition(), number);
-            if (before != null && before > number) {
+            int number = Integer.parseInt(new String(record.value(), StandardCharsets.UTF_8));
+            copies[number]++;
+            Integer previous = lastNumbers.put(record.topicPartition(), number);
+            if (previous != null && previous > number) {
                 reordered[0]++;
             }
         });
-        return new Verdict(
-                acked(),
-                count(number -> fates[number] == ACKED && seen[number] == 0),
-                count(number -> seen[number] > 1),
-                reordered[0],
-                count(number -> fates[number] == NOT_APPLIED && seen[number] > 0),
-                List.copyOf(failures));
+        synchronized (this) {
+            return new Result(
+                    acked(),
+                    count(number -> acked.get(number) && copies[number] == 0),
+                    count(number -> copies[number] > 1),
+                    reordered[0],
+                    count(number -> notApplied.get(number) && copies[number] > 0),
+                    failures());
+        }
     }
 
-    private int count(IntPredicate which) {
-        return (int) IntStream.range(0, sent).filter(which).count();
+    private int count(IntPredicate matches) {
+        return (int) IntStream.range(0, sent).filter(matches).count();
     }
 
     private void readAll(java.util.function.Consumer<ConsumerRecord> reader) {
@@ -177,12 +214,12 @@ public final class AckedLoad implements AutoCloseable {
             consumer.seekToBeginning(partitions);
             Map<TopicPartition, Long> left = new TreeMap<>(consumer.endOffsets(partitions));
             left.values().removeIf(end -> end == 0);
-            int silentPolls = 0;
+            int emptyPolls = 0;
             while (!left.isEmpty()) {
                 List<ConsumerRecord> records = consumer.poll(POLL);
-                silentPolls = records.isEmpty() ? silentPolls + 1 : 0;
-                if (silentPolls > SILENT_POLLS_MAX) {
-                    throw new AssertionError("no records any more before the ends " + left);
+                emptyPolls = records.isEmpty() ? emptyPolls + 1 : 0;
+                if (emptyPolls > EMPTY_POLLS_MAX) {
+                    throw new AssertionError("the consumer stalled before the end offsets " + left);
                 }
                 for (ConsumerRecord record : records) {
                     reader.accept(record);
@@ -193,24 +230,26 @@ public final class AckedLoad implements AutoCloseable {
         }
     }
 
-    private static String text(byte @Nullable [] bytes) {
-        if (bytes == null) {
-            throw new AssertionError("a record without key or value, which nobody sent");
-        }
-        return new String(bytes, StandardCharsets.UTF_8);
-    }
-
     /**
-     * The judgement.
+     * Record counts from comparing the topic with the acknowledgements.
      *
-     * @param lost acknowledged, and not there
-     * @param repeated there more than once
-     * @param reordered behind a record of the same partition that was sent later
-     * @param denied there, though the producer said NOT_APPLIED
+     * @param lost acknowledged but missing
+     * @param duplicated stored more than once
+     * @param reordered stored after a record of the same partition that was sent later
+     * @param aborted stored although the send failed with NOT_APPLIED
      */
-    public record Verdict(int acked, int lost, int repeated, int reordered, int denied, List<FlotillaError> failures) {
-        public boolean isFlawless() {
-            return acked > 0 && lost + repeated + reordered + denied == 0;
+    public record Result(
+            int acked, int lost, int duplicated, int reordered, int aborted, List<FlotillaError> failures) {
+        /** Asserts that no send failed. */
+        public Result assertNoFailures() {
+            assertThat(failures).isEmpty();
+            return this;
+        }
+
+        /** Asserts that records were acknowledged, and that none is lost, duplicated, reordered or aborted. */
+        public void assertIntact() {
+            assertThat(acked).as("%s", this).isPositive();
+            assertThat(lost + duplicated + reordered + aborted).as("%s", this).isZero();
         }
     }
 
