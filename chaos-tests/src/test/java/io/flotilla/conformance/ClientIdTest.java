@@ -9,7 +9,7 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.Subscribe;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClientIdTest {
     @RegisterExtension
-    static final KafkaFixture NODE = KafkaFixture.ofNodes(1);
+    static final InProcessCluster NODE = InProcessCluster.ofNodes(1);
 
     private static final String CLIENT_ID = "账单-café";
     private static final String TOPIC = "bills";

@@ -28,7 +28,7 @@ import io.flotilla.proto.v1.Record;
 import io.flotilla.proto.v1.RecordSet;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.Subscribe;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
 import io.grpc.ManagedChannel;
@@ -66,8 +66,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class CrossProtocolTest {
     @RegisterExtension
-    static final KafkaFixture NODE =
-            KafkaFixture.ofNodes(1, Map.of("http.api.enable", "true", "network.memory.max.bytes", "67108864"));
+    static final InProcessCluster NODE =
+            InProcessCluster.ofNodes(1, Map.of("http.api.enable", "true", "network.memory.max.bytes", "67108864"));
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final ObjectMapper JSON = new ObjectMapper(JsonFactory.builder()

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.NewTopic;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.Socket;
@@ -33,8 +33,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class HttpResponsesTest {
     @RegisterExtension
-    static final KafkaFixture NODE =
-            KafkaFixture.ofNodes(1, Map.of("http.api.enable", "true", "network.memory.max.bytes", "134217728"));
+    static final InProcessCluster NODE =
+            InProcessCluster.ofNodes(1, Map.of("http.api.enable", "true", "network.memory.max.bytes", "134217728"));
 
     private static final HttpClient CLIENT =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();

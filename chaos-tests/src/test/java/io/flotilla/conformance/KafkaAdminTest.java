@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.AclFilter;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.testkit.internal.Await;
 import java.util.List;
@@ -43,7 +43,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Admin requests that need ACLs or several brokers, or whose results are Flotilla's own. */
 class KafkaAdminTest {
     @RegisterExtension
-    static final KafkaFixture NODES = KafkaFixture.ofNodes(
+    static final InProcessCluster NODES = InProcessCluster.ofNodes(
             3,
             Map.of(
                     "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -2,10 +2,7 @@ package io.flotilla.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.system.support.KafkaFixture;
-import io.flotilla.testkit.internal.ClusterLayout;
-import java.util.List;
-import java.util.Map;
+import io.flotilla.system.support.InProcessCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,7 +11,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Flotilla responds to each script of requests as Kafka 4.3 does. */
 class KafkaConformanceTest {
     @RegisterExtension
-    static final KafkaFixture NODE = KafkaFixture.ofNodes(1);
+    static final InProcessCluster NODE = InProcessCluster.ofNodes(1);
 
     @ParameterizedTest
     @MethodSource("io.flotilla.conformance.KafkaScript#all")
@@ -25,8 +22,7 @@ class KafkaConformanceTest {
 
     @Test
     void transcriptBelowMinIsrMatchesKafka() throws Exception {
-        var layout = new ClusterLayout(List.of(1), List.of(1), List.of(1, 2), false);
-        try (KafkaFixture cluster = KafkaFixture.of(layout, Map.of())) {
+        try (InProcessCluster cluster = InProcessCluster.ofBrokers(1, 2)) {
             var script = new MinIsrScript(cluster.start().node(2)::shutDown);
 
             assertThat(script.runAgainst(cluster.address(1))).containsExactlyElementsOf(script.expected());

@@ -3,7 +3,7 @@ package io.flotilla.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.NewTopic;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
 import java.io.IOException;
@@ -41,7 +41,7 @@ class KafkaDataPathTest {
     private static final int MIB = 1 << 20;
 
     @RegisterExtension
-    static final KafkaFixture NODE = KafkaFixture.ofNodes(1);
+    static final InProcessCluster NODE = InProcessCluster.ofNodes(1);
 
     private KafkaSocket kafka;
 

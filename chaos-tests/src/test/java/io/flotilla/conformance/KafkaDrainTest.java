@@ -3,7 +3,7 @@ package io.flotilla.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.NewTopic;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.testkit.internal.Await;
@@ -31,7 +31,7 @@ class KafkaDrainTest {
     private static final int PRODUCE_VERSION = 9;
 
     @RegisterExtension
-    static final KafkaFixture CLUSTER = KafkaFixture.ofNodes(1);
+    static final InProcessCluster CLUSTER = InProcessCluster.ofNodes(1);
 
     @Test
     void aRejectedRequestDoesNotDropTheResponsesBeforeIt() throws IOException {

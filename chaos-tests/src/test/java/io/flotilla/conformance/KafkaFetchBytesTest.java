@@ -7,7 +7,7 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.testkit.internal.Await;
@@ -56,7 +56,7 @@ class KafkaFetchBytesTest {
     private static final int LARGE = 100_000;
 
     @RegisterExtension
-    static final KafkaFixture NODE = KafkaFixture.ofNodes(
+    static final InProcessCluster NODE = InProcessCluster.ofNodes(
             1,
             Map.of(
                     "log.segment.delete.delay.ms", "0",

@@ -9,7 +9,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import java.io.IOException;
@@ -57,7 +57,7 @@ class KafkaFetchSessionTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @RegisterExtension
-    static final KafkaFixture CLUSTER = KafkaFixture.of(
+    static final InProcessCluster CLUSTER = InProcessCluster.of(
             new ClusterLayout(List.of(LEADER), List.of(LEADER), List.of(LEADER, FOLLOWER), false),
             Map.of(
                     "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.NewTopic;
 import io.flotilla.model.id.InternalTopics;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.testkit.internal.Await;
@@ -38,7 +38,7 @@ class KafkaIsolationTest {
     private static final int METADATA_VERSION = 12;
 
     @RegisterExtension
-    static final KafkaFixture CLUSTER = KafkaFixture.of(
+    static final InProcessCluster CLUSTER = InProcessCluster.of(
             new ClusterLayout(List.of(CONTROLLER), List.of(CONTROLLER), BROKERS, false),
             Map.of("controlled.shutdown.enable", "false"));
 

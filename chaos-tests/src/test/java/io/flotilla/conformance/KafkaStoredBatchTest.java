@@ -18,7 +18,7 @@ import io.flotilla.proto.v1.LogServiceGrpc;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.RecordBatches;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
 import io.grpc.Grpc;
@@ -53,7 +53,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The batches that a Kafka produce request leaves in the segment. */
 class KafkaStoredBatchTest {
     @RegisterExtension
-    static final KafkaFixture NODE = KafkaFixture.ofNodes(1);
+    static final InProcessCluster NODE = InProcessCluster.ofNodes(1);
 
     private KafkaSocket kafka;
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Empty;
 import io.flotilla.model.id.Endpoint;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.CallOptions;
 import io.grpc.ConnectivityState;
@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 class ListenerLimitsTest {
     @RegisterExtension
-    static final KafkaFixture NODE = KafkaFixture.ofNodes(1, Map.of("http.api.enable", "true"));
+    static final InProcessCluster NODE = InProcessCluster.ofNodes(1, Map.of("http.api.enable", "true"));
 
     private static final int SILENT_MAX = 256;
     private static final int READ_TIMEOUT_MS = 30_000;

@@ -11,7 +11,7 @@ import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import io.grpc.ManagedChannel;
@@ -38,7 +38,7 @@ class PublishResponsesTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @RegisterExtension
-    static final KafkaFixture CLUSTER = KafkaFixture.of(
+    static final InProcessCluster CLUSTER = InProcessCluster.of(
             new ClusterLayout(List.of(3), List.of(3), List.of(1, 2), false),
             Map.of("network.memory.max.bytes", "67108864"));
 

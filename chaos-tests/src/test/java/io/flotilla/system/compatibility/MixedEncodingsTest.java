@@ -8,7 +8,7 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.OperationResult;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.system.compatibility.MixedWriter.Written;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.time.Duration;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class MixedEncodingsTest {
     @RegisterExtension
-    static final KafkaFixture CLUSTER = KafkaFixture.ofNodes(
+    static final InProcessCluster CLUSTER = InProcessCluster.ofNodes(
             2,
             Map.of(
                     "http.api.enable",

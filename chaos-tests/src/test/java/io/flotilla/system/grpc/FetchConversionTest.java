@@ -13,7 +13,7 @@ import io.flotilla.proto.v1.LogServiceGrpc;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.TopicRef;
-import io.flotilla.system.support.KafkaFixture;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.system.support.Scrape;
@@ -50,7 +50,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Conversion of Kafka-encoded batches for a Fetch stub with gRPC's default limits. */
 class FetchConversionTest {
     @RegisterExtension
-    static final KafkaFixture NODE = KafkaFixture.ofNodes(1);
+    static final InProcessCluster NODE = InProcessCluster.ofNodes(1);
 
     private static final String CONVERTED = "flotilla_grpc_fetch_converted_batches_total";
     private static final String MEMORY = "flotilla_network_memory_bytes";

@@ -2,6 +2,7 @@ package io.flotilla.system.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.FreePorts;
 import io.flotilla.testkit.internal.InProcessNode;
 import java.io.IOException;
@@ -19,19 +20,19 @@ class DuplicateNodeIdTest {
 
     @Test
     void duplicateNodeExitsUntilTheOperatorDeletesItsMarkerFile() throws IOException {
-        try (RecoveryCluster cluster = new RecoveryCluster(folder.resolve("cluster"), 1, 2);
+        try (InProcessCluster cluster = InProcessCluster.ofBrokers(1, 2);
                 InProcessNode copy = copyOf(cluster, 2)) {
-            cluster.start(1, 2);
+            cluster.startInOrder(1, 2);
             Path marker = folder.resolve("copy/data/duplicate-node-id");
 
-            assertThat(RecoveryCluster.startupFailure(copy))
+            assertThat(InProcessCluster.startupFailure(copy))
                     .contains("node.id 2 is in use", cluster.layout().internal(2));
 
             cluster.stop(2);
-            assertThat(RecoveryCluster.startupFailure(copy))
+            assertThat(InProcessCluster.startupFailure(copy))
                     .as("a supervisor restarts the copy while the broker restarts")
                     .contains("node.id 2", marker.toString());
-            cluster.start(2);
+            cluster.startInOrder(2);
 
             cluster.stop(2);
             Files.delete(marker);
@@ -40,12 +41,12 @@ class DuplicateNodeIdTest {
         }
     }
 
-    private InProcessNode copyOf(RecoveryCluster cluster, int id) {
+    private InProcessNode copyOf(InProcessCluster cluster, int id) {
         Map<String, String> properties = cluster.layout().properties(id, folder.resolve("copy"), false);
         List<Integer> ports = FreePorts.take(3);
         properties.put(
                 "listeners", "CLIENT://127.0.0.1:%d,INTERNAL://127.0.0.1:%d".formatted(ports.get(0), ports.get(1)));
         properties.put("http.listener", "127.0.0.1:" + ports.get(2));
-        return RecoveryCluster.newNode(properties);
+        return InProcessCluster.newNode(properties);
     }
 }

@@ -11,21 +11,15 @@ import io.flotilla.client.OperationResult;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.id.InternalTopics;
-import io.flotilla.server.config.NodeConfig;
-import io.flotilla.server.config.ServerProperties;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
-import io.flotilla.testkit.internal.InProcessNode;
-import io.flotilla.testkit.internal.LocalCluster;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Topics and groups that are first used while one of three brokers is absent. The nodes run in the test's JVM. */
 class AbsentBrokerTest {
@@ -33,31 +27,19 @@ class AbsentBrokerTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final Map<TopicPartition, OffsetAndMetadata> OFFSETS = Map.of(ORDERS, new OffsetAndMetadata(7));
 
-    private LocalCluster<InProcessNode> cluster;
-
-    @BeforeEach
-    void configure(@TempDir Path folder) throws Exception {
-        ClusterLayout layout = new ClusterLayout(List.of(1), List.of(1), List.of(1, 2, 3), false);
-        cluster = new LocalCluster<>(layout, folder.resolve("cluster"));
-        for (int id : layout.ids()) {
-            Map<String, String> properties = layout.properties(id, cluster.home(id), false);
-            properties.put("offsets.topic.num.partitions", "3");
-            properties.put("log.free.bytes.min", "0");
-            cluster.put(
-                    id, new InProcessNode(NodeConfig.of("test", ServerProperties.of("test", properties, Map.of()))));
-        }
-    }
+    private final InProcessCluster cluster = InProcessCluster.of(
+            new ClusterLayout(List.of(1), List.of(1), List.of(1, 2, 3), false),
+            Map.of("offsets.topic.num.partitions", "3", "log.free.bytes.min", "0"));
 
     @AfterEach
     void close() {
-        List.of(3, 2).forEach(id -> cluster.node(id).close());
+        cluster.stop(3, 2);
         cluster.close();
     }
 
     @Test
     void topicsCreatedWhileABrokerIsDownReachAFullIsrWhenItReturns() {
-        cluster.nodes().forEach(InProcessNode::start);
-        cluster.awaitReady(3);
+        cluster.start();
         cluster.node(3).shutDown();
 
         cluster.admin()
@@ -75,8 +57,7 @@ class AbsentBrokerTest {
 
     @Test
     void topicsCreatedWhileABrokerIsCordonedGainItsReplicaWhenUncordoned() {
-        cluster.nodes().forEach(InProcessNode::start);
-        cluster.awaitReady(3);
+        cluster.start();
         alterBroker3(ConfigChange.set("cordoned.log.dirs", "*"));
 
         cluster.createTopic(new NewTopic("orders", 3, 0));
