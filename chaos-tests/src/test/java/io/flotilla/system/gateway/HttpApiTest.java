@@ -12,6 +12,7 @@ import io.flotilla.server.config.HttpApiConfig;
 import io.flotilla.server.http.api.HttpApi;
 import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.StubMember;
+import io.flotilla.system.support.StubMembers;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.BufferedReader;
@@ -299,7 +300,8 @@ class HttpApiTest {
         assertThat(get(3, "/v1/cluster").at("/quorum/leader_id").asInt()).isOne();
 
         String name = "a/b c+%?#é\"\n";
-        try (StubMember member = new StubMember(List.of(CLUSTER.client(2)), name, "m", "described")) {
+        try (StubMembers stubs = new StubMembers(List.of(CLUSTER.client(2)), "described")) {
+            StubMember member = stubs.join(name, "m");
             Await.until("an assignment", TIMEOUT, () -> member.partitions().contains(0));
             member.commit(0, 4);
             JsonNode group = get(2, "/v1/groups/a%2Fb%20c+%25%3F%23%C3%A9%22%0A");

@@ -22,6 +22,7 @@ import io.flotilla.proto.v1.GroupsServiceGrpc.GroupsServiceBlockingStub;
 import io.flotilla.proto.v1.OffsetToCommit;
 import io.flotilla.proto.v1.TopicRef;
 import io.flotilla.system.support.StubMember;
+import io.flotilla.system.support.StubMembers;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
@@ -76,7 +77,8 @@ class BadGroupInputTest {
     @Test
     void commitWithUnknownMemberOrWrongEpochIsRejected() {
         String group = "strangers";
-        try (StubMember member = new StubMember(List.of(CLUSTER.client(1)), group, "known", TOPIC)) {
+        try (StubMembers stubs = new StubMembers(List.of(CLUSTER.client(1)), TOPIC)) {
+            StubMember member = stubs.join(group, "known");
             Await.until(
                     "the member owns the partition",
                     TIMEOUT,
@@ -89,7 +91,7 @@ class BadGroupInputTest {
             assertThat(commitError(group, "known", epoch + 1)).isEqualTo(ErrorCode.FENCED_MEMBER_EPOCH);
             assertThat(commitError("", "known", epoch)).isEqualTo(ErrorCode.INVALID_GROUP_ID);
             assertThat(member.partitions()).containsExactly(0);
-            assertThat(member.errors()).isEmpty();
+            assertThat(member.errors()).isZero();
         }
         assertThat(committed(group)).isEqualTo(4);
     }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
-import io.flotilla.system.support.CrowdMember;
-import io.flotilla.system.support.MemberCrowd;
 import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.StubMember;
+import io.flotilla.system.support.StubMembers;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
@@ -42,52 +42,54 @@ class GroupsScaleTest {
 
     @Test
     void manyGroupsRejoinAndCommitAfterACoordinatorKill() {
-        CLUSTER.createTopic("crowded", MEMBERS, NODES);
+        CLUSTER.createTopic("scale", MEMBERS, NODES);
         String before = costs();
-        try (MemberCrowd crowd = new MemberCrowd(
-                IntStream.rangeClosed(1, NODES).mapToObj(CLUSTER::client).toList(), "crowded")) {
+        try (StubMembers stubs = new StubMembers(
+                IntStream.rangeClosed(1, NODES).mapToObj(CLUSTER::client).toList(), "scale")) {
             long beganNanos = CLOCK.nanos();
             for (int group = 0; group < GROUPS; group++) {
-                crowd.join("crowd-" + group, MEMBERS);
+                for (int member = 0; member < MEMBERS; member++) {
+                    stubs.join("group-" + group, "group-" + group + "-member-" + member);
+                }
             }
-            Await.nothingLacks(TIMEOUT, () -> unstable(crowd));
+            Await.nothingLacks(TIMEOUT, () -> unstable(stubs));
             print("all groups are stable after %.0f ms", (CLOCK.nanos() - beganNanos) / NANOS_PER_MS);
-            commitAll(crowd, 1);
+            commitAll(stubs, 1);
 
-            print("groups by broker: %s", crowd.groupsByBroker());
+            print("groups by broker: %s", stubs.groupsByBroker());
             print("without groups: %s", before);
             print("with groups:    %s", costs());
 
-            int victim = crowd.groupsByBroker().entrySet().stream()
+            int victim = stubs.groupsByBroker().entrySet().stream()
                     .max(Map.Entry.comparingByValue())
                     .orElseThrow()
                     .getKey();
-            List<CrowdMember> orphans = crowd.members().stream()
-                    .filter(member -> crowd.coordinator(member.group()) == victim)
+            List<StubMember> orphans = stubs.members().stream()
+                    .filter(member -> stubs.coordinator(member.group()) == victim)
                     .toList();
             CLUSTER.node(victim).kill();
             long killedAtNanos = CLOCK.nanos();
-            commitAll(crowd, 2);
+            commitAll(stubs, 2);
             print(
                     "broker %d was killed, the coordinator of %d members: they are back %s and commit again %s",
                     victim,
                     orphans.size(),
-                    spread(orphans.stream().map(CrowdMember::joinedAtNanos).toList(), killedAtNanos),
-                    spread(orphans.stream().map(CrowdMember::committedAtNanos).toList(), killedAtNanos));
+                    spread(orphans.stream().map(StubMember::joinedAtNanos).toList(), killedAtNanos),
+                    spread(orphans.stream().map(StubMember::committedAtNanos).toList(), killedAtNanos));
             assertThat(orphans)
                     .isNotEmpty()
                     .allSatisfy(member -> assertThat(member.joinedAtNanos()).isGreaterThan(killedAtNanos));
-            Await.nothingLacks(TIMEOUT, () -> unstable(crowd));
+            Await.nothingLacks(TIMEOUT, () -> unstable(stubs));
             CLUSTER.node(victim).start();
             CLUSTER.awaitFullIsr();
         }
     }
 
     /** Commits on every member and waits for all acknowledgements. */
-    private static void commitAll(MemberCrowd crowd, long offset) {
-        crowd.members().forEach(member -> member.commit(offset));
+    private static void commitAll(StubMembers stubs, long offset) {
+        stubs.members().forEach(member -> member.commitAsync(member.partitions().first(), offset));
         Await.nothingLacks(TIMEOUT, () -> {
-            long waiting = crowd.members().stream()
+            long waiting = stubs.members().stream()
                     .filter(member -> member.committedAtNanos() == 0)
                     .count();
             return waiting == 0 ? "" : waiting + " members wait for their commits";
@@ -95,15 +97,15 @@ class GroupsScaleTest {
     }
 
     /** Empty once every member has joined and is the only owner of exactly one partition. */
-    private static String unstable(MemberCrowd crowd) {
-        Map<String, List<CrowdMember>> groups =
-                crowd.members().stream().collect(Collectors.groupingBy(CrowdMember::group));
+    private static String unstable(StubMembers stubs) {
+        Map<String, List<StubMember>> groups =
+                stubs.members().stream().collect(Collectors.groupingBy(StubMember::group));
         long unstable = groups.values().stream()
                 .filter(members -> !members.stream()
                                 .allMatch(member ->
                                         member.isJoined() && member.partitions().size() == 1)
                         || members.stream()
-                                        .map(CrowdMember::partitions)
+                                        .map(StubMember::partitions)
                                         .distinct()
                                         .count()
                                 != MEMBERS)

@@ -17,13 +17,13 @@ import io.flotilla.proto.v1.GroupsServiceGrpc;
 import io.flotilla.proto.v1.GroupsServiceGrpc.GroupsServiceBlockingStub;
 import io.flotilla.system.support.StubClient;
 import io.flotilla.system.support.StubMember;
+import io.flotilla.system.support.StubMembers;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -44,12 +44,15 @@ class GroupsTest {
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(3, Map.of("offsets.topic.num.partitions", "3"));
 
-    private final List<StubMember> members = new ArrayList<>();
+    private StubMembers stubs;
+    private List<StubMember> members;
     private final Map<Integer, ManagedChannel> channels = new TreeMap<>();
 
     @AfterEach
     void closeClients() {
-        members.forEach(StubMember::close);
+        if (stubs != null) {
+            stubs.close();
+        }
         channels.values().forEach(ManagedChannel::shutdownNow);
     }
 
@@ -66,7 +69,7 @@ class GroupsTest {
 
         StubMember dead = members.get(2);
         long diedAtNanos = CLOCK.nanos();
-        dead.dies();
+        dead.crash();
         awaitAssigned(members.subList(0, 2));
         long tookMs = TimeUnit.NANOSECONDS.toMillis(CLOCK.nanos() - diedAtNanos);
         System.out.println("a member whose stream broke was replaced in " + tookMs + " ms");
@@ -97,7 +100,7 @@ class GroupsTest {
         Await.until(
                 "every member has seen the coordinator fail over: " + members,
                 TIMEOUT,
-                () -> members.stream().allMatch(member -> !member.errors().isEmpty())
+                () -> members.stream().allMatch(member -> member.errors() > 0)
                         && coordinator("outliving").getBrokerId() != coordinator);
 
         members.forEach(member -> member.partitions().forEach(each -> member.commit(each, 9)));
@@ -150,9 +153,10 @@ class GroupsTest {
     private void join(String group, String topic) {
         List<String> brokers =
                 IntStream.rangeClosed(1, 3).mapToObj(CLUSTER::client).toList();
-        for (int number = 1; number <= 3; number++) {
-            members.add(new StubMember(brokers, group, "member-" + number, topic));
-        }
+        stubs = new StubMembers(brokers, topic);
+        members = IntStream.rangeClosed(1, 3)
+                .mapToObj(number -> stubs.join(group, "member-" + number))
+                .toList();
     }
 
     /** Waits until every partition is owned by exactly one of these members. */

@@ -1,14 +1,11 @@
 package io.flotilla.system.support;
 
-import io.flotilla.proto.v1.AssignedTopic;
+import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
-import io.flotilla.proto.v1.FindCoordinatorsRequest;
 import io.flotilla.proto.v1.GroupAssignment;
-import io.flotilla.proto.v1.GroupCoordinator;
 import io.flotilla.proto.v1.GroupPartitions;
 import io.flotilla.proto.v1.GroupsServiceGrpc;
-import io.flotilla.proto.v1.GroupsServiceGrpc.GroupsServiceBlockingStub;
 import io.flotilla.proto.v1.JoinHeartbeat;
 import io.flotilla.proto.v1.JoinHello;
 import io.flotilla.proto.v1.JoinRequest;
@@ -20,55 +17,78 @@ import io.flotilla.proto.v1.TopicRef;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.StreamObserver;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a group as any language has it: generated stubs and nothing of ours. Finds its coordinator, keeps its
- * stream, comes back with its epoch when that breaks, and gives up before it takes. Owned and closed by one test.
+ * A group member that uses only generated stubs: a Join stream with heartbeats, and commits. When the stream breaks, it
+ * rejoins with its epoch. It runs on the event loop of its {@link StubMembers}; public methods are thread-safe.
  */
 public final class StubMember implements AutoCloseable {
-    private static final int CALL_SECONDS = 2;
+    private static final long CALL_MS = 2_000;
     private static final long RETRY_MS = 50;
-    private static final long HEARTBEAT_MS = 500;
 
-    private final List<String> brokers;
+    private final Context context;
     private final String group;
     private final String id;
-    private final String topic;
-    private final ScheduledExecutorService loop = Executors.newSingleThreadScheduledExecutor();
-    private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
-    private final List<String> errors = new CopyOnWriteArrayList<>();
-    /** What the coordinator said last; the loop writes. */
-    private volatile int epoch;
-
-    private volatile SortedSet<Integer> partitions = new TreeSet<>();
-    private volatile boolean away;
+    private final TopicRef topic;
+    private int heartbeatMs = 1_000;
+    private @Nullable ManagedChannel channel;
     private @Nullable ClientCallStreamObserver<JoinRequest> stream;
-    private int asked;
+    private boolean crashed;
+    private final AtomicInteger errors = new AtomicInteger();
+    private volatile int epoch;
+    private volatile SortedSet<Integer> partitions = new TreeSet<>();
+    private volatile boolean joined;
+    private volatile long joinedAtNanos;
+    private volatile long committedAtNanos;
 
-    /** @param brokers client endpoints, of which some may be down */
-    public StubMember(List<String> brokers, String group, String id, String topic) {
-        this.brokers = List.copyOf(brokers);
+    /** The shared event loop and clock, and the callback for a member that needs a coordinator lookup. */
+    record Context(ScheduledExecutorService loop, Clock clock, Consumer<StubMember> needsCoordinator) {}
+
+    public StubMember(Context context, String group, String id, String topic) {
+        this.context = context;
         this.group = group;
         this.id = id;
-        this.topic = topic;
-        loop.execute(this::connect);
-        var unused = loop.scheduleWithFixedDelay(this::heartbeat, HEARTBEAT_MS, HEARTBEAT_MS, TimeUnit.MILLISECONDS);
+        this.topic = TopicRef.newBuilder().setName(topic).build();
+    }
+
+    void begin() {
+        context.loop().execute(() -> context.needsCoordinator().accept(this));
+        scheduleHeartbeat();
+    }
+
+    public String group() {
+        return group;
+    }
+
+    /** Whether the current coordinator has sent an assignment. */
+    public boolean isJoined() {
+        return joined;
+    }
+
+    public SortedSet<Integer> partitions() {
+        return partitions;
+    }
+
+    /** When the member last received the first assignment of a stream. */
+    public long joinedAtNanos() {
+        return joinedAtNanos;
+    }
+
+    /** When the last commit was acknowledged; 0 before the first, and while one is in flight. */
+    public long committedAtNanos() {
+        return committedAtNanos;
     }
 
     public String id() {
@@ -79,97 +99,89 @@ public final class StubMember implements AutoCloseable {
         return epoch;
     }
 
-    public SortedSet<Integer> partitions() {
-        return partitions;
+    /** The number of Join streams that have ended, plus the errors received on them. */
+    public int errors() {
+        return errors.get();
     }
 
-    /** Reasons of streams that ended, in their order. */
-    public List<String> errors() {
-        return List.copyOf(errors);
+    /** Cancels the stream without leaving the group, and never rejoins. */
+    public void crash() {
+        schedule(
+                () -> {
+                    crashed = true;
+                    closeChannel();
+                },
+                0);
     }
 
-    /** Its process dies: the stream breaks, and nobody comes back. */
-    public void dies() {
-        away = true;
-        loop.execute(() -> {
-            if (stream != null) {
-                stream.cancel("dies", null);
-            }
-        });
-    }
-
-    /** Commits an offset as this member; tries again until somebody has it or says that it never will. */
+    /** Commits an offset, retrying until it is acknowledged. */
     public void commit(int partition, long offset) {
+        commitAsync(partition, offset);
+        Await.until(id + " commits " + offset, Duration.ofSeconds(30), () -> committedAtNanos != 0);
+    }
+
+    /** Like {@link #commit}, but returns at once; see {@link #committedAtNanos}. */
+    public void commitAsync(int partition, long offset) {
+        committedAtNanos = 0;
+        schedule(() -> tryToCommit(partition, offset), 0);
+    }
+
+    private void commitLater(int partition, long offset) {
+        schedule(() -> tryToCommit(partition, offset), RETRY_MS);
+    }
+
+    private void tryToCommit(int partition, long offset) {
+        ManagedChannel to = channel;
+        if (to == null || !joined) {
+            commitLater(partition, offset);
+            return;
+        }
         CommitOffsetsRequest request = CommitOffsetsRequest.newBuilder()
                 .setGroup(group)
                 .setMemberId(id)
                 .setMemberEpoch(epoch)
                 .addOffsets(OffsetToCommit.newBuilder()
-                        .setTopic(TopicRef.newBuilder().setName(topic))
+                        .setTopic(topic)
                         .setPartition(partition)
                         .setOffset(offset))
                 .build();
-        Await.until(id + " commits " + offset + " of partition " + partition, Duration.ofSeconds(30), () -> {
-            try {
-                Optional<GroupsServiceBlockingStub> coordinator = coordinator();
-                if (coordinator.isEmpty()) {
-                    return false;
-                }
-                CommitOffsetsResponse response = coordinator.get().commitOffsets(request);
-                return response.getResultsList().stream().noneMatch(result -> result.hasError());
-            } catch (StatusRuntimeException e) {
-                return false;
-            }
-        });
+        GroupsServiceGrpc.newStub(to)
+                .withDeadlineAfter(CALL_MS, TimeUnit.MILLISECONDS)
+                .commitOffsets(request, new StreamObserver<>() {
+                    @Override
+                    public void onNext(CommitOffsetsResponse response) {
+                        if (response.getResultsList().stream().noneMatch(result -> result.hasError())) {
+                            committedAtNanos = context.clock().nanos();
+                        } else {
+                            commitLater(partition, offset);
+                        }
+                    }
+
+                    @Override
+                    public void onError(Throwable failure) {
+                        commitLater(partition, offset);
+                    }
+
+                    @Override
+                    public void onCompleted() {}
+                });
     }
 
-    /** The coordinator of a group as some broker that is up knows it. */
-    private Optional<GroupsServiceBlockingStub> coordinator() {
-        return coordinatorEndpoint().map(this::stub);
-    }
-
-    private synchronized Optional<String> coordinatorEndpoint() {
-        String broker = brokers.get(asked++ % brokers.size());
-        try {
-            GroupCoordinator found = stub(broker)
-                    .findCoordinators(FindCoordinatorsRequest.newBuilder()
-                            .addGroups(group)
-                            .build())
-                    .getCoordinators(0);
-            return found.hasError() ? Optional.empty() : Optional.of(found.getEndpoint());
-        } catch (StatusRuntimeException e) {
-            return Optional.empty();
-        }
-    }
-
-    private GroupsServiceBlockingStub stub(String endpoint) {
-        return GroupsServiceGrpc.newBlockingStub(channel(endpoint)).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
-    }
-
-    private ManagedChannel channel(String endpoint) {
-        return channels.computeIfAbsent(
-                endpoint,
-                to -> ManagedChannelBuilder.forTarget(to).usePlaintext().build());
-    }
-
-    // ---- the stream; on the loop ---------------------------------------------------------------------------------
-
-    private void connect() {
-        if (away) {
-            return;
-        }
-        Optional<String> coordinator = coordinatorEndpoint();
-        if (coordinator.isEmpty()) {
-            var unused = loop.schedule(this::connect, RETRY_MS, TimeUnit.MILLISECONDS);
-            return;
-        }
-        var requests = GroupsServiceGrpc.newStub(channel(coordinator.get())).join(new Answers());
+    /** Opens a Join stream to the coordinator, with the current epoch and partitions. */
+    void connect(String endpoint) {
+        closeChannel();
+        ManagedChannel to = ManagedChannelBuilder.forTarget(endpoint)
+                .usePlaintext()
+                .directExecutor()
+                .build();
+        channel = to;
+        var requests = GroupsServiceGrpc.newStub(to).join(new Responses());
         requests.onNext(JoinRequest.newBuilder()
                 .setHello(JoinHello.newBuilder()
                         .setGroup(group)
                         .setMemberId(id)
                         .setMemberEpoch(epoch)
-                        .setSubscription(Subscription.newBuilder().addTopics(topic))
+                        .setSubscription(Subscription.newBuilder().addTopics(topic.getName()))
                         .addAllOwned(owned()))
                 .build());
     }
@@ -178,100 +190,123 @@ public final class StubMember implements AutoCloseable {
         return partitions.isEmpty()
                 ? List.of()
                 : List.of(GroupPartitions.newBuilder()
-                        .setTopic(TopicRef.newBuilder().setName(topic))
+                        .setTopic(topic)
                         .addAllPartitions(partitions)
                         .build());
     }
 
-    private void heartbeat() {
-        if (stream != null && !away) {
-            stream.onNext(JoinRequest.newBuilder()
-                    .setHeartbeat(JoinHeartbeat.getDefaultInstance())
-                    .build());
+    private void scheduleHeartbeat() {
+        schedule(
+                () -> {
+                    scheduleHeartbeat();
+                    send(JoinHeartbeat.getDefaultInstance());
+                },
+                heartbeatMs);
+    }
+
+    private void send(JoinHeartbeat heartbeat) {
+        ClientCallStreamObserver<JoinRequest> to = stream;
+        if (to != null && joined) {
+            to.onNext(JoinRequest.newBuilder().setHeartbeat(heartbeat).build());
         }
     }
 
-    private void take(GroupAssignment assignment) {
-        List<Integer> given = new ArrayList<>();
-        for (AssignedTopic each : assignment.getTopicsList()) {
-            given.addAll(each.getPartitionsList());
+    private void onAssignment(GroupAssignment assignment) {
+        SortedSet<Integer> assigned = new TreeSet<>();
+        assignment.getTopicsList().forEach(each -> assigned.addAll(each.getPartitionsList()));
+        if (!joined) {
+            joinedAtNanos = context.clock().nanos();
         }
-        partitions = new TreeSet<>(given);
+        partitions = assigned;
         epoch = assignment.getMemberEpoch();
-        if (stream != null) {
-            stream.onNext(JoinRequest.newBuilder()
-                    .setHeartbeat(JoinHeartbeat.newBuilder()
-                            .setOwned(OwnedPartitions.newBuilder().addAllPartitions(owned())))
-                    .build());
-        }
+        heartbeatMs = assignment.getHeartbeatIntervalMs();
+        joined = true;
+        send(JoinHeartbeat.newBuilder()
+                .setOwned(OwnedPartitions.newBuilder().addAllPartitions(owned()))
+                .build());
     }
 
-    private void onEnd(ClientCallStreamObserver<JoinRequest> ended, String reason) {
+    private void ended(ClientCallStreamObserver<JoinRequest> ended) {
         if (stream == ended) {
             stream = null;
-            errors.add(reason);
-            var unused = loop.schedule(this::connect, RETRY_MS, TimeUnit.MILLISECONDS);
+            joined = false;
+            errors.incrementAndGet();
+            if (!crashed) {
+                context.needsCoordinator().accept(this);
+            }
         }
     }
 
-    /** Brings what one stream says to the loop. */
-    private final class Answers implements ClientResponseObserver<JoinRequest, JoinResponse> {
-        private @Nullable ClientCallStreamObserver<JoinRequest> mine;
+    /** Forwards the responses of one stream to the event loop. */
+    private final class Responses implements ClientResponseObserver<JoinRequest, JoinResponse> {
+        private @Nullable ClientCallStreamObserver<JoinRequest> requestStream;
 
         @Override
         public void beforeStart(ClientCallStreamObserver<JoinRequest> requests) {
-            mine = requests;
+            requestStream = requests;
             stream = requests;
         }
 
         @Override
-        public void onNext(JoinResponse answer) {
-            run(() -> {
-                if (answer.hasAssignment()) {
-                    take(answer.getAssignment());
-                } else if (answer.hasError()) {
-                    errors.add(answer.getError().getReason());
-                    if (answer.getError().getReason().endsWith("MEMBER_EPOCH")
-                            || answer.getError().getReason().equals("UNKNOWN_MEMBER_ID")) {
-                        epoch = 0;
-                        partitions = new TreeSet<>();
-                    }
-                }
-            });
+        public void onNext(JoinResponse response) {
+            if (response.hasHeartbeat()) {
+                return;
+            }
+            schedule(
+                    () -> {
+                        if (response.hasAssignment()) {
+                            onAssignment(response.getAssignment());
+                            return;
+                        }
+                        errors.incrementAndGet();
+                        if (response.getError().getReason().endsWith("MEMBER_EPOCH")
+                                || response.getError().getReason().equals("UNKNOWN_MEMBER_ID")) {
+                            epoch = 0;
+                            partitions = new TreeSet<>();
+                        }
+                    },
+                    0);
         }
 
         @Override
         public void onError(Throwable failure) {
-            run(() -> end(String.valueOf(failure.getMessage())));
+            end();
         }
 
         @Override
         public void onCompleted() {
-            run(() -> end("completed"));
+            end();
         }
 
-        private void end(String reason) {
-            if (mine != null) {
-                onEnd(mine, reason);
-            }
-        }
-
-        private void run(Runnable task) {
-            if (!loop.isShutdown()) {
-                loop.execute(task);
+        private void end() {
+            ClientCallStreamObserver<JoinRequest> which = requestStream;
+            if (which != null) {
+                schedule(() -> ended(which), 0);
             }
         }
     }
 
+    private void schedule(Runnable task, long delayMs) {
+        if (!context.loop().isShutdown()) {
+            var unused = context.loop().schedule(task, delayMs, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void closeChannel() {
+        ManagedChannel old = channel;
+        if (old != null) {
+            old.shutdownNow();
+        }
+    }
+
+    /** Call after the event loop has stopped. */
     @Override
     public void close() {
-        dies();
-        loop.shutdown();
-        channels.values().forEach(ManagedChannel::shutdownNow);
+        closeChannel();
     }
 
     @Override
     public String toString() {
-        return id + " in epoch " + epoch + " with " + partitions + " after " + errors;
+        return id + " in epoch " + epoch + " with " + partitions + " after " + errors + " errors";
     }
 }

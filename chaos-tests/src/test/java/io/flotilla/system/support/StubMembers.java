@@ -21,88 +21,84 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Members of many groups, each no more than its connection and its Join stream, on one thread: thousands of whole
- * consumers would measure themselves. Looks coordinators up for all that look for theirs at once. Owned and closed by
- * one test.
+ * Runs {@link StubMember}s of any number of groups on one thread, and batches their coordinator lookups. Thousands of
+ * full consumers would load the test's JVM more than the cluster. The test closes it.
  */
-public final class MemberCrowd implements AutoCloseable {
+public final class StubMembers implements AutoCloseable {
     private static final Clock CLOCK = new SystemClock();
-    private static final long LOOK_MS = 50;
+    private static final long LOOKUP_INTERVAL_MS = 50;
     private static final long CALL_MS = 1_000;
     private static final int GROUPS_PER_CALL = 500;
 
     private final List<String> brokers;
     private final String topic;
     private final ScheduledExecutorService loop = Executors.newSingleThreadScheduledExecutor();
-    private final Map<String, ManagedChannel> askers = new ConcurrentHashMap<>();
-    private final List<CrowdMember> members = new ArrayList<>();
-    /** By group; only those whose coordinator somebody has told. */
+    private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+    private final List<StubMember> members = new ArrayList<>();
+    /** The result of the last successful lookup, by group. */
     private final Map<String, GroupCoordinator> coordinators = new ConcurrentHashMap<>();
-    /** Members without a stream. On the loop. */
-    private final List<CrowdMember> looking = new ArrayList<>();
+    /** The members that wait for a lookup. Accessed only on the event loop. */
+    private final List<StubMember> queued = new ArrayList<>();
 
-    private int asked;
+    private int lookups;
 
     /** @param brokers client endpoints, of which some may be down */
-    public MemberCrowd(List<String> brokers, String topic) {
+    public StubMembers(List<String> brokers, String topic) {
         this.brokers = List.copyOf(brokers);
         this.topic = topic;
-        var unused = loop.scheduleWithFixedDelay(this::look, 0, LOOK_MS, TimeUnit.MILLISECONDS);
+        var unused = loop.scheduleWithFixedDelay(this::lookUpQueued, 0, LOOKUP_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
 
-    /** So many members join a group; returns at once. */
-    public void join(String group, int count) {
-        for (int number = 0; number < count; number++) {
-            CrowdMember member = new CrowdMember(new CrowdMember.Place(loop, CLOCK, this::looks), group, number, topic);
-            members.add(member);
-            member.begin();
-        }
+    /** Adds a member that joins the group in the background. */
+    public StubMember join(String group, String id) {
+        StubMember member = new StubMember(new StubMember.Context(loop, CLOCK, this::queueLookup), group, id, topic);
+        members.add(member);
+        member.begin();
+        return member;
     }
 
-    public List<CrowdMember> members() {
+    public List<StubMember> members() {
         return members;
     }
 
-    /** How many groups each broker coordinates, as it was last told. */
+    /** The number of groups that each broker coordinates, according to the last lookups. */
     public Map<Integer, Long> groupsByBroker() {
         return coordinators.values().stream()
                 .collect(Collectors.groupingBy(GroupCoordinator::getBrokerId, TreeMap::new, Collectors.counting()));
     }
 
-    /** The broker that coordinated the group when somebody last asked. */
+    /** The group's coordinator in the last lookup, or -1. */
     public int coordinator(String group) {
         GroupCoordinator known = coordinators.get(group);
         return known == null ? -1 : known.getBrokerId();
     }
 
-    // ---- looking for coordinators; on the loop -------------------------------------------------------------------
-
-    private void looks(CrowdMember member) {
-        looking.add(member);
+    private void queueLookup(StubMember member) {
+        queued.add(member);
     }
 
-    private void look() {
-        if (looking.isEmpty()) {
+    private void lookUpQueued() {
+        if (queued.isEmpty()) {
             return;
         }
-        List<CrowdMember> these = List.copyOf(looking);
-        looking.clear();
+        List<StubMember> waiting = List.copyOf(queued);
+        queued.clear();
         List<String> groups =
-                new ArrayList<>(these.stream().map(CrowdMember::group).collect(Collectors.toCollection(TreeSet::new)));
+                new ArrayList<>(waiting.stream().map(StubMember::group).collect(Collectors.toCollection(TreeSet::new)));
         for (int from = 0; from < groups.size(); from += GROUPS_PER_CALL) {
             List<String> some = groups.subList(from, Math.min(groups.size(), from + GROUPS_PER_CALL));
             TreeSet<String> names = new TreeSet<>(some);
-            ask(
+            findCoordinators(
                     some,
-                    these.stream()
+                    waiting.stream()
                             .filter(member -> names.contains(member.group()))
                             .toList());
         }
     }
 
-    private void ask(List<String> groups, List<CrowdMember> these) {
-        ManagedChannel channel = askers.computeIfAbsent(
-                brokers.get(asked++ % brokers.size()),
+    private void findCoordinators(List<String> groups, List<StubMember> waiting) {
+        ManagedChannel channel = channels.computeIfAbsent(
+                brokers.get(lookups++ % brokers.size()),
                 to -> ManagedChannelBuilder.forTarget(to).usePlaintext().build());
         GroupsServiceGrpc.newStub(channel)
                 .withDeadlineAfter(CALL_MS, TimeUnit.MILLISECONDS)
@@ -110,25 +106,25 @@ public final class MemberCrowd implements AutoCloseable {
                         FindCoordinatorsRequest.newBuilder()
                                 .addAllGroups(groups)
                                 .build(),
-                        new Found(these));
+                        new LookupResponse(waiting));
     }
 
-    /** Sends members to their coordinators; those without one look on. */
-    private final class Found implements StreamObserver<FindCoordinatorsResponse> {
-        private final List<CrowdMember> these;
+    /** Connects members to their coordinators, and queues the others for another lookup. */
+    private final class LookupResponse implements StreamObserver<FindCoordinatorsResponse> {
+        private final List<StubMember> waiting;
 
-        Found(List<CrowdMember> these) {
-            this.these = these;
+        LookupResponse(List<StubMember> waiting) {
+            this.waiting = waiting;
         }
 
         @Override
-        public void onNext(FindCoordinatorsResponse answer) {
+        public void onNext(FindCoordinatorsResponse response) {
             Map<String, GroupCoordinator> found = new TreeMap<>();
-            answer.getCoordinatorsList().forEach(each -> found.put(each.getGroup(), each));
-            onLoop(() -> these.forEach(member -> {
+            response.getCoordinatorsList().forEach(each -> found.put(each.getGroup(), each));
+            onLoop(() -> waiting.forEach(member -> {
                 GroupCoordinator coordinator = found.get(member.group());
                 if (coordinator == null || coordinator.hasError()) {
-                    looks(member);
+                    queueLookup(member);
                 } else {
                     coordinators.put(member.group(), coordinator);
                     member.connect(coordinator.getEndpoint());
@@ -138,7 +134,7 @@ public final class MemberCrowd implements AutoCloseable {
 
         @Override
         public void onError(Throwable failure) {
-            onLoop(() -> looking.addAll(these));
+            onLoop(() -> queued.addAll(waiting));
         }
 
         @Override
@@ -154,7 +150,7 @@ public final class MemberCrowd implements AutoCloseable {
     @Override
     public void close() {
         loop.shutdownNow();
-        members.forEach(CrowdMember::close);
-        askers.values().forEach(ManagedChannel::shutdownNow);
+        members.forEach(StubMember::close);
+        channels.values().forEach(ManagedChannel::shutdownNow);
     }
 }
