@@ -10,6 +10,7 @@ import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.system.support.ClientProcess;
 import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.Repository;
 import io.flotilla.system.support.TcpProxy;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
@@ -216,7 +217,7 @@ class StubLanguagesTest {
 
     /** The README's commands for a directory of examples, with this cluster's ports and a topic named after it. */
     private static List<String> readmeCommands(String directory) throws IOException {
-        return Files.readAllLines(ClientProcess.ROOT.resolve("examples/README.md")).stream()
+        return Files.readAllLines(Repository.ROOT.resolve("examples/README.md")).stream()
                 .filter(line -> line.contains("examples/" + directory + "/"))
                 .map(line -> line.replace("127.0.0.1:9092 orders", CLUSTER.client(1) + " " + directory)
                         .replace("127.0.0.1:9095 orders", CLUSTER.http(1) + " " + directory))

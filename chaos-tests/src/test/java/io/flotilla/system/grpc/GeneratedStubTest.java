@@ -11,6 +11,7 @@ import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.RecordSet;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.system.support.Repository;
 import io.flotilla.system.support.Segments;
 import io.flotilla.system.support.StubClient;
 import io.flotilla.system.support.TestCluster;
@@ -32,7 +33,7 @@ class GeneratedStubTest {
     private static final Path PROTOC = Path.of(
             System.getProperty("maven.repo.local", System.getProperty("user.home") + "/.m2/repository"),
             "com/google/protobuf/protoc");
-    private static final Path SCHEMA = Path.of("..", "proto", "src", "main", "proto");
+    private static final Path SCHEMA = Repository.ROOT.resolve("proto/src/main/proto");
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

@@ -1,5 +1,6 @@
 package io.flotilla.system.hosts;
 
+import io.flotilla.system.support.Repository;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -29,9 +30,9 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecutionExceptionHandler {
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(5);
     private static final Duration BOOT_TIMEOUT = Duration.ofSeconds(60);
-    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    private static final String SCRIPT =
-            ROOT.resolve("chaos-tests/src/test/resources/hosts/ssh-hosts.sh").toString();
+    private static final String SCRIPT = Repository.ROOT
+            .resolve("chaos-tests/src/test/resources/hosts/ssh-hosts.sh")
+            .toString();
 
     private final int count;
     private final String prefix = "flotilla-" + UUID.randomUUID().toString().substring(0, 6);
@@ -116,8 +117,8 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
 
     /** Runs a script on the operator host, adding the ssh options. A relative name is resolved in scripts/. */
     Result script(String name, String... arguments) {
-        List<String> command =
-                new ArrayList<>(List.of(ROOT.resolve("scripts").resolve(name).toString()));
+        List<String> command = new ArrayList<>(
+                List.of(Repository.ROOT.resolve("scripts").resolve(name).toString()));
         command.addAll(List.of("--identity", key(), "--ssh-option", knownHosts()));
         command.addAll(List.of(arguments));
         return operator(command, "");
@@ -125,8 +126,8 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
 
     /** Runs the flotilla command on the operator host, with this text on stdin. */
     Result flotilla(String input, String... arguments) {
-        List<String> command =
-                new ArrayList<>(List.of(ROOT.resolve("scripts/flotilla").toString()));
+        List<String> command = new ArrayList<>(
+                List.of(Repository.ROOT.resolve("scripts/flotilla").toString()));
         command.addAll(List.of(arguments));
         return operator(command, input);
     }

@@ -7,13 +7,13 @@ import io.flotilla.client.OffsetAndMetadata;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.Repository;
 import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -193,7 +193,7 @@ class MetricsTest {
 
     private static String manual() {
         try {
-            return Files.readString(Path.of("..", "docs", "operate", "monitoring.md"));
+            return Files.readString(Repository.ROOT.resolve("docs/operate/monitoring.md"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -12,7 +12,7 @@ public final class ApacheKafka {
 
     public static void assumeDownloaded() {
         assumeTrue(
-                Files.isDirectory(ClientProcess.ROOT.resolve("target/kafka/old")) || System.getenv("CI") != null,
+                Files.isDirectory(Repository.ROOT.resolve("target/kafka/old")) || System.getenv("CI") != null,
                 "Kafka's jars are missing; scripts/test.sh --no-containers downloads them");
     }
 

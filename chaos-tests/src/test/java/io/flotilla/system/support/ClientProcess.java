@@ -14,7 +14,6 @@ import java.util.Map;
 
 /** A command run from the repository root with the tools of scripts/check-examples.sh. Closing it kills it. */
 public final class ClientProcess implements AutoCloseable {
-    public static final Path ROOT = Shell.SCRIPTS.getParent();
     public static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private final String command;
@@ -28,11 +27,11 @@ public final class ClientProcess implements AutoCloseable {
         this.stdout = stdout;
         this.stderr = Files.createTempFile(stdout.getParent(), "client", ".err");
         ProcessBuilder builder = new ProcessBuilder("bash", "-c", "exec " + command)
-                .directory(ROOT.toFile())
+                .directory(Repository.ROOT.toFile())
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(stdout.toFile()))
                 .redirectError(stderr.toFile());
         Map<String, String> environment = builder.environment();
-        String tools = ROOT.resolve("target/grpcurl/bin") + ":" + System.getProperty("java.home") + "/bin:";
+        String tools = Repository.ROOT.resolve("target/grpcurl/bin") + ":" + System.getProperty("java.home") + "/bin:";
         environment.put("PATH", tools + environment.get("PATH"));
         environment.put("PYTHONPATH", "examples/python");
         environment.put("NODE_PATH", "examples/node/node_modules");

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -35,7 +34,7 @@ public record Command(int code, String output) {
 
     /** Starts a {@code flotilla chaos} command. The caller must end the process. */
     public static Process startChaos(String... args) {
-        String harness = Path.of("target", "flotilla", "lib").toAbsolutePath() + "/*";
+        String harness = Repository.ROOT.resolve("chaos-tests/target/flotilla/lib") + "/*";
         return start(NodeProcess.distribution() + "/*:" + harness, "io.flotilla.chaos.Main", args);
     }
 

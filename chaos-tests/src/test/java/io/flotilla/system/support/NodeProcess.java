@@ -91,7 +91,7 @@ public final class NodeProcess extends ForkedNode {
     /** The folder with the distribution's jars. The environment variable FLOTILLA_LIB overrides it. */
     public static Path distribution() {
         String given = System.getenv("FLOTILLA_LIB");
-        Path lib = given == null ? Path.of("..", "cli", "target", "flotilla", "lib") : Path.of(given);
+        Path lib = given == null ? Repository.ROOT.resolve("cli/target/flotilla/lib") : Path.of(given);
         if (!Files.isDirectory(lib)) {
             throw new IllegalStateException(lib.toAbsolutePath() + " does not exist; package the module cli first");
         }

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 /** Runs a bash command and waits for it to exit. */
 public final class Shell {
-    public static final Path SCRIPTS = Path.of("..", "scripts").toAbsolutePath().normalize();
+    public static final Path SCRIPTS = Repository.ROOT.resolve("scripts");
 
     public record Run(int code, String output) {}
 

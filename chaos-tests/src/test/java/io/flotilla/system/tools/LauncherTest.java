@@ -2,6 +2,7 @@ package io.flotilla.system.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.system.support.Repository;
 import io.flotilla.system.support.Shell;
 import io.flotilla.testkit.internal.FreePorts;
 import java.io.IOException;
@@ -23,8 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LauncherTest {
     private static final Path SCRIPTS = Shell.SCRIPTS;
     private static final String VERSION = "flotilla [0-9.]+ \\(commit ([0-9a-f]{10,}(-dirty)?|unknown)\\)";
-    private static final Path LIB =
-            Path.of("..", "cli", "target", "flotilla", "lib").toAbsolutePath().normalize();
+    private static final Path LIB = Repository.ROOT.resolve("cli/target/flotilla/lib");
 
     @TempDir
     Path folder;

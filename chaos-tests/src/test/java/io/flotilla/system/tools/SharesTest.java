@@ -3,6 +3,7 @@ package io.flotilla.system.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.chaos.scenario.Scenario;
+import io.flotilla.system.support.Repository;
 import io.flotilla.system.support.Shell;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,7 +48,7 @@ class SharesTest {
                 "class io/flotilla/quorum/raft/SnapshotsTest.java",
                 "class io/flotilla/chaos/scenario/ImageChaosTest.java"));
         Stream.of(Scenario.values()).forEach(scenario -> expected.add("scenario " + scenario));
-        try (Stream<Path> mutants = Files.list(Path.of("../simulator/src/main/mutants"))) {
+        try (Stream<Path> mutants = Files.list(Repository.ROOT.resolve("simulator/src/main/mutants"))) {
             mutants.forEach(file ->
                     expected.add("mutant " + file.getFileName().toString().replace(".mutant", "")));
         }

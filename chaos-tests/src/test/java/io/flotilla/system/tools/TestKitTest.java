@@ -9,6 +9,7 @@ import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.Repository;
 import io.flotilla.system.support.Shell;
 import io.flotilla.testkit.FlotillaCluster;
 import io.flotilla.testkit.internal.Await;
@@ -29,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The test kit's child JVMs, and its documentation page as a separate Maven project. */
 @Tag("process")
 class TestKitTest {
-    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     @TempDir
@@ -123,7 +123,7 @@ class TestKitTest {
 
     @Test
     void projectOnTheDocumentationPagePasses() throws Exception {
-        String page = Files.readString(ROOT.resolve("docs/develop/test-kit.md"));
+        String page = Files.readString(Repository.ROOT.resolve("docs/develop/test-kit.md"));
         Path project = folder.resolve("orders");
         Path sources = Files.createDirectories(project.resolve("src/test/java"));
         Files.writeString(project.resolve("pom.xml"), firstMatch("(?s)```xml\n(.*?)```", page));
@@ -158,7 +158,7 @@ class TestKitTest {
 
     /** Lays out the poms and jars as mvn install does, without rebuilding them under the running tests. */
     private static void installThisBuild(Path repository) throws IOException {
-        String version = firstMatch("<version>(.*?)<", Files.readString(ROOT.resolve("pom.xml")));
+        String version = firstMatch("<version>(.*?)<", Files.readString(Repository.ROOT.resolve("pom.xml")));
         for (String module : List.of(
                 "parent",
                 "proto",
@@ -173,9 +173,12 @@ class TestKitTest {
             String name = "flotilla-" + module + "-" + version;
             Path target = Files.createDirectories(repository.resolve("io/flotilla/flotilla-" + module + "/" + version));
             boolean parent = module.equals("parent");
-            Files.copy(ROOT.resolve(parent ? "pom.xml" : module + "/pom.xml"), target.resolve(name + ".pom"));
+            Files.copy(
+                    Repository.ROOT.resolve(parent ? "pom.xml" : module + "/pom.xml"), target.resolve(name + ".pom"));
             if (!parent) {
-                Path jars = module.equals("test-kit") ? ROOT.resolve("test-kit/target") : NodeProcess.distribution();
+                Path jars = module.equals("test-kit")
+                        ? Repository.ROOT.resolve("test-kit/target")
+                        : NodeProcess.distribution();
                 Files.copy(jars.resolve(name + ".jar"), target.resolve(name + ".jar"));
             }
         }
