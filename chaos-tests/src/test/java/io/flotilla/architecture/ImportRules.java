@@ -147,6 +147,7 @@ final class ImportRules {
             .resideInAnyPackage(
                     "java..",
                     "org.jspecify..",
+                    "org.pcollections..",
                     "org.slf4j..",
                     "io.flotilla.model..",
                     "io.flotilla.broker.coordinator.runtime..",
