@@ -38,7 +38,8 @@ final class SharedCleanerThrottle implements CleanerThrottler {
         }
     }
 
-    private synchronized long reserve(int bytes) {
+    /** Returns the nanoseconds until the bytes are within the quota; not positive if they are already. */
+    synchronized long reserve(int bytes) {
         double nowNanos = clock.nanos();
         reservedUntilNanos =
                 Math.max(reservedUntilNanos, nowNanos - CREDIT_NANOS_MAX) + bytes / bytesPerSecond * SECOND_NANOS;

@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import io.flotilla.model.time.Clock;
 import java.util.concurrent.CompletableFuture;
@@ -56,13 +57,10 @@ class SharedCleanerThrottleTest {
     }
 
     @Test
-    void idleTimeDoesNotAccumulateUnlimitedQuota() throws Exception {
+    void idleTimeAccumulatesAtMost100MsOfQuota() {
         var throttle = new SharedCleanerThrottle(RATE, clock);
         clock.nanos += 3_600_000 * MS;
-        assertThat(throttle.acquire(RATE / 10)).isTrue();
-        var excess = acquisition(throttle, HALF_AN_HOUR);
-        throttle.stop();
-        assertThat(excess.get()).isFalse();
+        assertThat(throttle.reserve(RATE) / (double) MS).isCloseTo(900, within(1.0));
     }
 
     @Test
