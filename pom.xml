@@ -16,7 +16,7 @@
   <modules>
     <module>proto</module>
     <module>model</module>
-    <module>simulated-disk</module>
+    <module>testing/simulated-disk</module>
     <module>metadata-quorum</module>
     <module>broker</module>
     <module>client</module>
@@ -27,8 +27,9 @@
     <module>cli</module>
     <module>bench</module>
     <module>examples</module>
-    <module>simulator</module>
+    <module>testing/simulator</module>
     <module>chaos-tests</module>
+    <module>testing/system-tests</module>
   </modules>
 
   <properties>
@@ -348,7 +349,7 @@
             <configuration>
               <configLocation>${project.basedir}/checkstyle.xml</configLocation>
               <sourceDirectories><sourceDirectory>${project.basedir}</sourceDirectory></sourceDirectories>
-              <includes>*/src/**/*.java,proto/src/main/proto/**,scripts/**,docs/**,.ci/**,README*.md,ARCHITECTURE.md,CONTRIBUTING.md</includes>
+              <includes>*/src/**/*.java,testing/*/src/**/*.java,proto/src/main/proto/**,scripts/**,docs/**,.ci/**,README*.md,ARCHITECTURE.md,CONTRIBUTING.md</includes>
               <excludes>**/*.png</excludes>
             </configuration>
             <executions>

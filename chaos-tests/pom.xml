@@ -9,11 +9,9 @@
     <version>0.3.0-SNAPSHOT</version>
   </parent>
   <artifactId>flotilla-chaos-tests</artifactId>
-  <description>The chaos harness, process tests and architecture rules.</description>
+  <description>The chaos harness: faults, workloads and history checkers.</description>
 
   <properties>
-    <skipProcessTests>false</skipProcessTests>
-    <test.process.tags>process</test.process.tags>
     <!-- The scenarios need a container engine and take minutes; scripts/test.sh enables them. -->
     <skipChaosTests>true</skipChaosTests>
     <!-- The load generators run long enough to benefit from the C2 compiler. -->
@@ -68,18 +66,6 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Process tests run after packaging, on the distribution that cli has assembled. -->
-            <id>process-tests</id>
-            <phase>integration-test</phase>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <groups>${test.process.tags}</groups>
-              <excludedGroups combine.self="override"/>
-              <skipTests>${skipProcessTests}</skipTests>
-              <systemPropertyVariables><maven.repo.local>${settings.localRepository}</maven.repo.local></systemPropertyVariables>
-            </configuration>
-          </execution>
-          <execution>
             <!-- Container tests run last, on an image of the same distribution. -->
             <id>chaos-tests</id>
             <phase>integration-test</phase>
@@ -104,18 +90,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>test-sources</id>
-      <activation><property><name>!maven.test.skip</name></property></activation>
-      <dependencies>
-        <!-- Not imported. It must be built first, because the architecture rules also check its classes. -->
-        <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-bench</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-        <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-test-kit</artifactId><scope>test</scope></dependency>
-        <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
-        <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>

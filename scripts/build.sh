@@ -24,7 +24,7 @@ up_to_date() {
   [ ! -e "$incomplete" ] || return 1
   for lib in "${libs[@]}"; do
     [ -d "$lib" ] || return 1
-    [ -z "$(find pom.xml ./*/pom.xml ./*/src/main -newer "$lib" -print -quit)" ] || return 1
+    [ -z "$(find pom.xml {.,testing}/*/pom.xml ./*/src/main testing/*/src/main -newer "$lib" -print -quit)" ] || return 1
   done
 }
 

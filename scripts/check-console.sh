@@ -17,7 +17,7 @@ no_options "$@"
 command -v npm >/dev/null || die "npm not found; install Node.js 20.11 or later"
 
 cd "$FLOTILLA_ROOT"
-tests=chaos-tests/src/test/console
+tests=testing/system-tests/src/test/console
 npm ci --silent --prefix "$tests"
 "$tests/node_modules/.bin/eslint" --config "$tests/eslint.config.js" --max-warnings 0 server/src/main/resources/console "$tests"/*.js
 "$tests/node_modules/.bin/tsc" --project "$tests"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Sets up the examples with the commands of examples/README.md, then lints and type-checks them and the test clients in
-# chaos-tests/src/test/clients. StubLanguagesTest and KafkaProgramsTest run them afterwards.
+# testing/system-tests/src/test/clients. StubLanguagesTest and KafkaProgramsTest run them afterwards.
 #
 # Usage: check-examples.sh
 #
@@ -14,7 +14,7 @@ set -euo pipefail
 no_options "$@"
 
 cd "$FLOTILLA_ROOT"
-clients=chaos-tests/src/test/clients
+clients=testing/system-tests/src/test/clients
 
 # readme_command PREFIX: prints the README's command that starts with PREFIX, on one line.
 readme_command() {

@@ -27,7 +27,7 @@ done
 [ ${#targets[@]} -gt 0 ] || targets=(batch kafka log metadata)
 require_java
 require_build
-tests=$FLOTILLA_ROOT/chaos-tests/target/test-classes
+tests=$FLOTILLA_ROOT/testing/system-tests/target/test-classes
 [ -d "$tests/io/flotilla/fuzz" ] || die "no $tests; run mvn package -DskipTests first"
 
 work=$FLOTILLA_ROOT/target/fuzz

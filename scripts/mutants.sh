@@ -3,7 +3,7 @@
 #
 # Usage: mutants.sh [NAME...] [--seeds N] [--from S] [--threads T] [--minutes M [--least L]]
 #
-#   NAME...      mutants to run (default: all of simulator/src/main/mutants)
+#   NAME...      mutants to run (default: all of testing/simulator/src/main/mutants)
 #   --seeds N    a mutant not caught within N seeds has escaped (default 240)
 #   --from S     first seed (default 1)
 #   --threads T  mutants to run in parallel (default: one per processor)

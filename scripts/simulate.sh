@@ -24,7 +24,7 @@ mutant='' arguments=()
 while [ $# -gt 0 ]; do
   case "$1" in
     -h | --help) usage_of "$0"; exit 0 ;;
-    --mutant) mutant=${2:?--mutant needs a name; they are in simulator/src/main/mutants}; shift 2 ;;
+    --mutant) mutant=${2:?--mutant needs a name; they are in testing/simulator/src/main/mutants}; shift 2 ;;
     *) arguments+=("$1"); shift ;;
   esac
 done

@@ -97,8 +97,8 @@ step() {
 logged() { "$@" 2>&1 | tee -a "$log"; }
 
 lint_scripts() {
-  local scripts=(scripts/*.sh scripts/lib/*.sh scripts/flotilla docker/*.sh examples/*/*.sh .ci/run chaos-tests/src/test/resources/hosts/*.sh
-    distribution/src/deb/control/p*)
+  local scripts=(scripts/*.sh scripts/lib/*.sh scripts/flotilla docker/*.sh examples/*/*.sh .ci/run
+    testing/system-tests/src/test/resources/hosts/*.sh distribution/src/deb/control/p*)
   if ! command -v shellcheck >/dev/null; then
     [ -z "${CI:-}" ] || die "the scripts cannot be checked: shellcheck is missing"
     say "scripts: NOT CHECKED, shellcheck is missing"
@@ -146,7 +146,7 @@ count() {
 # Adds up the reports of all modules; fails when a test failed or when there was none.
 summary() {
   local report tests=0 failures=0 errors=0 skipped=0
-  for report in */target/surefire-reports/TEST-*.xml; do
+  for report in {.,testing}/*/target/surefire-reports/TEST-*.xml; do
     [ -f "$report" ] || continue
     tests=$((tests + $(count tests "$report")))
     failures=$((failures + $(count failures "$report")))
@@ -160,7 +160,7 @@ summary() {
 report_times() {
   local report
   say "slowest test classes:"
-  for report in */target/surefire-reports/TEST-*.xml; do
+  for report in {.,testing}/*/target/surefire-reports/TEST-*.xml; do
     [ ! -f "$report" ] || printf '%5d s  %s\n' "$(count time "$report")" "$(basename "${report#*/TEST-io.flotilla.}" .xml)"
   done | sort -rn | awk 'NR <= 20'
   say "steps:"
@@ -183,7 +183,7 @@ report_left_out() {
 # Maven skips classes that are up to date, even if they were compiled without Error Prone.
 remove_unchecked_classes() {
   local classes
-  for classes in */target/classes */target/test-classes; do
+  for classes in {.,testing}/*/target/{classes,test-classes}; do
     [ -d "$classes" ] || continue
     if ! [ -f "$checked" ] || [ -n "$(find "$classes" -name '*.class' -newer "$checked" -print -quit)" ]; then
       rm -rf "$classes"
@@ -199,7 +199,7 @@ ensure_host_tools() {
 }
 
 fetch_kafka() {
-  local get=(mvn -B -ntp -q -Dstyle.color=never -f chaos-tests/src/test/clients/apache-kafka/pom.xml)
+  local get=(mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-kafka/pom.xml)
   "${get[@]}" dependency:copy-dependencies -DoutputDirectory="$PWD/target/kafka/lib" &&
     "${get[@]}" dependency:copy -Dartifact=org.apache.kafka:kafka-clients:3.9.1 -DoutputDirectory="$PWD/target/kafka/old"
 }
@@ -249,7 +249,7 @@ build_and_test() {
 ensure_tools
 mkdir -p "${log%/*}"
 : >"$log"
-rm -rf ./*/target/surefire-reports
+rm -rf {.,testing}/*/target/surefire-reports
 say "JDK $(java_major): $(java_command); the whole output is in $log"
 if [ -n "$share" ]; then
   say "share $share of $SHARES: $seeds simulator seeds from $first_seed, and"

@@ -15,7 +15,8 @@ share_of_commit() {
 
 # The slow, process and container test classes, as paths below src/test/java.
 long_classes() {
-  grep -rlE '^@Tag\("(slow|process|chaos)"\)' "$FLOTILLA_ROOT"/*/src/test/java | sed 's#.*/src/test/java/##' | LC_ALL=C sort
+  grep -rlE '^@Tag\("(slow|process|chaos)"\)' "$FLOTILLA_ROOT"/{.,testing}/*/src/test/java |
+    sed 's#.*/src/test/java/##' | LC_ALL=C sort
 }
 
 # Read from the source, because the selection is needed before the build. SharesTest compares it with the enum.
@@ -25,7 +26,7 @@ all_scenarios() {
 }
 
 all_mutants() {
-  find "$FLOTILLA_ROOT/simulator/src/main/mutants" -name '*.mutant' -printf '%f\n' | sed 's/\.mutant$//' | LC_ALL=C sort
+  find "$FLOTILLA_ROOT/testing/simulator/src/main/mutants" -name '*.mutant' -printf '%f\n' | sed 's/\.mutant$//' | LC_ALL=C sort
 }
 
 # take SHARE [FIXED]: of the lines of standard input, those that match FIXED and every SHARES-th of the others.

@@ -1,0 +1,26 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.flotilla</groupId>
+    <artifactId>flotilla-parent</artifactId>
+    <version>0.3.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>flotilla-simulator</artifactId>
+  <description>Deterministic simulation of a cluster, and the mutants that it must catch.</description>
+
+  <properties>
+    <!-- Keeps the C2 compiler on: simulator tests run long enough to benefit. -->
+    <test.jvm.arguments>-Xmx1g</test.jvm.arguments>
+  </properties>
+
+  <dependencies>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-client</artifactId></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-simulated-disk</artifactId></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+  </dependencies>
+</project>

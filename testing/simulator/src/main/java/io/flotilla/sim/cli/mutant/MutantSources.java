@@ -1,0 +1,62 @@
+package io.flotilla.sim.cli.mutant;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Reads the mutants, and the files that they patch, from the source tree. */
+final class MutantSources {
+    private static final String FOLDER = "testing/simulator/src/main/mutants";
+    private static final String SUFFIX = ".mutant";
+
+    private final Path root;
+
+    /** @param root of the source tree */
+    MutantSources(Path root) {
+        this.root = root;
+    }
+
+    /** Every mutant, sorted by name. */
+    List<Mutant> all() {
+        try (Stream<Path> files = Files.list(root.resolve(FOLDER))) {
+            return files.filter(file -> file.toString().endsWith(SUFFIX))
+                    .sorted()
+                    .map(MutantSources::mutant)
+                    .toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read the mutants; specify the root of the source tree", e);
+        }
+    }
+
+    Mutant named(String name) {
+        return all().stream()
+                .filter(mutant -> mutant.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("unknown mutant '" + name + "'; expected one of "
+                        + all().stream().map(Mutant::name).toList()));
+    }
+
+    private static Mutant mutant(Path file) {
+        String name = String.valueOf(file.getFileName());
+        return Mutant.parse(
+                name.substring(0, name.length() - SUFFIX.length()),
+                read(file).lines().toList());
+    }
+
+    /** The changed files of a mutant, by path. */
+    Map<String, String> changedFiles(Mutant mutant) {
+        return mutant.sources(file -> read(root.resolve(file)));
+    }
+
+    private static String read(Path file) {
+        try {
+            return Files.readString(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

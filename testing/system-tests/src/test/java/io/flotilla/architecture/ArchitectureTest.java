@@ -1,0 +1,190 @@
+package io.flotilla.architecture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClasses;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Checks the import and purity rules on the main classes of all modules. */
+class ArchitectureTest {
+    private static final JavaClasses CLASSES = Reactor.mainClasses();
+
+    /** The packages of ARCHITECTURE.md. A rule about an empty package would pass vacuously. */
+    private static final List<String> EXPECTED = List.of(
+            "io.flotilla.proto.v1",
+            "io.flotilla.proto.internal.v1",
+            "io.flotilla.model.id",
+            "io.flotilla.model.record",
+            "io.flotilla.model.image",
+            "io.flotilla.model.delta",
+            "io.flotilla.model.error",
+            "io.flotilla.model.time",
+            "io.flotilla.model.disk",
+            "io.flotilla.model.call",
+            "io.flotilla.model.wire",
+            "io.flotilla.quorum.log",
+            "io.flotilla.quorum.command",
+            "io.flotilla.quorum.placement",
+            "io.flotilla.quorum.liveness",
+            "io.flotilla.quorum.raft",
+            "io.flotilla.quorum.feed",
+            "io.flotilla.quorum.rpc",
+            "io.flotilla.broker.api",
+            "io.flotilla.broker.replica",
+            "io.flotilla.broker.rpc",
+            "io.flotilla.broker.partition",
+            "io.flotilla.broker.isr",
+            "io.flotilla.broker.group",
+            "io.flotilla.broker.group.assignor",
+            "io.flotilla.broker.group.request",
+            "io.flotilla.broker.coordinator.group",
+            "io.flotilla.broker.coordinator.runtime",
+            "io.flotilla.broker.log",
+            "io.flotilla.broker.log.disk",
+            "io.flotilla.broker.fetcher",
+            "io.flotilla.broker.metadata",
+            "io.flotilla.broker.registration",
+            "io.flotilla.client",
+            "io.flotilla.client.internal.batch",
+            "io.flotilla.client.internal.fetch",
+            "io.flotilla.client.internal.group",
+            "io.flotilla.client.internal.routing",
+            "io.flotilla.client.internal.rpc",
+            "io.flotilla.gateway.publish",
+            "io.flotilla.gateway.consume",
+            "io.flotilla.kafka.api",
+            "io.flotilla.kafka.rpc",
+            "io.flotilla.server",
+            "io.flotilla.server.http",
+            "io.flotilla.server.metrics",
+            "io.flotilla.testkit",
+            "io.flotilla.cli");
+
+    @Test
+    void everyPackageWithSourcesIsScanned() {
+        assertThat(Reactor.packagesOf(CLASSES))
+                .contains("io.flotilla.proto.v1", "io.flotilla.proto.internal.v1")
+                .containsAll(Reactor.sourcePackages());
+    }
+
+    @Test
+    void everyExpectedPackageHasClasses() {
+        assertThat(Reactor.packagesOf(CLASSES)).containsAll(EXPECTED);
+    }
+
+    @Test
+    void everyModuleHasAnArtifactToScan() {
+        assertThat(Reactor.modules())
+                .extracting(Path::getFileName)
+                .extracting(Path::toString)
+                .contains(
+                        "proto",
+                        "model",
+                        "simulated-disk",
+                        "metadata-quorum",
+                        "broker",
+                        "client",
+                        "gateway",
+                        "kafka-protocol",
+                        "server",
+                        "test-kit",
+                        "cli",
+                        "bench",
+                        "examples",
+                        "simulator",
+                        "chaos-tests",
+                        "system-tests");
+    }
+
+    @Test
+    void packagesAreFreeOfCycles() {
+        ImportRules.NO_PACKAGE_CYCLES.check(CLASSES);
+    }
+
+    @Test
+    void everyClassLivesUnderAKnownRoot() {
+        ImportRules.KNOWN_ROOTS.check(CLASSES);
+    }
+
+    @Test
+    void kafkasClassesStayInOneModule() {
+        ImportRules.KAFKA_IN_ONE_MODULE.check(CLASSES);
+    }
+
+    @Test
+    void modulesDependOnlyOnLowerLayers() {
+        ImportRules.MODULE_LAYERS.check(CLASSES);
+    }
+
+    @Test
+    void onePackageImportsRatis() {
+        ImportRules.RATIS_IN_ONE_PACKAGE.check(CLASSES);
+    }
+
+    @Test
+    void onePackageImportsTheMetricsLibrary() {
+        ImportRules.METRICS_IN_ONE_PACKAGE.check(CLASSES);
+    }
+
+    @Test
+    void onlyAdaptersImportGrpc() {
+        ImportRules.GRPC_AT_THE_EDGE.check(CLASSES);
+    }
+
+    @Test
+    void clientAdaptersUseTheRequestLayer() {
+        ImportRules.ADAPTERS_USE_THE_REQUEST_LAYER.check(CLASSES);
+    }
+
+    @Test
+    void coordinatorRuntimeImportsNoFeature() {
+        ImportRules.COORDINATOR_RUNTIME_KNOWS_NO_FEATURE.check(CLASSES);
+    }
+
+    @Test
+    void filesStayBehindTheDiskPort() {
+        ImportRules.FILES_BEHIND_THE_DISK_PORT.check(CLASSES);
+    }
+
+    @Test
+    void threadsComeFromWiring() {
+        ImportRules.THREADS_FROM_WIRING.check(CLASSES);
+    }
+
+    @Test
+    void timeComesFromTheClockPort() {
+        ImportRules.TIME_FROM_THE_CLOCK_PORT.check(CLASSES);
+    }
+
+    @Test
+    void generatedTypesStayOutOfStateAndLogs() {
+        ImportRules.GENERATED_TYPES_STAY_OUT.check(CLASSES);
+    }
+
+    @Test
+    void onlyCommandsPrintToStdout() {
+        ImportRules.STDOUT_ONLY_IN_COMMANDS.check(CLASSES);
+    }
+
+    @Test
+    void pureCodeUsesOnlyAllowedTypes() {
+        PurityRules.ONLY_ALLOWED_TYPES.check(CLASSES);
+    }
+
+    @Test
+    void pureCodeHasNoSynchronizedMethods() {
+        PurityRules.NO_SYNCHRONIZED_METHODS.check(CLASSES);
+    }
+
+    @Test
+    void pureCodeUsesNoUnseededRandomness() {
+        PurityRules.NO_UNSEEDED_RANDOMNESS.check(CLASSES);
+    }
+
+    @Test
+    void pureCodeUsesOnlyOrderedCollections() {
+        PurityRules.NO_HASH_ORDER.check(CLASSES);
+    }
+}
