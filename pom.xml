@@ -37,7 +37,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
     <flotilla.root>${maven.multiModuleProjectDirectory}</flotilla.root>
-    <!-- Tests live for seconds: what the second compiler would gain them is less than what it takes. -->
+    <!-- Test JVMs are too short-lived to benefit from C2. -->
     <test.jvm.arguments>-Xmx1g -XX:TieredStopAtLevel=1</test.jvm.arguments>
     <!-- For each test and lifecycle method without a @Timeout. Long runs raise it: -Dtest.timeout=12h. -->
     <test.timeout>10m</test.timeout>
@@ -45,7 +45,7 @@
     <!-- Only the modules whose types applications use have Javadoc. -->
     <skipJavadoc>true</skipJavadoc>
 
-    <!-- The transport and the schema. grpc stays at the newest version whose code generator can be had. -->
+    <!-- The transport and the schema. grpc stays at the newest version whose code generator is available. -->
     <grpc.version>1.83.1</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
     <!-- The Netty that grpc-netty 1.83.1 was built and tested with; epoll comes from the same release. -->
@@ -63,7 +63,7 @@
     <zstd.version>1.5.7-28</zstd.version>
     <lz4.version>1.13.0</lz4.version>
     <snappy.version>1.1.10.12</snappy.version>
-    <!-- RE2's syntax in linear time: a member's pattern must not stall the coordinator of all others. -->
+    <!-- Matches in linear time, so that one member's pattern cannot stall the coordinator. -->
     <re2j.version>1.8</re2j.version>
     <!-- Verifies JWTs against a JWKS. -->
     <nimbus.version>10.10</nimbus.version>
@@ -71,7 +71,7 @@
     <picocli.version>4.7.7</picocli.version>
     <!-- Latency percentiles of producer-perf-test. -->
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <!-- Prometheus's own client: metrics are read at scrape time, and it brings nothing but itself. -->
+    <!-- Prometheus's own client: metrics are read at scrape time, and it has no further dependencies. -->
     <prometheus.version>1.10.0</prometheus.version>
     <!-- JSON for the command line's machine-readable output, and for health checks. -->
     <jackson.version>2.22.4</jackson.version>
@@ -84,7 +84,7 @@
     <archunit.version>1.5.0</archunit.version>
     <!-- Validates HTTP responses against the OpenAPI file; 3.x needs Jackson 3. -->
     <json.schema.validator.version>2.0.8</json.schema.validator.version>
-    <!-- Finds inputs that no author thinks of; only scripts/fuzz.sh runs it, so it is no dependency of a module. -->
+    <!-- The fuzzer. Only scripts/fuzz.sh runs it, so no module depends on it. -->
     <jazzer.version>0.30.0</jazzer.version>
     <!-- The codecs of Kafka's wire protocol, and the system that the benchmarks compare with. -->
     <kafka.version>4.3.1</kafka.version>
@@ -121,14 +121,14 @@
       <dependency><groupId>com.google.api.grpc</groupId><artifactId>proto-google-common-protos</artifactId><version>${google.common.protos.version}</version></dependency>
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.6.0-jre</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
-      <!-- Pinned only so that every path to them agrees. -->
+      <!-- Pinned only for dependency convergence. -->
       <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>2.50.0</version></dependency>
       <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.14.0</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-grpc</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
-      <!-- gRPC and Netty's gRPC transport log through java.util.logging; one log tells all. -->
+      <!-- gRPC and Netty's gRPC transport log through java.util.logging; this forwards it to slf4j. -->
       <dependency><groupId>org.slf4j</groupId><artifactId>jul-to-slf4j</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>${pcollections.version}</version></dependency>
@@ -202,7 +202,7 @@
           <configuration><parameters>true</parameters></configuration>
         </plugin>
         <plugin>
-          <!-- One format, nobody discusses it: mvn spotless:apply. -->
+          <!-- The formatter: mvn spotless:apply. -->
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
           <version>3.11.0</version>
@@ -357,7 +357,7 @@
             </executions>
           </plugin>
           <plugin>
-            <!-- Refuses dependency surprises: version conflicts, vulnerable or misplaced libraries, wrong JDK or Maven. -->
+            <!-- Fails the build on version conflicts, vulnerable or misplaced libraries, wrong JDK or Maven. -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
             <version>3.6.3</version>

@@ -235,7 +235,7 @@ final class Commits {
             return done;
         }
         core.loop()
-                .execute(() -> core.requireGroup().offsets().ask(requested.keySet(), waitMs, new ResponseListener<>() {
+                .execute(() -> core.requireGroup().offsets().fetch(requested.keySet(), waitMs, new ResponseListener<>() {
                     @Override
                     public void onResponse(Offsets response) {
                         Map<TopicPartition, @Nullable OffsetAndMetadata> found = new TreeMap<>();

@@ -36,7 +36,7 @@ final class OffsetQueries {
         Map<TopicPartition, OffsetQuestion> queries = new TreeMap<>();
         partitions.forEach(partition -> queries.put(partition, new OffsetQuestion(spec, 0)));
         Map<TopicPartition, Long> offsets = new TreeMap<>();
-        ask(queries).forEach((partition, found) -> offsets.put(partition, found.offset()));
+        find(queries).forEach((partition, found) -> offsets.put(partition, found.offset()));
         return offsets;
     }
 
@@ -45,7 +45,7 @@ final class OffsetQueries {
         timestampsMs.forEach((partition, timestampMs) ->
                 queries.put(partition, new OffsetQuestion(OffsetSpec.TIMESTAMP, timestampMs)));
         Map<TopicPartition, OffsetAndTimestamp> offsets = new TreeMap<>();
-        ask(queries).forEach((partition, found) -> {
+        find(queries).forEach((partition, found) -> {
             if (found.offset() >= 0) {
                 offsets.put(
                         partition, new OffsetAndTimestamp(found.offset(), found.timestampMs(), found.leaderEpoch()));
@@ -55,18 +55,18 @@ final class OffsetQueries {
     }
 
     /** Looks up all partitions concurrently; throws the first failure. */
-    Map<TopicPartition, FoundOffset> ask(Map<TopicPartition, OffsetQuestion> queries) {
+    Map<TopicPartition, FoundOffset> find(Map<TopicPartition, OffsetQuestion> queries) {
         Map<TopicPartition, CompletableFuture<FoundOffset>> futures = new TreeMap<>();
-        queries.forEach((partition, query) -> futures.put(partition, ask(partition, query)));
+        queries.forEach((partition, query) -> futures.put(partition, find(partition, query)));
         Map<TopicPartition, FoundOffset> found = new TreeMap<>();
         futures.forEach((partition, future) -> found.put(partition, await(partition, future)));
         return found;
     }
 
-    private CompletableFuture<FoundOffset> ask(TopicPartition partition, OffsetQuestion query) {
+    private CompletableFuture<FoundOffset> find(TopicPartition partition, OffsetQuestion query) {
         CompletableFuture<FoundOffset> future = new CompletableFuture<>();
         PartitionName name = new PartitionName(partition.topic(), partition.partition());
-        loop.execute(() -> lookup.ask(name, query, timeoutMs, new FetchTransport.OffsetListener() {
+        loop.execute(() -> lookup.find(name, query, timeoutMs, new FetchTransport.OffsetListener() {
             @Override
             public void found(FoundOffset offset) {
                 future.complete(offset);

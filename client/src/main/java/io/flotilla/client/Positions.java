@@ -67,7 +67,7 @@ final class Positions {
                     fetcher.await(partition.name(), started, partition.topic().orElse(null)));
             core.group()
                     .ifPresentOrElse(
-                            group -> group.offsets().ask(fresh.keySet(), SEARCH_MS, new Placement(fetcher, fresh)),
+                            group -> group.offsets().fetch(fresh.keySet(), SEARCH_MS, new Placement(fetcher, fresh)),
                             () -> new Placement(fetcher, fresh).onResponse(new Offsets(Map.of(), Map.of())));
         });
     }

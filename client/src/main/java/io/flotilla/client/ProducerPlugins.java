@@ -99,7 +99,7 @@ public record ProducerPlugins(Optional<Partitioner> partitioner, List<ProducerIn
 
             @Override
             public boolean isAvailable(int partition) {
-                return partitions.isLed(partition);
+                return partitions.hasLeader(partition);
             }
 
             @Override

@@ -197,7 +197,7 @@ public final class FlotillaCluster
         local.awaitFullIsr();
         local.awaitVotersInSync();
         checkPartition(topic, partition);
-        PartitionDescription before = local.led(topic, partition);
+        PartitionDescription before = local.awaitLeader(topic, partition);
         stopped.add(before.leader());
         local.node(before.leader()).close();
         if (before.replicas().size() > 1) {

@@ -86,7 +86,7 @@ class FlotillaClusterTest {
             new ServerSocket(URI.create("//" + address).getPort(), 1, InetAddress.getLoopbackAddress()).close();
         }
         assertThat(jvmSettings()).isEqualTo(JVM_SETTINGS);
-        Await.nothingLacks(
+        Await.untilNoneMissing(
                 Duration.ofSeconds(15),
                 () -> Thread.getAllStackTraces().keySet().stream()
                         .filter(thread -> !before.contains(thread))

@@ -62,7 +62,7 @@ public final class ReplicaVerifier {
             comparisons.add(digests.of(
                             state.replicaIds(), params, digests.peers().remainingMs(caller))
                     .thenApply(responses -> responses.stream()
-                            .map(answer -> view(number, answer))
+                            .map(result -> view(number, result))
                             .toList()));
         }
         return CompletableFutures.allAsList(comparisons).thenApply(found -> {
@@ -72,11 +72,11 @@ public final class ReplicaVerifier {
         });
     }
 
-    private static ReplicaDigest view(int partition, DigestCollector.BrokerDigest answer) {
-        DigestReplicaResponse digest = answer.digest();
+    private static ReplicaDigest view(int partition, DigestCollector.BrokerDigest result) {
+        DigestReplicaResponse digest = result.digest();
         ReplicaDigest.Builder view = ReplicaDigest.newBuilder()
                 .setPartition(partition)
-                .setBrokerId(answer.brokerId())
+                .setBrokerId(result.brokerId())
                 .setStartOffset(digest.getStartOffset())
                 .setEndOffset(digest.getEndOffset())
                 .setBatches(digest.getBatches())

@@ -150,7 +150,7 @@ final class GatewayMember implements RecordFeed.Listener {
                         partition.name(), partition.topic().orElseThrow()))
                 .toList();
         positions.forEach(position -> owned.put(key(position), position));
-        group.offsets().ask(partitions, Limits.TIMEOUT_MS, new ResponseListener<>() {
+        group.offsets().fetch(partitions, Limits.TIMEOUT_MS, new ResponseListener<>() {
             @Override
             public void onResponse(Offsets offsets) {
                 positions.forEach(

@@ -143,7 +143,7 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
     private void find(PartitionPosition partition, OffsetSpec spec, LongConsumer then) {
         pendingLookups++;
         OffsetQuestion query = new OffsetQuestion(spec, request.getTimestampMs());
-        Objects.requireNonNull(feed).lookup().ask(partition.name, query, Limits.TIMEOUT_MS, new OffsetListener() {
+        Objects.requireNonNull(feed).lookup().find(partition.name, query, Limits.TIMEOUT_MS, new OffsetListener() {
             @Override
             public void found(FoundOffset found) {
                 pendingLookups--;

@@ -15,11 +15,11 @@ public final class Await {
 
     /** Waits for a condition, and fails with its name on timeout. */
     public static void until(String condition, Duration within, BooleanSupplier holds) {
-        nothingLacks(within, () -> holds.getAsBoolean() ? "" : condition);
+        untilNoneMissing(within, () -> holds.getAsBoolean() ? "" : condition);
     }
 
     /** Polls until the supplier returns an empty string, retrying failed requests; fails with the last result. */
-    public static void nothingLacks(Duration within, Supplier<String> lacking) {
+    public static void untilNoneMissing(Duration within, Supplier<String> lacking) {
         AtomicReference<String> last = new AtomicReference<>("never polled");
         try {
             Awaitility.await()

@@ -16,19 +16,19 @@ public final class ClusterLayout {
 
     private final String clusterId = UUID.randomUUID().toString().replace("-", "");
     private final List<Integer> controllers;
-    private final List<Integer> founders;
+    private final List<Integer> initialVoters;
     private final List<Integer> brokers;
     private final boolean behindProxies;
     private final List<Integer> ports;
 
     /**
-     * @param founders the initial voters among the controllers
+     * @param initialVoters a subset of the controllers
      * @param behindProxies whether nodes advertise their {@link #proxyPort} as the internal listener
      */
     public ClusterLayout(
-            List<Integer> controllers, List<Integer> founders, List<Integer> brokers, boolean behindProxies) {
+            List<Integer> controllers, List<Integer> initialVoters, List<Integer> brokers, boolean behindProxies) {
         this.controllers = controllers;
-        this.founders = founders;
+        this.initialVoters = initialVoters;
         this.brokers = brokers;
         this.behindProxies = behindProxies;
         this.ports = FreePorts.take(ids().size() * PORTS_PER_NODE);
@@ -44,8 +44,8 @@ public final class ClusterLayout {
         return Stream.concat(controllers.stream(), brokers.stream()).distinct().toList();
     }
 
-    public List<Integer> founders() {
-        return founders;
+    public List<Integer> initialVoters() {
+        return initialVoters;
     }
 
     public List<Integer> brokers() {
@@ -78,7 +78,7 @@ public final class ClusterLayout {
         if (controller && joins) {
             properties.merge("listeners", ",RAFT://127.0.0.1:" + raftPort(id), String::concat);
         } else if (controller) {
-            properties.put("controller.quorum.voters", each(founders, node -> node + "@127.0.0.1:" + raftPort(node)));
+            properties.put("controller.quorum.voters", each(initialVoters, node -> node + "@127.0.0.1:" + raftPort(node)));
         }
         if (broker || (controller && joins)) {
             properties.put("controller.quorum.bootstrap.servers", each(controllers, this::internal));

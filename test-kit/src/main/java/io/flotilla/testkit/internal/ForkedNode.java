@@ -96,13 +96,13 @@ public abstract class ForkedNode implements TestNode {
     }
 
     /** Sends SIGKILL without waiting. */
-    public void shoot() {
+    public void sendKill() {
         running().destroyForcibly();
     }
 
     /** Sends SIGKILL and waits for the exit. */
     public void kill() {
-        shoot();
+        sendKill();
         awaitExit(EXIT_TIMEOUT);
     }
 

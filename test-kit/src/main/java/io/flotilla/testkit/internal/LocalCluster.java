@@ -94,7 +94,7 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
     }
 
     /** Waits until the partition has a leader, and describes it. */
-    public PartitionDescription led(String topic, int number) {
+    public PartitionDescription awaitLeader(String topic, int number) {
         List<PartitionDescription> seen = new ArrayList<>();
         Await.until(topic + "-" + number + " has a leader", READY, () -> {
             seen.add(partition(topic, number));
@@ -104,7 +104,7 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
     }
 
     public int leader(String topic, int number) {
-        return led(topic, number).leader();
+        return awaitLeader(topic, number).leader();
     }
 
     /** Waits until another broker leads the partition in a later epoch. */
@@ -120,7 +120,7 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
 
     /** Waits until this many brokers are unfenced and a controller is active. */
     public void awaitReady(int serving) {
-        Await.nothingLacks(READY, () -> lackingBrokers(serving));
+        Await.untilNoneMissing(READY, () -> lackingBrokers(serving));
     }
 
     private String lackingBrokers(int wanted) {
@@ -136,7 +136,7 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
     /** Waits until all brokers are unfenced and every replica is in sync. */
     public void awaitFullIsr() {
         awaitReady(layout.brokers().size());
-        Await.nothingLacks(
+        Await.untilNoneMissing(
                 READY,
                 () -> admin().describeTopics().values().stream()
                         .flatMap(topic -> topic.partitions().stream()
@@ -149,7 +149,7 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
 
     /** Waits until every voter has the whole metadata log, so that the quorum can lose any one of them. */
     public void awaitVotersInSync() {
-        Await.nothingLacks(
+        Await.untilNoneMissing(
                 READY,
                 () -> admin().describeQuorum().voters().stream()
                         .filter(voter -> voter.lag() != 0)

@@ -109,7 +109,7 @@ class KafkaDrainTest {
     }
 
     private static long endOffset(String topic) throws IOException {
-        CLUSTER.led(topic, 0);
+        CLUSTER.awaitLeader(topic, 0);
         try (KafkaSocket socket = CLUSTER.connect(1)) {
             return socket.call(KafkaRequests.listOffsets(topic, -1), 6, ListOffsetsResponseData.class)
                     .topics()

@@ -64,7 +64,7 @@ final class AlterReplicaLogDirsHandler {
         List<CompletableFuture<Void>> responses = new ArrayList<>();
         shares.forEach((broker, share) ->
                 responses.add(peers.moveLogs(new PeerClient.Target(broker, now, timeoutMs), share.params.build())
-                        .handle((answer, failure) -> share.take(answer, failure, errors))));
+                        .handle((response, failure) -> share.take(response, failure, errors))));
         return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
                 .thenApply(done -> response(request, errors));
     }
@@ -88,15 +88,15 @@ final class AlterReplicaLogDirsHandler {
 
         @Nullable
         Void take(
-                @Nullable MoveLogsResponse answer, @Nullable Throwable failure, List<@Nullable FlotillaError> errors) {
+                @Nullable MoveLogsResponse response, @Nullable Throwable failure, List<@Nullable FlotillaError> errors) {
             synchronized (errors) {
                 for (int i = 0; i < places.size(); i++) {
                     if (failure != null) {
                         errors.set(places.get(i), StatusErrors.ofFailure(failure));
-                    } else if (answer != null && answer.getResults(i).hasError()) {
+                    } else if (response != null && response.getResults(i).hasError()) {
                         errors.set(
                                 places.get(i),
-                                Errors.ofMessage(answer.getResults(i).getError()));
+                                Errors.ofMessage(response.getResults(i).getError()));
                     }
                 }
             }

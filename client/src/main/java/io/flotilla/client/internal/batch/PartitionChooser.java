@@ -14,7 +14,7 @@ public interface PartitionChooser {
         int count();
 
         /** Whether the partition has a leader. */
-        boolean isLed(int partition);
+        boolean hasLeader(int partition);
 
         /** The number of its batches that are queued or in flight. */
         int queuedBatches(int partition);

@@ -215,7 +215,7 @@ final class RecordRouter {
         }
 
         @Override
-        public boolean isLed(int partition) {
+        public boolean hasLeader(int partition) {
             return partition < view.partitions().size()
                     && view.partitions().get(partition).hasLeader();
         }

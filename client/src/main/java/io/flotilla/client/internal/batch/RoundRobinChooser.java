@@ -9,7 +9,7 @@ final class RoundRobinChooser implements PartitionChooser {
         int count = partitions.count();
         for (int step = 0; step < count; step++) {
             int candidate = Math.floorMod(next + step, count);
-            if (partitions.isLed(candidate)) {
+            if (partitions.hasLeader(candidate)) {
                 next = candidate + 1;
                 return candidate;
             }

@@ -40,7 +40,7 @@ final class StickyChooser implements PartitionChooser {
         boolean anyHasLeader = false;
         int longest = 0;
         for (int number = 0; number < partitions.count(); number++) {
-            anyHasLeader |= partitions.isLed(number);
+            anyHasLeader |= partitions.hasLeader(number);
             longest = Math.max(longest, partitions.queuedBatches(number));
         }
         long total = 0;
@@ -58,7 +58,7 @@ final class StickyChooser implements PartitionChooser {
 
     /** 0 for a partition that is skipped; otherwise at least 1, and higher for a shorter queue. */
     private long weight(TopicPartitions partitions, int number, boolean anyHasLeader, int longest) {
-        if (anyHasLeader && !partitions.isLed(number)) {
+        if (anyHasLeader && !partitions.hasLeader(number)) {
             return 0;
         }
         return adaptive ? 1L + longest - partitions.queuedBatches(number) : 1;

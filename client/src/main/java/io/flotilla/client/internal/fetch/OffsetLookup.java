@@ -105,7 +105,7 @@ public final class OffsetLookup {
     }
 
     /** Starts a lookup. Exactly one listener method is called, on the loop. */
-    public void ask(
+    public void find(
             PartitionName partition, OffsetQuestion query, long timeoutMs, FetchTransport.OffsetListener listener) {
         metadata.follow(partition.topic());
         open.add(new Request(partition, query, timeoutMs, listener));

@@ -91,7 +91,7 @@ final class PositionCheck {
         cursor.seeking = where;
         cursor.offset = Cursor.NO_OFFSET;
         cursor.lastEpoch = Cursor.NO_EPOCH;
-        lookup.ask(cursor.partition, new OffsetQuestion(where, 0), SEARCH_MS, new FetchTransport.OffsetListener() {
+        lookup.find(cursor.partition, new OffsetQuestion(where, 0), SEARCH_MS, new FetchTransport.OffsetListener() {
             @Override
             public void foundIn(TopicId topic, FoundOffset found) {
                 cursor.lookupInFlight = false;

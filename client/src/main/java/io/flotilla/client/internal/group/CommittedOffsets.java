@@ -45,7 +45,7 @@ public final class CommittedOffsets {
         }
 
         @Override
-        void ask(Endpoint coordinator, long timeoutMs) {
+        void send(Endpoint coordinator, long timeoutMs) {
             transport.fetchOffsets(
                     new GroupTransport.Call(coordinator, settings.group(), timeoutMs), partitions, renew, this);
         }
@@ -75,12 +75,12 @@ public final class CommittedOffsets {
     }
 
     /** Fetches committed offsets. Exactly one listener method is called, on the loop. */
-    public void ask(
+    public void fetch(
             Collection<GroupPartition> partitions, long timeoutMs, GroupTransport.ResponseListener<Offsets> listener) {
         open.add(new Request(partitions, false, timeoutMs, listener));
     }
 
-    /** As {@link #ask}, and keeps the offsets from expiring. */
+    /** As {@link #fetch}, and keeps the offsets from expiring. */
     public void renew(
             Collection<GroupPartition> partitions, long timeoutMs, GroupTransport.ResponseListener<Offsets> listener) {
         open.add(new Request(partitions, true, timeoutMs, listener));

@@ -31,7 +31,7 @@ abstract class CoordinatorCall {
     }
 
     /** Sends one attempt. After a retriable failure, the subclass calls {@link #retry}. */
-    abstract void ask(Endpoint endpoint, long timeoutMs);
+    abstract void send(Endpoint endpoint, long timeoutMs);
 
     /** Fails the request. */
     abstract void end(FlotillaError error);
@@ -85,7 +85,7 @@ abstract class CoordinatorCall {
         }
         coordinator = known;
         inFlight = true;
-        ask(known, Math.max(1, Math.min(ATTEMPT_TIMEOUT_MS, TimeUnit.NANOSECONDS.toMillis(left))));
+        send(known, Math.max(1, Math.min(ATTEMPT_TIMEOUT_MS, TimeUnit.NANOSECONDS.toMillis(left))));
         return left;
     }
 }

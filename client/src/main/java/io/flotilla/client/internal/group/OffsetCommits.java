@@ -56,7 +56,7 @@ public final class OffsetCommits {
         }
 
         @Override
-        void ask(Endpoint coordinator, long timeoutMs) {
+        void send(Endpoint coordinator, long timeoutMs) {
             Committer author = Committer.OUTSIDE;
             if (incarnation != NO_INCARNATION) {
                 OptionalInt epoch = membership.epochIn(incarnation);

@@ -23,7 +23,7 @@ class PartitionChooserTest {
         }
 
         @Override
-        public boolean isLed(int partition) {
+        public boolean hasLeader(int partition) {
             return led[partition];
         }
 

@@ -40,7 +40,7 @@ class OffsetLookupTest {
 
     private void lookUpAll() {
         for (int partition = 0; partition < PARTITIONS; partition++) {
-            lookup.ask(
+            lookup.find(
                     new PartitionName("songs", partition),
                     new OffsetQuestion(OffsetSpec.LATEST, 0),
                     60_000,

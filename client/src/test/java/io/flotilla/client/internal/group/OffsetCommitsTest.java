@@ -141,7 +141,7 @@ class OffsetCommitsTest {
     @Test
     void offsetFetchIsRetriedAtNewCoordinator() {
         List<Offsets> responses = new ArrayList<>();
-        story.core.offsets().ask(partitions(0, 1), 10_000, new GroupTransport.ResponseListener<>() {
+        story.core.offsets().fetch(partitions(0, 1), 10_000, new GroupTransport.ResponseListener<>() {
             @Override
             public void onResponse(Offsets response) {
                 responses.add(response);

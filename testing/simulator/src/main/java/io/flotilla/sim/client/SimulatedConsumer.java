@@ -172,7 +172,7 @@ public final class SimulatedConsumer {
             Optional<PartitionId> queried = topics.id(name);
             Optional<PartitionHistory> history =
                     queried.map(id -> context.checks().histories().of(id));
-            lookup.ask(
+            lookup.find(
                     name,
                     new OffsetQuestion(OffsetSpec.LATEST, 0),
                     REQUEST_TIMEOUT_MS,

@@ -172,7 +172,7 @@ final class GroupMember implements Member {
         owned.generation = ++generations;
         long requestedNanos = context.world().nowNanos();
         fetcher.await(partition.name(), owned.generation, partition.topic().orElse(null));
-        core.offsets().ask(Set.of(partition), SEARCH_MS, new GroupTransport.ResponseListener<>() {
+        core.offsets().fetch(Set.of(partition), SEARCH_MS, new GroupTransport.ResponseListener<>() {
             @Override
             public void onResponse(GroupTransport.Offsets response) {
                 GroupTransport.Committed committed = response.committed().get(partition);

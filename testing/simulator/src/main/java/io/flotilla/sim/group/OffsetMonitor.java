@@ -72,10 +72,10 @@ final class OffsetMonitor {
 
     private void scheduleFetch() {
         process.at(
-                random.nextInt(PAUSE_MS_MAX) * World.MS, () -> client.thread().execute(this::ask));
+                random.nextInt(PAUSE_MS_MAX) * World.MS, () -> client.thread().execute(this::fetchOffsets));
     }
 
-    private void ask() {
+    private void fetchOffsets() {
         Map<GroupPartition, PartitionId> wanted = new TreeMap<>();
         for (PartitionName name : context.names()) {
             checker.find(name).ifPresent(id -> wanted.put(new GroupPartition(name, Optional.of(id.topic())), id));
@@ -104,7 +104,7 @@ final class OffsetMonitor {
         if (renews) {
             core.offsets().renew(wanted.keySet(), TIMEOUT_MS, listener);
         } else {
-            core.offsets().ask(wanted.keySet(), TIMEOUT_MS, listener);
+            core.offsets().fetch(wanted.keySet(), TIMEOUT_MS, listener);
         }
     }
 }

@@ -80,7 +80,7 @@ final class EveryReader implements AutoCloseable {
 
     /** Waits until the leader serves reads; a stub does not retry. */
     void awaitLeader(String topic) {
-        Await.nothingLacks(Duration.ofMinutes(2), () -> {
+        Await.untilNoneMissing(Duration.ofMinutes(2), () -> {
             try (StubClient stub = atLeader(topic)) {
                 return stub.fetch(request(topic, 0).setMaxBytes(1)).getError().getMessage();
             }

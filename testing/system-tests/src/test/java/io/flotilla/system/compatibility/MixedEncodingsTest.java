@@ -107,7 +107,7 @@ class MixedEncodingsTest {
         Await.until(
                 "only broker 2 has the partition",
                 TIMEOUT,
-                () -> CLUSTER.led("moved", 0).replicas().equals(List.of(2)));
+                () -> CLUSTER.awaitLeader("moved", 0).replicas().equals(List.of(2)));
         readers.awaitLeader("moved");
 
         assertHoldsEveryFormat("moved");

@@ -99,7 +99,7 @@ class MixedEncodingsUpgradeTest {
     }
 
     private static void crashAllNodes() {
-        CLUSTER.nodes().forEach(NodeProcess::shoot);
+        CLUSTER.nodes().forEach(NodeProcess::sendKill);
         CLUSTER.nodes().forEach(NodeProcess::kill);
         CLUSTER.nodes().forEach(NodeProcess::start);
         CLUSTER.layout().ids().forEach(CLUSTER::awaitNodeReady);

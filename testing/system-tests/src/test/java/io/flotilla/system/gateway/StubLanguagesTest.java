@@ -263,7 +263,7 @@ class StubLanguagesTest {
     }
 
     private static void awaitCommitted(String group, int records, ClientProcess... running) {
-        Await.nothingLacks(TIMEOUT, () -> {
+        Await.untilNoneMissing(TIMEOUT, () -> {
             List.of(running).forEach(ClientProcess::assertRunning);
             long committed = CLUSTER.admin().groups().listConsumerGroupOffsets(group).values().stream()
                     .mapToLong(CommittedOffset::offset)

@@ -79,7 +79,7 @@ class ConsumerGroupTest {
     /** Waits until every partition has exactly one owner and all members own equally many. */
     private static void awaitBalanced(String what, PollingMember... members) {
         long beganNanos = CLOCK.nanos();
-        Await.nothingLacks(TIMEOUT, () -> {
+        Await.untilNoneMissing(TIMEOUT, () -> {
             List<TopicPartition> all = Stream.of(members)
                     .flatMap(member -> member.owned().stream())
                     .toList();

@@ -70,7 +70,7 @@ class GroupFaultsTest {
             load.end();
             assertThat(load.failures()).isEmpty();
             acknowledged = load.ackedByOffset();
-            Await.nothingLacks(TIMEOUT, () -> lag(acknowledged));
+            Await.untilNoneMissing(TIMEOUT, () -> lag(acknowledged));
         }
         GroupHistory.Result result = GroupHistory.check(readers.history(), AckedLoad.KEYS, acknowledged);
         System.out.printf(
@@ -118,7 +118,7 @@ class GroupFaultsTest {
     /** Waits until this many more records are consumed, sampling the coordinator meanwhile. */
     private void awaitMore(GroupReaders readers, long records) {
         long wanted = readers.consumed() + records;
-        Await.nothingLacks(TIMEOUT, () -> {
+        Await.untilNoneMissing(TIMEOUT, () -> {
             view.sample();
             return readers.consumed() >= wanted ? "" : "records read: " + readers.consumed() + " of " + wanted;
         });

@@ -52,7 +52,7 @@ class GroupsScaleTest {
                     stubs.join("group-" + group, "group-" + group + "-member-" + member);
                 }
             }
-            Await.nothingLacks(TIMEOUT, () -> unstable(stubs));
+            Await.untilNoneMissing(TIMEOUT, () -> unstable(stubs));
             print("all groups are stable after %.0f ms", (CLOCK.nanos() - beganNanos) / NANOS_PER_MS);
             commitAll(stubs, 1);
 
@@ -79,7 +79,7 @@ class GroupsScaleTest {
             assertThat(orphans)
                     .isNotEmpty()
                     .allSatisfy(member -> assertThat(member.joinedAtNanos()).isGreaterThan(killedAtNanos));
-            Await.nothingLacks(TIMEOUT, () -> unstable(stubs));
+            Await.untilNoneMissing(TIMEOUT, () -> unstable(stubs));
             CLUSTER.node(victim).start();
             CLUSTER.awaitFullIsr();
         }
@@ -88,7 +88,7 @@ class GroupsScaleTest {
     /** Commits on every member and waits for all acknowledgements. */
     private static void commitAll(StubMembers stubs, long offset) {
         stubs.members().forEach(member -> member.commitAsync(member.partitions().first(), offset));
-        Await.nothingLacks(TIMEOUT, () -> {
+        Await.untilNoneMissing(TIMEOUT, () -> {
             long waiting = stubs.members().stream()
                     .filter(member -> member.committedAtNanos() == 0)
                     .count();

@@ -271,7 +271,7 @@ class KafkaClientsTest {
             producer.send(new ProducerRecord<>("corrupt", "intact")).get();
         }
         CLUSTER.awaitEqualReplicas("corrupt");
-        PartitionDescription before = CLUSTER.led("corrupt", 0);
+        PartitionDescription before = CLUSTER.awaitLeader("corrupt", 0);
         Path segment = Segments.of(CLUSTER.node(before.leader()), "corrupt-0").get(0);
         Segments.flipBit(segment, Segments.size(segment) - 1);
 

@@ -199,7 +199,7 @@ class KafkaEcosystemTest {
         List<String> read = new ArrayList<>();
         try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), values)) {
             consumer.subscribe(List.of(topic));
-            Await.nothingLacks(TIMEOUT, () -> {
+            Await.untilNoneMissing(TIMEOUT, () -> {
                 writer.assertRunning();
                 consumer.poll(Duration.ofMillis(200)).forEach(record -> read.add(record.key() + "=" + record.value()));
                 return read.contains(wanted) ? "" : wanted + " is not in " + read + "; " + writer;

@@ -148,7 +148,7 @@ class KafkaProgramsTest {
             for (String name : IDEMPOTENT) {
                 send(List.of(name), name.equals("confluent-kafka") ? lines.subList(1, RECORDS) : lines);
             }
-            loggedBefore.forEach((name, start) -> Await.nothingLacks(
+            loggedBefore.forEach((name, start) -> Await.untilNoneMissing(
                     ClientProcess.TIMEOUT,
                     () -> NOT_ENOUGH_REPLICAS
                                     .matcher(clients.get(name).errors().substring(start))
@@ -184,7 +184,7 @@ class KafkaProgramsTest {
 
     private void awaitEcho(List<String> lines) {
         for (ClientProcess client : clients.values()) {
-            Await.nothingLacks(
+            Await.untilNoneMissing(
                     ClientProcess.TIMEOUT,
                     () -> client.output().containsAll(lines) ? "" : client + " read only " + client.output());
         }
@@ -198,7 +198,7 @@ class KafkaProgramsTest {
                 consumer.assign(List.of(new TopicPartition(name, 0)));
                 consumer.seek(new TopicPartition(name, 0), 0);
                 List<String> stored = new ArrayList<>();
-                Await.nothingLacks(ClientProcess.TIMEOUT, () -> {
+                Await.untilNoneMissing(ClientProcess.TIMEOUT, () -> {
                     consumer.poll(Duration.ofMillis(100)).forEach(record -> stored.add(record.value()));
                     return stored.containsAll(lines) ? "" : clients.get(name) + " stored only " + stored;
                 });

@@ -311,7 +311,7 @@ class KafkaWireTest {
         CLUSTER.node(1).kill();
         CLUSTER.node(1).start();
         CLUSTER.awaitReady(1);
-        CLUSTER.led("trimmed", 0);
+        CLUSTER.awaitLeader("trimmed", 0);
         kafka.close();
         connect();
         produce("trimmed", RECORD, 11);

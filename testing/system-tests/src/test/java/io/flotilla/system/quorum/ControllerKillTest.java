@@ -32,7 +32,7 @@ class ControllerKillTest {
                         Stream.of(victim), IntStream.rangeClosed(1, 3).boxed().filter(id -> id != victim))
                 .toList();
         CLUSTER.createTopic(new NewTopic("both", 0, 0, Map.of(), Map.of(0, replicas)));
-        PartitionDescription led = CLUSTER.led("both", 0);
+        PartitionDescription led = CLUSTER.awaitLeader("both", 0);
         assertThat(led.leader()).isEqualTo(victim);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "both")) {
             load.awaitMore(2_000);

@@ -41,7 +41,7 @@ class SplitRolesTest {
     @Test
     void theOtherBrokerLeadsWhenTheLeaderIsKilled() {
         assertNoLossDuring("led", load -> {
-            PartitionDescription before = CLUSTER.led("led", 0);
+            PartitionDescription before = CLUSTER.awaitLeader("led", 0);
             CLUSTER.node(before.leader()).kill();
             CLUSTER.awaitOtherLeader("led", before);
             load.awaitMore(RECORDS);
@@ -79,7 +79,7 @@ class SplitRolesTest {
     @Test
     void brokerTransfersLeadershipOnShutdown() {
         assertNoLossDuring("handed", load -> {
-            PartitionDescription before = CLUSTER.led("handed", 0);
+            PartitionDescription before = CLUSTER.awaitLeader("handed", 0);
             NodeProcess node = CLUSTER.node(before.leader());
             assertThat(node.stop()).isEqualTo(SIGTERM_EXIT);
             assertThat(node.output()).containsSubsequence("controlled shutdown succeeded", "stopped");

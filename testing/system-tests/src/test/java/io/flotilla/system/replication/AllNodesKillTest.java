@@ -24,7 +24,7 @@ class AllNodesKillTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, "all")) {
             for (int kill = 0; kill < KILLS; kill++) {
                 load.awaitMore(RECORDS_BETWEEN);
-                CLUSTER.nodes().forEach(NodeProcess::shoot);
+                CLUSTER.nodes().forEach(NodeProcess::sendKill);
                 CLUSTER.nodes().forEach(NodeProcess::kill);
                 CLUSTER.nodes().forEach(NodeProcess::start);
                 CLUSTER.awaitFullIsr();

@@ -93,7 +93,7 @@ class FalseSuspicionTest {
 
     private static List<Integer> epochs(String topic) {
         return IntStream.range(0, PARTITIONS)
-                .map(number -> CLUSTER.led(topic, number).leaderEpoch())
+                .map(number -> CLUSTER.awaitLeader(topic, number).leaderEpoch())
                 .boxed()
                 .toList();
     }

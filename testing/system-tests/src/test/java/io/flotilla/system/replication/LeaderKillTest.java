@@ -68,7 +68,7 @@ class LeaderKillTest {
     }
 
     private static void killLeader(int partition, AckedLoad load) {
-        PartitionDescription before = CLUSTER.led("leaders", partition);
+        PartitionDescription before = CLUSTER.awaitLeader("leaders", partition);
         CLUSTER.node(before.leader()).kill();
         CLUSTER.awaitOtherLeader("leaders", before);
         load.awaitMore(RECORDS_BETWEEN);

@@ -85,7 +85,7 @@ class LeadershipTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, "handed")) {
             load.awaitMore(1_500);
             CLUSTER.awaitFullIsr();
-            PartitionDescription before = CLUSTER.led("handed", 0);
+            PartitionDescription before = CLUSTER.awaitLeader("handed", 0);
             NodeProcess node = CLUSTER.node(before.leader());
             assertThat(node.stop()).isEqualTo(SIGTERM_EXIT);
             assertThat(node.output()).containsSubsequence("controlled shutdown succeeded", "stopped");

@@ -57,7 +57,7 @@ class ManyTopicsTest {
             CLUSTER.admin().createTopics(topics).forEach(TopicResult::orThrow);
         }
         lap(TOPICS + " topics x " + PARTITIONS + " partitions x 3 replicas acknowledged");
-        Await.nothingLacks(TIMEOUT, ManyTopicsTest::unserved);
+        Await.untilNoneMissing(TIMEOUT, ManyTopicsTest::unserved);
         lap("every partition's leader responds");
         int consumed = consumeOne();
         lap("a consumer of " + consumed + " partitions has the only record in them");
@@ -72,7 +72,7 @@ class ManyTopicsTest {
         lap("a broker is dead, and the quorum has agreed to fence it");
         Await.until("the dead broker is fenced", TIMEOUT, () -> serving() == 2);
         lap("the other brokers have applied the fencing");
-        Await.nothingLacks(TIMEOUT, ManyTopicsTest::unserved);
+        Await.untilNoneMissing(TIMEOUT, ManyTopicsTest::unserved);
         lap("every partition's leader responds again");
         CLUSTER.node(victim).start();
         CLUSTER.awaitReady(3);

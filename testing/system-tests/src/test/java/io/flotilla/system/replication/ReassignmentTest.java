@@ -121,7 +121,7 @@ class ReassignmentTest {
     }
 
     private static void awaitMoved(String topic) {
-        Await.nothingLacks(
+        Await.untilNoneMissing(
                 TIMEOUT,
                 () -> CLUSTER.admin().listPartitionReassignments().stream()
                         .filter(move -> move.partition().topic().equals(topic))

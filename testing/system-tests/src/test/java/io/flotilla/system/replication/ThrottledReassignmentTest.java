@@ -135,14 +135,14 @@ class ThrottledReassignmentTest {
 
     /** Waits until the new broker holds this many bytes, checking the throttle meanwhile. */
     private void awaitCopied(long wanted) {
-        Await.nothingLacks(TIMEOUT, () -> {
+        Await.untilNoneMissing(TIMEOUT, () -> {
             long copied = checkThrottle();
             return copied >= wanted ? "" : copied + " bytes on node " + NEW + ", fewer than " + wanted;
         });
     }
 
     private void awaitMoved() {
-        Await.nothingLacks(TIMEOUT, () -> {
+        Await.untilNoneMissing(TIMEOUT, () -> {
             checkThrottle();
             List<PartitionReassignment> left = CLUSTER.admin().listPartitionReassignments();
             return left.isEmpty() ? "" : left.size() + " partitions are being moved, such as " + left.get(0);

@@ -202,7 +202,7 @@ class AuthorizationRulesTest {
 
     private static void restoreTopicAndGroup() {
         CLUSTER.fill(NAME, "v");
-        Await.nothingLacks(TlsClient.TIMEOUT, () -> {
+        Await.untilNoneMissing(TlsClient.TIMEOUT, () -> {
             try (Socket socket = CLUSTER.as("admin").socket(CLUSTER.client())) {
                 TlsClient.call(socket, KafkaRequests.findCoordinator(NAME, 4), (short) 4);
                 String committed = TlsClient.call(socket, KafkaRequests.commit(NAME, NAME, 0), (short) 9)

@@ -167,7 +167,7 @@ final class SecureCluster implements BeforeAllCallback, AfterAllCallback, TestEx
             assertThat(admin().createTopics(List.of(new NewTopic(topic, 1, 1))))
                     .allMatch(result -> result.error().isEmpty());
         }
-        Await.nothingLacks(TlsClient.TIMEOUT, () -> {
+        Await.untilNoneMissing(TlsClient.TIMEOUT, () -> {
             String body = "{\"records\":[{\"value\":\"" + value + "\"}]}";
             Scrape.Response response = as("admin").https(http(), "/v1/topics/" + topic + "/records", body);
             return response.status() == 200 ? "" : response.toString();

@@ -195,7 +195,7 @@ class SecurityRolloutTest {
 
     /** The restarted node can rejoin only through new connections, which use the new certificates. */
     private void killALeader(Load load) {
-        var before = cluster.led(TOPIC, 0);
+        var before = cluster.awaitLeader(TOPIC, 0);
         cluster.node(before.leader()).kill();
         cluster.awaitOtherLeader(TOPIC, before);
         load.awaitMore();

@@ -44,7 +44,7 @@ class HostNamesTest {
 
     private void assertReplicates(String topic, NodeProcess... nodes) throws IOException {
         for (NodeProcess node : nodes) {
-            Await.nothingLacks(Duration.ofSeconds(90), () -> {
+            Await.untilNoneMissing(Duration.ofSeconds(90), () -> {
                 assertThat(node.isRunning()).as(node::tail).isTrue();
                 return Scrape.get(node.property("http.listener"), "/health/ready")
                                         .status()

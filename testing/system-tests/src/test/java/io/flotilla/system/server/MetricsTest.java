@@ -46,7 +46,7 @@ class MetricsTest {
     }
 
     private static void awaitSum(String name, double wanted) {
-        Await.nothingLacks(TIMEOUT, () -> {
+        Await.untilNoneMissing(TIMEOUT, () -> {
             double now = sum(name);
             return now == wanted ? "" : name + " is " + now + ", not " + wanted;
         });

@@ -52,7 +52,7 @@ class CompactionTest {
         awaitCleaned("values", 3);
         assertThat(read("values")).isEqualTo(liveValues());
 
-        PartitionDescription before = CLUSTER.led("values", 0);
+        PartitionDescription before = CLUSTER.awaitLeader("values", 0);
         int stopped = before.replicas().stream()
                 .filter(id -> id != before.leader())
                 .findFirst()
@@ -60,10 +60,10 @@ class CompactionTest {
         CLUSTER.node(stopped).kill();
         for (int round = 0; round < 3; round++) {
             update("values", 150);
-            int leader = CLUSTER.led("values", 0).leader();
+            int leader = CLUSTER.awaitLeader("values", 0).leader();
             CLUSTER.node(leader).kill(); // possibly during a compaction
             CLUSTER.node(leader).start();
-            CLUSTER.led("values", 0);
+            CLUSTER.awaitLeader("values", 0);
         }
         update("values", 150);
         CLUSTER.node(stopped).start();
@@ -71,7 +71,7 @@ class CompactionTest {
         assertThat(CLUSTER.awaitEqualReplicas("values")).hasSize(3);
         assertThat(read("values")).isEqualTo(liveValues());
 
-        PartitionDescription last = CLUSTER.led("values", 0);
+        PartitionDescription last = CLUSTER.awaitLeader("values", 0);
         CLUSTER.node(last.leader()).kill();
         CLUSTER.awaitOtherLeader("values", last);
         assertThat(read("values")).isEqualTo(liveValues());

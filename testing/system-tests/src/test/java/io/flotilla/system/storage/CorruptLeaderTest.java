@@ -44,7 +44,7 @@ class CorruptLeaderTest {
     @Test
     void consumerThatHitsCorruptionIsServedByANewLeaderAndTheLogIsRepaired() {
         CLUSTER.createTopic("damaged", 1, 3);
-        PartitionDescription before = CLUSTER.led("damaged", 0);
+        PartitionDescription before = CLUSTER.awaitLeader("damaged", 0);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "damaged")) {
             load.awaitMore(RECORDS);
             load.end();
@@ -59,7 +59,7 @@ class CorruptLeaderTest {
     @Test
     void followerFetchOfACorruptActiveSegmentTriggersTheLeadersRepair() {
         CLUSTER.createTopic("needed", 1, 3);
-        PartitionDescription led = CLUSTER.led("needed", 0);
+        PartitionDescription led = CLUSTER.awaitLeader("needed", 0);
         int absent = led.replicas().stream()
                 .filter(replica -> replica != led.leader())
                 .findFirst()
@@ -67,7 +67,7 @@ class CorruptLeaderTest {
         CLUSTER.node(absent).kill();
         try (AckedLoad load = AckedLoad.on(CLUSTER, "needed").valuesOf(1_000)) {
             load.awaitMore(400);
-            PartitionDescription before = CLUSTER.led("needed", 0);
+            PartitionDescription before = CLUSTER.awaitLeader("needed", 0);
             Path segment = segment(before, "needed");
             Segments.flipBit(segment, Segments.size(segment) / 2);
             CLUSTER.node(absent).start();
@@ -83,7 +83,7 @@ class CorruptLeaderTest {
     void aCorruptPayloadIsNeverServed(String reader) throws IOException {
         CLUSTER.createTopic(reader, 1, 3);
         produce(reader);
-        PartitionDescription before = CLUSTER.led(reader, 0);
+        PartitionDescription before = CLUSTER.awaitLeader(reader, 0);
         Path segment = segment(before, reader);
         Segments.flipBit(segment, Segments.size(segment) - 1);
 
@@ -109,7 +109,7 @@ class CorruptLeaderTest {
         CLUSTER.createTopic(new NewTopic(topic, 1, 3).withConfigs(Map.of("segment.bytes", "1048576")));
         produce(topic, large, large, "last");
         assertThat(consume(topic).equals(List.of(large, large, "last"))).isTrue();
-        PartitionDescription before = CLUSTER.led(topic, 0);
+        PartitionDescription before = CLUSTER.awaitLeader(topic, 0);
         List<Path> segments = Segments.of(CLUSTER.node(before.leader()), topic + "-0");
         assertThat(segments).hasSize(2);
         Segments.flipBit(segments.get(0), 500_000);

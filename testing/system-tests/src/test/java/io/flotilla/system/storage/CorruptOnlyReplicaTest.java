@@ -81,7 +81,7 @@ class CorruptOnlyReplicaTest {
             assertReadBelow(corruptFrom);
 
             CLUSTER.admin().electLeaders(ElectionKind.UNCLEAN, List.of(PARTITION));
-            CLUSTER.led("only", 0);
+            CLUSTER.awaitLeader("only", 0);
             AckedLoad.Result result = load.verify();
             assertThat(result.lost()).isBetween(1, result.acked() - 1);
             assertThat(result.duplicated() + result.reordered() + result.aborted())

@@ -38,7 +38,7 @@ class DivergentReplicaTest {
         CLUSTER.createTopic("follower", 1, 3);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "follower").valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
-            PartitionDescription before = CLUSTER.led("follower", 0);
+            PartitionDescription before = CLUSTER.awaitLeader("follower", 0);
             int divergent = otherThanLeader(before);
             long damaged = scrub(divergent).damagedLogs();
             alterFirstSegment(divergent, "follower");
@@ -46,7 +46,7 @@ class DivergentReplicaTest {
             CLUSTER.awaitFullIsr();
             load.awaitMore(200);
             load.verify().assertIntact();
-            assertThat(CLUSTER.led("follower", 0).leaderEpoch()).isEqualTo(before.leaderEpoch());
+            assertThat(CLUSTER.awaitLeader("follower", 0).leaderEpoch()).isEqualTo(before.leaderEpoch());
             assertThat(CLUSTER.node(divergent).output()).contains("a majority of the replicas holds other records");
             assertThat(scrub(divergent).damagedLogs()).isEqualTo(damaged + 1);
             assertThat(scrub(before.leader()).differentLogs()).isPositive();
@@ -60,7 +60,7 @@ class DivergentReplicaTest {
         CLUSTER.createTopic("leader", 1, 3);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "leader").valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
-            PartitionDescription before = CLUSTER.led("leader", 0);
+            PartitionDescription before = CLUSTER.awaitLeader("leader", 0);
             alterFirstSegment(before.leader(), "leader");
             CLUSTER.awaitRepaired("leader", before);
             load.awaitMore(200);
@@ -76,7 +76,7 @@ class DivergentReplicaTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, "pair").valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
             load.end();
-            before = CLUSTER.led("pair", 0);
+            before = CLUSTER.awaitLeader("pair", 0);
         }
         long different = scrub(before.leader()).differentLogs();
         alterFirstSegment(otherThanLeader(before), "pair");

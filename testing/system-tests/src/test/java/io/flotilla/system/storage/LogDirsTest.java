@@ -106,10 +106,10 @@ class LogDirsTest {
 
             fault.run();
 
-            Await.nothingLacks(
+            Await.untilNoneMissing(
                     TIMEOUT,
                     () -> dirs(name, victim).get(failing).online() ? "the directory still counts as online" : "");
-            Await.nothingLacks(
+            Await.untilNoneMissing(
                     TIMEOUT,
                     () -> hit.stream().anyMatch(partition -> isInSync(name, partition, victim)) ? "still in sync" : "");
             load.awaitMore(RECORDS);

@@ -143,7 +143,7 @@ class RetentionTest {
     }
 
     private static void killLeader(String topic) {
-        PartitionDescription before = CLUSTER.led(topic, 0);
+        PartitionDescription before = CLUSTER.awaitLeader(topic, 0);
         CLUSTER.node(before.leader()).kill();
         CLUSTER.awaitOtherLeader(topic, before);
         CLUSTER.node(before.leader()).start();

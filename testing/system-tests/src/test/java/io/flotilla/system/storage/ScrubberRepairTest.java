@@ -34,7 +34,7 @@ class ScrubberRepairTest {
         CLUSTER.createTopic("closed", 1, 3);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "closed").valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
-            PartitionDescription before = CLUSTER.led("closed", 0);
+            PartitionDescription before = CLUSTER.awaitLeader("closed", 0);
             List<Path> segments = Segments.of(CLUSTER.node(before.leader()), "closed-0");
             assertThat(segments).hasSizeGreaterThan(1);
             Segments.flipBit(segments.get(0), Segments.size(segments.get(0)) / 2);

@@ -159,7 +159,7 @@ public final class AckedLoad implements AutoCloseable {
         int wanted = acked() + records;
         while (acked() < wanted) {
             int next = Math.min(wanted, acked() + PROGRESS_RECORDS);
-            Await.nothingLacks(
+            Await.untilNoneMissing(
                     PROGRESS_TIMEOUT, () -> acked() >= next ? "" : "acknowledgements: " + acked() + " of " + next);
         }
     }

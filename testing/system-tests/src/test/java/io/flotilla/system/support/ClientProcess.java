@@ -59,7 +59,7 @@ public final class ClientProcess implements AutoCloseable {
     }
 
     public int awaitExit() {
-        Await.nothingLacks(TIMEOUT, () -> process.isAlive() ? "still running: " + this : "");
+        Await.untilNoneMissing(TIMEOUT, () -> process.isAlive() ? "still running: " + this : "");
         return process.exitValue();
     }
 

@@ -36,9 +36,9 @@ public final class TestCluster extends LocalCluster<NodeProcess>
     private final Map<String, String> settings = new TreeMap<>();
 
     private TestCluster(
-            List<Integer> controllers, List<Integer> founders, List<Integer> brokers, boolean behindProxies) {
+            List<Integer> controllers, List<Integer> initialVoters, List<Integer> brokers, boolean behindProxies) {
         super(
-                new ClusterLayout(controllers, founders, brokers, behindProxies),
+                new ClusterLayout(controllers, initialVoters, brokers, behindProxies),
                 Path.of("target", "process", UUID.randomUUID().toString().substring(0, 8))
                         .toAbsolutePath());
         with(Map.of());
@@ -91,15 +91,15 @@ public final class TestCluster extends LocalCluster<NodeProcess>
     }
 
     /** Like {@link #ofRoles}, but only the first controllers are initial voters; the others are not started. */
-    public static TestCluster ofFounders(int founders, int controllers, int brokers) {
+    public static TestCluster ofFounders(int initialVoters, int controllers, int brokers) {
         return new TestCluster(
-                upTo(1, controllers), upTo(1, founders), upTo(controllers + 1, controllers + brokers), false);
+                upTo(1, controllers), upTo(1, initialVoters), upTo(controllers + 1, controllers + brokers), false);
     }
 
     /** Adds these keys to every node's server.properties. Call it before the cluster starts. */
     public TestCluster with(Map<String, String> more) {
         settings.putAll(more);
-        layout.ids().forEach(id -> put(id, newNode(id, !layout.founders().contains(id))));
+        layout.ids().forEach(id -> put(id, newNode(id, !layout.initialVoters().contains(id))));
         return this;
     }
 
@@ -145,7 +145,7 @@ public final class TestCluster extends LocalCluster<NodeProcess>
                         .forEach(id -> proxies.put(id, new TcpProxy(layout.proxyPort(id), layout.internalPort(id))));
             }
             for (int id : layout.ids()) {
-                if (layout.founders().contains(id) || layout.brokers().contains(id)) {
+                if (layout.initialVoters().contains(id) || layout.brokers().contains(id)) {
                     node(id).start();
                 }
             }
@@ -220,7 +220,7 @@ public final class TestCluster extends LocalCluster<NodeProcess>
     /** Waits until the replicas of every partition of a topic hold the same bytes, up to the leader's end. */
     public List<ReplicaDigest> awaitEqualReplicas(String topic) {
         List<ReplicaDigest> last = new ArrayList<>();
-        Await.nothingLacks(READY, () -> {
+        Await.untilNoneMissing(READY, () -> {
             int partitions = Objects.requireNonNull(
                             admin().describeTopics(List.of(topic)).get(topic))
                     .partitions()

@@ -161,7 +161,7 @@ class GroupToolsTest {
     void activeGroupIsDescribedButCannotBeResetOrDeleted() {
         Process member = Command.start(on("verifiable-consumer", "--topic", "songs", "--group-id", "living"));
         try {
-            Await.nothingLacks(
+            Await.untilNoneMissing(
                     TIMEOUT,
                     () -> describe("living").members().stream()
                                     .anyMatch(known -> known.assigned().size() == 1)
@@ -187,7 +187,7 @@ class GroupToolsTest {
         assertThat(result.output())
                 .contains("partitions_assigned", "records_consumed", "\"minOffset\":0,\"maxOffset\":9")
                 .contains("offsets_committed", "\"success\":true", "partitions_revoked", "shutdown_complete");
-        Await.nothingLacks(
+        Await.untilNoneMissing(
                 TIMEOUT, () -> describe("living").state() == ConsumerGroupState.EMPTY ? "" : "it still has members");
         Command deleted = run("consumer-groups --delete --group living --group nobody");
         assertThat(deleted.code()).isOne();
