@@ -231,7 +231,13 @@ final class CleanerTask {
     private void write(List<LogSegment> segments, CompactionFilter filter) {
         int first = 0;
         while (first < segments.size() && abortReason == null) {
-            first += writeGroup(segments.subList(first, segments.size()), filter);
+            int count = writeGroup(segments.subList(first, segments.size()), filter);
+            if (abortReason == CleanerStats.Outcome.SEGMENT_TOO_LARGE && count > 0) {
+                // Merge only the segments that fitted. The next one may fit in a file of its own.
+                abortReason = null;
+                count = writeGroup(segments.subList(first, first + count), filter);
+            }
+            first += count;
         }
     }
 
