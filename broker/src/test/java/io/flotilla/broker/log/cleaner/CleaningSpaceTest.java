@@ -19,6 +19,7 @@ import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.CleanupPolicy;
+import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.time.SystemClock;
@@ -46,6 +47,10 @@ class CleaningSpaceTest {
 
     /** A log with several segments, most of whose records are superseded. */
     private void logOn(long freeBytesMin) {
+        logOn(freeBytesMin, KEYS);
+    }
+
+    private void logOn(long freeBytesMin, int keys) {
         var config = new LogConfig(
                 SEGMENT_BYTES,
                 200,
@@ -64,7 +69,7 @@ class CleaningSpaceTest {
         for (int i = 0; i < BATCHES; i++) {
             log.appendAsLeader(
                     new RecordBatchBuilder(Codec.NONE, 0)
-                            .add(1_000, new byte[] {(byte) (i % KEYS)}, new byte[100])
+                            .add(1_000, new byte[] {(byte) (i % keys)}, new byte[100])
                             .build(),
                     0,
                     1_000);
@@ -131,6 +136,23 @@ class CleaningSpaceTest {
 
         assertCleansWhole();
         assertThat(directory.space().hasRoomFor(990_000)).isFalse();
+    }
+
+    @Test
+    void segmentsThatWouldExceedTheMaximumSizeTogetherAreMergedInSmallerGroups() {
+        logOn(0, BATCHES);
+        var before = content();
+        int segments = log.view().extents().size();
+        log.configure(LogSettings.of(Map.of("segment.bytes", "1048576")));
+        var limits = new CleanerTask.Limits(100, 2 * SEGMENT_BYTES);
+        cleaner = new LogCleaner(List.of(directory), limits, CleanerThrottler.UNLIMITED, new SystemClock());
+
+        assertThat(cleaner.cleanDirtyLogs()).isEqualTo(1);
+
+        assertThat(content()).isEqualTo(before);
+        assertThat(log.view().extents())
+                .hasSizeLessThan(segments)
+                .allMatch(extent -> extent.sizeBytes() <= 2 * SEGMENT_BYTES);
     }
 
     @Test
