@@ -235,22 +235,24 @@ final class Commits {
             return done;
         }
         core.loop()
-                .execute(() -> core.requireGroup().offsets().fetch(requested.keySet(), waitMs, new ResponseListener<>() {
-                    @Override
-                    public void onResponse(Offsets response) {
-                        Map<TopicPartition, @Nullable OffsetAndMetadata> found = new TreeMap<>();
-                        requested.forEach((identity, partition) ->
-                                found.put(partition, offset(response.committed().get(identity))));
-                        done.complete(found);
-                        core.buffer().signal();
-                    }
+                .execute(() -> core.requireGroup()
+                        .offsets()
+                        .fetch(requested.keySet(), waitMs, new ResponseListener<>() {
+                            @Override
+                            public void onResponse(Offsets response) {
+                                Map<TopicPartition, @Nullable OffsetAndMetadata> found = new TreeMap<>();
+                                requested.forEach((identity, partition) -> found.put(
+                                        partition, offset(response.committed().get(identity))));
+                                done.complete(found);
+                                core.buffer().signal();
+                            }
 
-                    @Override
-                    public void failed(FlotillaError error) {
-                        done.completeExceptionally(error.exception());
-                        core.buffer().signal();
-                    }
-                }));
+                            @Override
+                            public void failed(FlotillaError error) {
+                                done.completeExceptionally(error.exception());
+                                core.buffer().signal();
+                            }
+                        }));
         return done;
     }
 

@@ -78,7 +78,8 @@ public final class ClusterLayout {
         if (controller && joins) {
             properties.merge("listeners", ",RAFT://127.0.0.1:" + raftPort(id), String::concat);
         } else if (controller) {
-            properties.put("controller.quorum.voters", each(initialVoters, node -> node + "@127.0.0.1:" + raftPort(node)));
+            properties.put(
+                    "controller.quorum.voters", each(initialVoters, node -> node + "@127.0.0.1:" + raftPort(node)));
         }
         if (broker || (controller && joins)) {
             properties.put("controller.quorum.bootstrap.servers", each(controllers, this::internal));

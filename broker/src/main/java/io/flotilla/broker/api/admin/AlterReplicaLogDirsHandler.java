@@ -88,7 +88,9 @@ final class AlterReplicaLogDirsHandler {
 
         @Nullable
         Void take(
-                @Nullable MoveLogsResponse response, @Nullable Throwable failure, List<@Nullable FlotillaError> errors) {
+                @Nullable MoveLogsResponse response,
+                @Nullable Throwable failure,
+                List<@Nullable FlotillaError> errors) {
             synchronized (errors) {
                 for (int i = 0; i < places.size(); i++) {
                     if (failure != null) {
