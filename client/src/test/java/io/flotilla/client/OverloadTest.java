@@ -29,7 +29,7 @@ import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Clients back off from a broker at its limits, and never stall its responses. */
+/** Clients back off from an overloaded broker, and keep reading responses so that flow control never blocks it. */
 @Timeout(60)
 class OverloadTest {
     private static final String TOPIC = "songs";

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A pattern encoder whose {@code %msg} and {@code %ex} escape control and invisible characters, so that client input in
- * a message or an exception cannot forge a log line. Every appender uses it. Thread-safe.
+ * a message or an exception cannot forge a log line. The server's and the CLI's Logback configurations use it.
+ * Thread-safe.
  */
 public final class EscapingEncoder extends PatternLayoutEncoderBase<ILoggingEvent> {
     @Override

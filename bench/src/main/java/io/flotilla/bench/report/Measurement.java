@@ -23,7 +23,10 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
     /** The metric that the workload is ranked by. */
     static final String VALUE = "value";
 
-    /** Reads what {@code --output} wrote, in order of first appearance. Skips blank lines and machine rates. */
+    /**
+     * Reads a results file written by {@code --output}, and groups its rounds by workload and options, in file order.
+     * Skips blank lines and the results of {@code bench.sh machine}.
+     */
     static List<Measurement> read(Path file) throws IOException {
         ObjectMapper json = new ObjectMapper();
         Map<List<Object>, Measurement> all = new LinkedHashMap<>();
@@ -91,7 +94,7 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
         return has("ack_p50_ms");
     }
 
-    /** The prefix of the latency percentiles that the workload is about. */
+    /** The name prefix of the latency metrics: "e2e" if end-to-end latency was measured, otherwise "ack". */
     String latencyMetric() {
         return has("e2e_p50_ms") ? "e2e" : "ack";
     }

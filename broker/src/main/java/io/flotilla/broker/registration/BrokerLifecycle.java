@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The lifecycle of one broker incarnation: it marks the log directories, registers, catches up with the metadata,
- * reports lost logs, is unfenced, and ends with a controlled shutdown. Confined to its loop; the wiring stops it last.
+ * The lifecycle of one broker incarnation: it records its incarnation id in the log directories, registers, catches up
+ * with the metadata, reports lost logs, is unfenced, and ends with a controlled shutdown. Confined to its loop; stop it
+ * after the controlled shutdown and before the partitions.
  *
  * <p>Losing the registration is fatal (R6). If the broker registered again, two processes with the same id would
  * replace each other forever.
@@ -119,7 +120,10 @@ public final class BrokerLifecycle {
         return controllerRevision;
     }
 
-    /** Whether the latest heartbeat response fenced this broker; any thread. */
+    /**
+     * Whether this broker is fenced, according to the latest heartbeat response; also true before the first response
+     * and after {@link #stop}. Any thread.
+     */
     public boolean fenced() {
         return fenced;
     }
@@ -130,7 +134,10 @@ public final class BrokerLifecycle {
         return known == null ? -1 : known.brokerEpoch();
     }
 
-    /** When the controller last responded to a heartbeat (R13); any thread. */
+    /**
+     * When the controller last accepted a heartbeat, initially the time of construction. Leaders use it to detect that
+     * they are isolated (R13). Any thread.
+     */
     public long controllerHeardAtNanos() {
         return session.heardAtNanos();
     }
@@ -159,7 +166,10 @@ public final class BrokerLifecycle {
                 .anyMatch(broker -> broker.shuttingDown() && !broker.fenced());
     }
 
-    /** Redirects heartbeats to the controller that the feed names, and retries a pending registration. Any thread. */
+    /**
+     * Called when the metadata feed reports the active controller. Switches heartbeats to it unless the current
+     * controller still responds, and retries a pending registration. Any thread.
+     */
     public void onActiveController(Endpoint controller) {
         ports.loop().execute(() -> {
             session.onActiveController(controller);
@@ -266,7 +276,7 @@ public final class BrokerLifecycle {
                         || kind == ErrorKind.PERMISSION_DENIED);
     }
 
-    /** The revision is read before the lost replicas, so that they are complete for it. */
+    /** Reads the metadata image before the lost logs, so that the report covers every replica of that revision. */
     private Heartbeat heartbeat() {
         Registered known = Objects.requireNonNull(accepted, "heartbeat before broker registration");
         MetadataImage image = ports.metadata().image();

@@ -30,7 +30,7 @@ class ManyMovesTest {
     }
 
     @Test
-    void oneLogIsPausedAtATimeAndTheMoverFinishesItFirst() {
+    void onlyOneLogIsPausedAtATimeAndOtherCopiesWaitForIt() {
         produceToEach(4, 900_000);
         moveAll();
         for (int i = 0; i < 10 * PARTITIONS && moved() < PARTITIONS; i++) {
@@ -59,7 +59,7 @@ class ManyMovesTest {
     void stopInterruptsTheCurrentRoundAndARestartResumesTheMoves() {
         produceToEach(4, 900_000);
         moveAll();
-        broker.rounds(PARTITIONS); // every future log now matches its source
+        broker.rounds(PARTITIONS); // checks every future log for divergence, but copies nothing yet
         long[] written = {0};
         broker.afterWrites = () -> {
             written[0]++;

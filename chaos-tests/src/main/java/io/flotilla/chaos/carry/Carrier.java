@@ -24,7 +24,10 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Produces the text, kills a node midway, and reads everything back with both Java clients. Not thread-safe. */
+/**
+ * Produces each line of a text file as a record, optionally kills a node midway, and reads the topic back with
+ * Flotilla's and Kafka's Java consumers. Not thread-safe.
+ */
 final class Carrier {
     private static final int REPLICAS_MAX = 3;
     private static final double KILL_AT_SHARE = 0.4;

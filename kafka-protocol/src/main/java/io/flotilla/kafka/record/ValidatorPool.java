@@ -6,8 +6,8 @@ import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
 
 /**
- * Reuses validators with their buffers and zstd contexts. Holds one for each thread that has used it at the same time,
- * for the life of the process. Thread-safe.
+ * Reuses validators with their buffers and zstd contexts. Grows to the peak number of concurrent callers, and never
+ * shrinks. Thread-safe.
  */
 final class ValidatorPool {
     private final int uncompressedBytesMax;

@@ -36,7 +36,7 @@ class DiskFailoverTest {
     }
 
     @Test
-    void disksThatAreAllSlowKeepTheirLeaderAndStopCountingAsStalled() {
+    void whenAllDisksAreSlowTheLeaderDoesNotResignAndRaisesItsStallTimeout() {
         assertThat(resignsAfterMs(300_000, 6_000, 3_000, 4_000)).isEqualTo(NEVER);
         assertThat(disk.limitNanos()).isGreaterThan(6_000 * MS);
     }
@@ -47,7 +47,7 @@ class DiskFailoverTest {
     }
 
     @Test
-    void withoutAHealthyMajorityItStaysAndAppendsOneNoOp() {
+    void withoutAHealthyMajorityAHungLeaderAppendsOneNoOpAndDoesNotResign() {
         assertThat(resignsAfterMs(60_000, HUNG, 5, HUNG)).isEqualTo(NEVER);
         assertThat(appendedAtMs).hasSize(1);
     }
@@ -68,7 +68,7 @@ class DiskFailoverTest {
     }
 
     @Test
-    void aSharedHangKeepsTheLeaderAndDoesNotHideTheNextOne() {
+    void leaderDoesNotResignWhenAllDisksHangButDoesWhenOnlyItsOwnHangsLater() {
         assertThat(resignsAfterMs(20_000, HUNG, HUNG, HUNG)).isEqualTo(NEVER);
         assertThat(resignsAfterMs(500, HUNG, 5, 5))
                 .as("the followers recover first")

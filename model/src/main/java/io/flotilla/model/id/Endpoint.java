@@ -19,7 +19,7 @@ public record Endpoint(String host, int port) {
     /**
      * Reads "host:port", with the host of an IPv6 address in brackets.
      *
-     * @throws IllegalArgumentException with a message for people when the text is something else
+     * @throws IllegalArgumentException if the text is not a valid host:port; the message can be shown to users
      */
     public static Endpoint parse(String text) {
         int colon = text.lastIndexOf(':');
@@ -37,7 +37,7 @@ public record Endpoint(String host, int port) {
         }
     }
 
-    /** Whether the host means "all addresses of this machine": good to listen on, nothing to connect to. */
+    /** Whether the host is a wildcard address such as 0.0.0.0, which a listener can bind to but must not advertise. */
     public boolean isWildcard() {
         return WILDCARDS.contains(host);
     }

@@ -146,7 +146,10 @@ public final class GroupApi {
         });
     }
 
-    /** Fails if the request names a topic that the caller may not describe; a request for all omits those. */
+    /**
+     * Fails if the request names a topic that the caller may not describe. A request without partitions returns the
+     * offsets of every topic that the caller may describe.
+     */
     public CompletionStage<FetchOffsetsResponse> fetchOffsets(FetchOffsetsRequest request, CallContext caller) {
         String group = request.getGroup();
         List<NamedPartitions> wanted = GroupMessages.partitions(request.getPartitionsList());
@@ -168,7 +171,8 @@ public final class GroupApi {
     }
 
     /**
-     * Kafka's OffsetFetch, which also returns negative offsets. Omits the topics that the caller may not describe.
+     * Kafka's OffsetFetch. Unlike {@link #fetchOffsets}, it also returns committed offsets that are negative. Omits the
+     * topics that the caller may not describe.
      *
      * @param wanted absent means all
      */
@@ -326,7 +330,7 @@ public final class GroupApi {
         return new AuthorizedItems<>(groups, group -> authorizer.check(caller, operation, group));
     }
 
-    /** @param request for a Kafka request, its native equivalent */
+    /** @param request recorded in the audit log; for a Kafka request, pass the equivalent gRPC message */
     private <R> CompletableFuture<R> audited(CallContext caller, Message request, CompletionStage<R> result) {
         return authorizer.acls().audit().change(caller, request, result);
     }

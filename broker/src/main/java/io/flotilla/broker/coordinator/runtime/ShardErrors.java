@@ -40,7 +40,10 @@ final class ShardErrors {
         };
     }
 
-    /** Maps a failed confirmation of leadership. Only operations without records wait for one. */
+    /**
+     * Maps a failed check that this broker still leads the partition to a coordinator error. Only operations that write
+     * no records need the check, so the outcome is NOT_APPLIED.
+     */
     FlotillaError unconfirmed(FlotillaError error) {
         ErrorCode code = switch (error.code()) {
             case NOT_LEADER_OR_FOLLOWER, LEADER_NOT_AVAILABLE, FENCED_LEADER_EPOCH, KAFKA_STORAGE_ERROR ->

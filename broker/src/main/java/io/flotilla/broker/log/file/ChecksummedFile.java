@@ -17,7 +17,10 @@ public final class ChecksummedFile {
     public record Content(
             @Nullable ByteBuffer bytes, @Nullable String corruption) {}
 
-    /** Replaces the file; no effect on a full disk. The caller must call {@link Disk#syncDirectory}. */
+    /**
+     * Replaces the file atomically. If the disk is full, throws and leaves the old file unchanged. The caller must call
+     * {@link Disk#syncDirectory}.
+     */
     public static void replace(Disk disk, String path, ByteBuffer content) {
         String temporary = path + LogFileNames.TEMPORARY;
         if (disk.exists(temporary)) {

@@ -152,7 +152,7 @@ class TopicsTest {
     }
 
     @Test
-    void topicsAreDeletedByNameByIdOrByBoth() {
+    void topicsAreDeletedByNameOrIdAndAMismatchedPairIsRejected() {
         TopicId a = cluster.topic("a", Map.of(), 1);
         TopicId b = cluster.topic("b", Map.of(), 1);
         TopicId c = cluster.topic("c", Map.of(), 1);

@@ -42,7 +42,7 @@ public final class MetadataPrefix implements Predicate {
         }
     }
 
-    /** Compares only the part that brokers receive; the controller's cache of request results is its own. */
+    /** Compares the history id, cluster id, brokers and topics; the other parts of the image are not checked. */
     private static boolean same(MetadataImage one, MetadataImage other) {
         return one.historyId().equals(other.historyId())
                 && one.clusterId().equals(other.clusterId())
