@@ -379,7 +379,7 @@ public final class Admin implements AutoCloseable {
     /** Looks up an offset for each partition; -1 if no record matches. */
     public Map<TopicPartition, Long> listOffsets(Map<TopicPartition, OffsetSpec> specs) {
         Map<TopicPartition, OffsetQuestion> queriesByPartition = new TreeMap<>();
-        specs.forEach((partition, spec) -> queriesByPartition.put(partition, OffsetSpec.toQuery(spec)));
+        specs.forEach((partition, spec) -> queriesByPartition.put(partition, OffsetSpec.question(spec)));
         Map<TopicPartition, Long> offsets = new TreeMap<>();
         queries.find(queriesByPartition).forEach((partition, found) -> offsets.put(partition, found.offset()));
         return offsets;

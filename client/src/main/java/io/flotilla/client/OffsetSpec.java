@@ -32,7 +32,7 @@ public sealed interface OffsetSpec {
     record AtTime(long timestampMs) implements OffsetSpec {}
 
     /** Converts a spec to the client's internal query. */
-    static OffsetQuestion toQuery(OffsetSpec spec) {
+    static OffsetQuestion question(OffsetSpec spec) {
         return spec instanceof AtTime time
                 ? new OffsetQuestion(FetchTransport.OffsetSpec.TIMESTAMP, time.timestampMs())
                 : new OffsetQuestion(((Bound) spec).spec(), 0);
