@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The system clock, guarded so that a wrong time deletes nothing. While the wall clock is not trusted,
- * {@link #expiryMs} stands still and {@link #wallMs} returns an estimate that errs late, since data stamped too early
- * would expire too early afterwards. Every clock is tracked as its offset from the local monotonic clock, so the first
- * reading after a jump detects it. Thread-safe; a trusted reading takes no lock.
+ * Wraps the system clock so that a wrong time cannot expire data. While the wall clock is not trusted,
+ * {@link #expiryMs} does not advance, and {@link #wallMs} returns an estimate that is biased towards later times,
+ * because data with too early a timestamp would expire too soon. The local and the peers' clocks are tracked as offsets
+ * from the local monotonic clock, so a jump is detected at once. Thread-safe; lock-free while the clock is trusted.
  */
 public final class BrokerClock implements Clock {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerClock.class);
@@ -34,11 +34,11 @@ public final class BrokerClock implements Clock {
     /** The last trusted time, lowered to the earliest time that any clock has shown since. */
     private long heldMs;
 
-    /** Monotonic. The most recent jump has settled at this time. */
+    /** The monotonic time at which the expiry pause after the last jump ends. */
     private long settledAtMs = NONE;
 
     private long jumpMs;
-    /** Monotonic. From this time on a clock that no peer has verified is trusted. */
+    /** The monotonic time from which the clock is trusted even if no peer has reported its time. */
     private long trustAloneAtMs = Long.MAX_VALUE;
 
     /**
@@ -89,7 +89,7 @@ public final class BrokerClock implements Clock {
         return state != State.TRUSTED;
     }
 
-    /** The largest distance to a peer's clock in milliseconds; 0 without peers. */
+    /** The largest difference from a peer's clock in milliseconds; 0 without peers. */
     public synchronized long maxSkewMs() {
         long offsetMs = system.wallMs() - monotonicMs();
         return peerOffsets().map(peer -> Math.abs(offsetMs - peer)).max().orElse(0);
@@ -156,7 +156,7 @@ public final class BrokerClock implements Clock {
         if (2 * agreeing <= 1 + samples.size()) {
             return State.SKEWED;
         }
-        // Agreement does not excuse a jump: a faulty time server moves all clocks.
+        // A jump pauses expiry even if the peers agree, because a faulty time server moves all clocks.
         return nowMs < settledAtMs && !agree(offsetMs, trustedOffsetMs) ? State.JUMPED : State.TRUSTED;
     }
 

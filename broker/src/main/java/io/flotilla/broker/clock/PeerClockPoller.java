@@ -16,10 +16,10 @@ import java.util.stream.Collectors;
 
 /** Asks other brokers for their time and reports it to the {@link BrokerClock}. Owned by the metadata loop. */
 public final class PeerClockPoller implements MetadataListener {
-    /** With the local clock, enough to outvote two wrong ones. */
+    /** Four peers and the local clock are enough for a majority against two wrong clocks. */
     private static final int PEERS_MAX = 4;
 
-    /** Also the longest round trip, so a sample is off by at most half of it. */
+    /** The poll interval and the longest accepted round trip, so a sample is off by at most half of this. */
     private static final long INTERVAL_MS = 2_000;
 
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(INTERVAL_MS);
@@ -68,7 +68,7 @@ public final class PeerClockPoller implements MetadataListener {
         Set<Integer> polled = image.brokers().eligible().stream()
                 .map(BrokerRegistration::brokerId)
                 .filter(id -> id != brokerId)
-                .sorted(Comparator.comparing(id -> id < brokerId)) // the following ids, wrapping around
+                .sorted(Comparator.comparing(id -> id < brokerId)) // the next higher ids, wrapping around
                 .limit(PEERS_MAX)
                 .collect(Collectors.toCollection(TreeSet::new));
         clock.updatePeers(polled, image.brokers().all().size() == 1);

@@ -2,7 +2,6 @@ package io.flotilla.broker.log;
 
 /** The first offset, last offset and size of an append. */
 public record AppendedRange(long baseOffset, long lastOffset, int bytes) {
-    /** Offset after the last record. */
     public long nextOffset() {
         return lastOffset + 1;
     }

@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The compacted replacement of one or more segments, in a {@code .cleaned} file. Filler batches cover removed ones, so
- * offsets stay contiguous. Used and closed by one cleaner thread.
+ * The compacted replacement of one or more segments, in a {@code .cleaned} file. Empty filler batches take the offsets
+ * of removed batches, so offsets stay contiguous. Used and closed by one cleaner thread.
  */
 public final class CleanedSegment {
     private static final int BUFFER_BYTES = 1 << 20;
@@ -21,7 +21,7 @@ public final class CleanedSegment {
     private final DiskFile file;
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
 
-    /** A filler that may still grow; null without one. */
+    /** An unwritten filler batch, which is extended if the next batch is removed too; null if there is none. */
     private @Nullable BatchView pendingFiller;
 
     private boolean changed;
@@ -49,13 +49,13 @@ public final class CleanedSegment {
         return segment.baseOffset();
     }
 
-    /** Bytes of batches so far. */
+    /** The size of the batches added so far, including buffered ones. */
     public long sizeBytes() {
         var filler = pendingFiller;
         return segment.sizeBytes() + (filler == null ? 0L : filler.sizeBytes());
     }
 
-    /** Appends {@code entry}, the retained part of the next batch, or a filler for its offsets if that is null. */
+    /** Appends {@code entry}, the retained part of {@code batch}, or a filler batch if {@code entry} is null. */
     public void add(BatchView batch, @Nullable ByteBuffer entry) {
         if (entry == null) {
             replaceWithFiller(batch);

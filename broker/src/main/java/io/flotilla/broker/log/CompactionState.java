@@ -42,13 +42,13 @@ public final class CompactionState {
     /** Replaced segments that older views may still read. Guarded by itself, so the loop never waits for a swap. */
     private final List<Retired> retired = new ArrayList<>();
 
-    /** Guarded by this: claims taken before the last change are stale. */
+    /** Guarded by this: incremented by every truncation, which makes earlier claims stale. */
     private int changes;
 
-    /** Guarded by this: the loop is about to change the files. */
+    /** Guarded by this: the loop is truncating the log. */
     private boolean changing;
 
-    /** Guarded by this: retention has removed everything below. */
+    /** Guarded by this: the segments below this offset have been removed from the log. */
     private long deletedBelow;
 
     /** Guarded by this. */
@@ -71,7 +71,7 @@ public final class CompactionState {
 
     private record Replaced(List<LogSegment> old, LogSegment cleaned) {}
 
-    /** A segment to release at a deadline, which is {@link #UNSET} until the next periodic check. */
+    /** A replaced segment and when to close it; {@link #UNSET} until {@link #release} first sees it. */
     private record Retired(LogSegment segment, long dueNanos) {}
 
     CompactionState(PartitionLog log, LogStorage storage, IndexFiles indexFiles, Supplier<LogConfig> config) {
@@ -104,14 +104,14 @@ public final class CompactionState {
     /**
      * The snapshot of the log that one cleaning works on.
      *
-     * @param checkpointedStart the durable log start offset; records above it may reappear after a restart
-     * @param limit everything below is committed and durable, including its index files
+     * @param checkpointedStart the durable log start offset; deleted records from here on may reappear after a restart
+     * @param limit all records below this offset are committed and durable, and their index files are written
      */
     public record Claim(LogView view, long checkpointedStart, long limit, long cleanedTo, int changes) {}
 
     /** Claims the log. Returns false if it is closed, claimed, or has cleaned segments still to install. */
     public synchronized boolean claim() {
-        if (claimed || closed || !ready.isEmpty() || installing) { // order matters: dequeuing sets the flag first
+        if (claimed || closed || !ready.isEmpty() || installing) { // flag last: it is set before a dequeue
             return false;
         }
         claimed = !storage.checkpoint().mayRepeatReplay();
@@ -156,7 +156,7 @@ public final class CompactionState {
         if (file.segment().nextOffset() <= deletedBelow) {
             return Outcome.NOT_WANTED;
         }
-        segments.forEach(LogSegment::detach); // a file or an index that cannot be read is no failure of the directory
+        segments.forEach(LogSegment::detach); // done first, since a read error must not fail the directory
         storage.health()
                 .runOrFailUnlessFull(() -> new SegmentSwap(storage.disk(), storage.folder())
                         .replace(segments, file.segment(), claim.limit()));
@@ -230,7 +230,7 @@ public final class CompactionState {
         }
     }
 
-    /** Precedes segment deletion; true if the list changed. Call {@link #onViewPublished} afterwards. */
+    /** Call before deleting segments, and {@link #onViewPublished} after. True if cleaned segments were installed. */
     synchronized boolean beforeDeleteBelow(long offset, LogSegments segments) {
         deletedBelow = Math.max(deletedBelow, offset);
         return installInto(segments);

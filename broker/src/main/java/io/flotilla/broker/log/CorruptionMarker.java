@@ -10,9 +10,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log's corruption state, and the marker file that preserves corruption found at run time. Recovery trusts the marker
- * whatever it reads itself; it goes with the folder when the log is replaced. Set on the loop, written off the loop,
- * read by any thread.
+ * A log's corruption state, and the marker file that preserves corruption found at run time. Recovery treats a marked
+ * log as corrupt even if all its batches are valid. Set on the loop, written off the loop, read by any thread.
  */
 final class CorruptionMarker {
     static final String FILE = "damage";
@@ -20,7 +19,7 @@ final class CorruptionMarker {
     private final LogStorage storage;
     private volatile @Nullable LogCorruption found;
 
-    /** Readers stop here. Data that recovery validated stays readable. */
+    /** Readers stop at this offset. Only run-time corruption sets it: recovery already ends a log at a defect. */
     private volatile long readableEnd = Long.MAX_VALUE;
 
     /** The next start will see the corruption, provided the marker could be written. */
@@ -60,7 +59,7 @@ final class CorruptionMarker {
 
     /**
      * Checkpoints the offsets, so the committed prefix stays readable, and writes the marker. Durable on return, unless
-     * the disk is full or fails, which is tolerated.
+     * the disk is full or fails; neither throws.
      */
     void write(Supplier<LogOffsets> offsets) {
         var corruption = found;
@@ -79,7 +78,7 @@ final class CorruptionMarker {
         ChecksummedFile.replace(storage.disk(), storage.path(FILE), content);
         try {
             storage.syncFolder();
-        } catch (DiskException e) { // must not surface as FULL, which implies no effect
+        } catch (DiskException e) { // never FULL, which tells callers that nothing changed
             throw new DiskException(DiskException.Kind.SYNC_FAILED, "failed to fsync the corruption marker: " + e, e);
         }
     }

@@ -14,7 +14,7 @@ final class FlushState {
     /** Offsets below survive a power loss. At most the log end offset. */
     private volatile long end;
 
-    /** Folder changes that a sync has covered. */
+    /** The value of {@link LogSegments#folderChanges} that the last fsync of the folder covered. */
     private long folderChangesSynced;
 
     /** The durable part of the active segment; null from a truncation until the next flush. */
@@ -23,7 +23,7 @@ final class FlushState {
     /** The last flush went to the commit journal. */
     private boolean journaled;
 
-    /** Appended since the last sync began. */
+    /** Bytes appended since the last flush began. */
     private long bytesUnsynced;
 
     /** @param end the durably recorded recovery point */

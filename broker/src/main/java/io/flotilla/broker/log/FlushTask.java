@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * be durable, so a later task subsumes an earlier one.
  */
 public final class FlushTask {
-    /** Above this, an fsync of the segment costs less than writing the bytes twice. */
+    /** Above this size, an fsync of the segment costs less than also writing the bytes to the commit journal. */
     private static final int JOURNAL_BYTES_MAX = 256 << 10;
 
     private final PartitionLog log;
@@ -26,10 +26,10 @@ public final class FlushTask {
     /** Offsets below are durable once this task has run. Truncations lower it, on the loop. */
     private volatile long end;
 
-    /** The active segment as this task makes it durable; null after a truncation. */
+    /** The part of the active segment that this task makes durable; null after a truncation. */
     private volatile @Nullable SegmentRange tail;
 
-    /** The bytes to journal; null if the task must fsync in place. */
+    /** The bytes to copy to the commit journal; null if the task must fsync the segments instead. */
     private volatile @Nullable SegmentRange journalRange;
 
     private volatile boolean journaled;
@@ -102,7 +102,7 @@ public final class FlushTask {
         for (var segment : segments) {
             segment.sync();
         }
-        storage.checkpoint().syncJournaledSegment(segments); // retention may have taken it from the log
+        storage.checkpoint().syncJournaledSegment(segments); // retention may have removed it from the log
         if (folderChanged) {
             storage.syncFolder();
         }
@@ -114,7 +114,7 @@ public final class FlushTask {
     private void writeIndexFiles() {
         try {
             DirectoryHealth.runIfSpace(
-                    () -> { // without them the next start reads the batches
+                    () -> { // optional: without them, the next start replays the batches
                         indexFiles.write(storage);
                         IndexFiles.deleteOldSnapshots(storage);
                     });
@@ -123,7 +123,7 @@ public final class FlushTask {
         }
     }
 
-    /** Instead of {@link #run}: copies the result of a later, finished task of the same log. */
+    /** Completes the task without running it, with the result of a later, finished task of the same log. */
     void completeWith(FlushTask later) {
         Invariant.check(
                 later.log == log && later.done,
@@ -136,7 +136,7 @@ public final class FlushTask {
         done = true;
     }
 
-    /** After {@link #run}: the journal fsync failed, or a full disk kept it from starting. */
+    /** Called after {@link #run} if the journal could not be fsynced. FULL only makes the flush need a retry. */
     void fail(DiskException cause) {
         if (cause.isFull()) {
             checkpointed = false;
@@ -145,7 +145,7 @@ public final class FlushTask {
         }
     }
 
-    /** Instead of {@link #run}: the directory went offline first. */
+    /** Fails the task without running it, because the directory is offline. */
     void abandon(DiskException cause) {
         failure = cause;
         segments.forEach(LogSegment::release);
@@ -161,7 +161,7 @@ public final class FlushTask {
         return failure;
     }
 
-    /** Whether the recovery point was recorded, so the flush counts. False without a failure means disk full: retry. */
+    /** Whether the recovery point was recorded. False without a {@link #failure} means a full disk: flush again. */
     public boolean isCheckpointed() {
         return checkpointed && failure == null;
     }

@@ -13,14 +13,14 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Group commit for one log directory. Runs flush tasks serially, and only the newest queued task of each log. Logs that
- * do not wait for fsync report their unsynced bytes and are flushed together. The first failure takes the directory
- * offline and fails all later tasks. Thread-safe; needs no closing.
+ * Group commit for one log directory. Runs flush tasks serially; a log's newest queued task also completes its earlier
+ * ones. Logs whose acknowledgements do not wait for an fsync report their unsynced bytes and are flushed together. The
+ * first failure takes the directory offline and fails all later tasks. Thread-safe; needs no closing.
  */
 public final class Flusher {
     private record PendingFlush(FlushTask flushTask, Consumer<FlushTask> whenDone) {}
 
-    /** In-place fsyncs per journal fsync. Larger groups save fsyncs, but each log waits for its whole group. */
+    /** The most logs whose segments are fsynced before one journal fsync. Each log waits for its whole group. */
     private static final int GROUP_LOGS_MAX = 8;
 
     /** Unsynced bytes per directory that trigger a background flush. */
@@ -107,7 +107,7 @@ public final class Flusher {
                     .add(each.flushTask()));
             int notified = 0;
             while (notified < waiters.size()) {
-                Workers.handOff(); // the loops that the previous group woke must not wait for this one
+                Workers.handOff(); // or the loops that the previous group woke would wait for this group
                 int end = runGroup(waiters, notified, byLog);
                 for (var each : waiters.subList(notified, end)) {
                     try {

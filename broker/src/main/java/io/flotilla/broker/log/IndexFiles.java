@@ -23,7 +23,7 @@ final class IndexFiles {
 
     private final List<RolledSegment> finished = new ArrayList<>();
 
-    /** Bytes of batches covered by neither written nor pending files. */
+    /** Bytes of batches that no written or pending index file covers, and that recovery would have to replay. */
     private long bytesUncovered;
 
     /** A flush may still write files for segments from this offset on. Written by the loop. */
@@ -55,9 +55,9 @@ final class IndexFiles {
             storage.disk().syncDirectory(storage.folder());
         }
 
-        /** A truncation that starts after the check deletes the file; an earlier one is detected here. */
+        /** Writes a file unless the log is truncated. A truncation that starts after the last check deletes it. */
         private void replace(LogStorage storage, String path, ByteBuffer content) {
-            current.check(); // or a crash before the deletion would leave it
+            current.check(); // check first too: a crash before the deletion below would leave a stale file
             ChecksummedFile.replace(storage.disk(), path, content);
             if (!current.isCurrent()) {
                 storage.disk().deleteIfExists(path);
@@ -120,7 +120,7 @@ final class IndexFiles {
         epochs = null;
     }
 
-    /** Durably deletes the snapshots and epoch checkpoint that reach past {@code logEnd}, as offsets get reused. */
+    /** Durably deletes the snapshots and epoch checkpoint that extend past {@code logEnd}, as offsets get reused. */
     static void deleteAbove(LogStorage storage, long logEnd) { // a concurrent flush deletes its own stale files
         boolean deleted = historyReaches(storage, logEnd);
         if (deleted) {

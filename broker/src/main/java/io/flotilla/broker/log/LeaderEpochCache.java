@@ -32,7 +32,7 @@ public final class LeaderEpochCache {
         return List.copyOf(starts);
     }
 
-    /** Epoch of the log's last batch; {@link EpochEnd#NO_EPOCH} when it has none. */
+    /** The epoch of the last batch, even if retention has deleted it; {@link EpochEnd#NO_EPOCH} if unknown. */
     public int latest() {
         return starts.isEmpty()
                 ? EpochEnd.NO_EPOCH
@@ -99,9 +99,9 @@ public final class LeaderEpochCache {
         return bytes.flip();
     }
 
-    /** A history and the offset up to which it is complete. */
+    /** A decoded cache, which covers every batch below {@code coveredTo}. */
     public record Restored(LeaderEpochCache history, long coveredTo) {
-        /** False if it was written for a log start offset above the checkpointed one. */
+        /** False if the epochs of the first batches from {@code logStart} on had been removed when it was written. */
         boolean reachesBackTo(long logStart) {
             return coveredTo <= logStart
                     || (!history.starts.isEmpty() && history.starts.get(0).startOffset() <= logStart);

@@ -73,13 +73,13 @@ public record LogConfig(
                 topic.segmentBytes().orElse(segmentBytes),
                 indexIntervalBytes,
                 producers,
-                rules.policy().compacts() ? Math.min(spanMs, rules.lagMsMax()) : spanMs, // roll in time to clean
+                rules.policy().compacts() ? Math.min(spanMs, rules.lagMsMax()) : spanMs, // roll within the maximum lag
                 retention.with(topic),
                 rules,
                 timestamps.with(topic));
     }
 
-    /** Shutdown skips index files for fewer bytes: replay is as fast, and thousands of fsyncs are saved. */
+    /** Shutdown writes no index files if recovery would replay fewer bytes than this, which saves their fsyncs. */
     int indexFilesThresholdBytes() {
         return Math.min(BYTES_WORTH_COMPANIONS_MAX, segmentBytes / 4);
     }

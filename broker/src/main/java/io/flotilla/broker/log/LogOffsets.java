@@ -7,6 +7,6 @@ package io.flotilla.broker.log;
  * @param highWatermark every in-sync replica held all offsets below this (R15)
  */
 public record LogOffsets(long logStart, long recoveryPoint, long highWatermark) {
-    /** A log without a checkpoint. */
+    /** The offsets of a log that has no checkpoint. */
     public static final LogOffsets NONE = new LogOffsets(0, 0, 0);
 }

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens a log after a clean or unclean shutdown. Valid batches above the recovery point are kept and fsynced, since
  * they may be only in the page cache; the rest is a torn write and is truncated. Missing or invalid data below the
- * recovery point is corruption, and the files stay untouched (R19). The same holds for a log with a corruption marker,
- * which is validated from the marked offset on.
+ * recovery point is corruption, and the files stay untouched (R19). A log with a corruption marker is not modified
+ * either, and is validated at least from the marked offset on.
  */
 public final class LogRecovery {
     /** Stands in for the end offset of the active segment. */
@@ -141,7 +141,7 @@ public final class LogRecovery {
         }
     }
 
-    /** Completes interrupted deletions. The start was checkpointed first, so any subset of the files may remain. */
+    /** Completes interrupted segment deletions. Any subset of the segments below the checkpointed start may remain. */
     private void deleteSegmentsBelowStart() {
         while (segments.size() > 1 && segments.get(1).baseOffset() <= checkpointed.logStart()) {
             segments.remove(0).delete();
@@ -176,7 +176,7 @@ public final class LogRecovery {
         }
         long start = startingPoint();
         if (start == first && first > 0 && producers.size() == 0) {
-            // Replay cannot recover the producers of deleted batches, and needs no epoch checkpoint to start here.
+            // Only a snapshot has the producers of deleted batches. At the first offset it needs no epoch checkpoint.
             var snapshot =
                     ProducerStateLoader.newestSnapshot(storage, files, Math.min(first, checkpointed.recoveryPoint()));
             if (snapshot != null && snapshot.offset() == first) {
@@ -272,7 +272,7 @@ public final class LogRecovery {
         if (followedAt == ACTIVE && segment.isIndexFileInvalid()) {
             segment.deleteIndexFile(); // written again when the segment rolls
         }
-        folderChanged |= summary == null && followedAt != ACTIVE; // a swap just before a crash may not be durable
+        folderChanged |= summary == null && followedAt != ACTIVE; // a cleaner's swap may not be durable yet
         if (segment.sizeBytes() == segment.fileBytes()) {
             return null;
         }
@@ -313,8 +313,8 @@ public final class LogRecovery {
     }
 
     /**
-     * An index is trusted only for data that the snapshot covers: a whole rolled segment, or the active one up to a
-     * clean shutdown. A stale index does not end where the next segment starts.
+     * An index is trusted only for data that the producer snapshot covers: a whole rolled segment, or the active one up
+     * to a clean shutdown. A rolled segment's index is stale unless it ends where the next segment starts.
      */
     private static boolean trusted(SegmentSummary summary, LogSegment segment, long followedAt, long start) {
         return followedAt == ACTIVE
@@ -324,7 +324,7 @@ public final class LogRecovery {
                         && summary.sizeBytes() == segment.fileBytes();
     }
 
-    /** Handles a defect by dropping the segments from {@code rest} on and the tail of the one before. */
+    /** Ends the log at a defect, before segment {@code rest}. Truncates a torn write; changes no file if corrupt. */
     private void defect(int rest, long offset, String description) {
         if (offset < requiredEnd() || markedCorruption != null) {
             corruption = corruption == null ? new LogCorruption(offset, description) : corruption;
@@ -355,7 +355,7 @@ public final class LogRecovery {
         producers = new ProducerState(storage.config().producers());
     }
 
-    /** No later flush covers the creation of a file made just before a crash, so appends to it could be lost. */
+    /** A file created just before a crash needs an fsync of its folder now, because no later flush will do one. */
     private boolean endsInAnEmptyFile() {
         var last = segments.get(segments.size() - 1);
         return last.exists() && last.sizeBytes() == 0;

@@ -6,12 +6,12 @@ import io.flotilla.model.error.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The segments of a log in order, the last one being appended to. Owned by the log's loop thread. */
+/** The segments of a log in offset order; the last is the active segment. Owned by the log's loop thread. */
 public final class LogSegments {
     private final LogStorage storage;
     private final ArrayList<LogSegment> segments;
 
-    /** Creations and deletions so far; the folder must be synced for each. */
+    /** The number of segment files created so far. Each needs an fsync of the folder to be durable. */
     private long folderChanges;
 
     public LogSegments(LogStorage storage, List<LogSegment> segments) {
@@ -45,7 +45,7 @@ public final class LogSegments {
         return List.copyOf(segments.subList(first, segments.size()));
     }
 
-    /** The last segment, with a file to append to. */
+    /** The active segment, after creating its file and the log's folder if they do not exist yet. */
     LogSegment writable() {
         var last = active();
         if (!last.exists()) {
@@ -94,7 +94,7 @@ public final class LogSegments {
         }
     }
 
-    /** Removes every segment and starts over with an empty one, all synced. */
+    /** Durably replaces all segments with an empty one. */
     void restartAt(long baseOffset) {
         for (int i = segments.size() - 1; i >= 0; i--) {
             segments.get(i).delete();

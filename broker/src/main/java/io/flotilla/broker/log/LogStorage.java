@@ -12,11 +12,12 @@ import org.jspecify.annotations.Nullable;
 /** A log's folder and checkpoint, and the resources it shares with the other logs of its directory. */
 public record LogStorage(
         Disk disk, LogFolder logFolder, LogConfig config, DirectoryHealth health, Checkpoint checkpoint) {
-    /** A log's durable offsets. Updated after a flush, and before any change that would look like corruption. */
+    /** A log's durable offsets. Updated after a flush, and before data is removed, or recovery would see corruption. */
     public interface Checkpoint {
         /**
          * Records a recovery point, evaluating {@code end} while no {@link #lower} runs. Durable after the next journal
-         * fsync. Returns false if the disk is full or the log was removed; the flush then does not count. Any thread.
+         * fsync. Returns false if the disk is full or the log was removed; the durable end must not advance then. Any
+         * thread.
          */
         boolean recordSync(LongSupplier end);
 
@@ -28,15 +29,15 @@ public record LogStorage(
             return false;
         }
 
-        /** Fsyncs the segment that has journaled data, unless it is one of those given. */
+        /** Fsyncs the segment that has data in the commit journal, unless it is in {@code except}. */
         default void syncJournaledSegment(List<LogSegment> except) {}
 
-        /** Whether a restart could replay the journal onto rolled segments, which must then not be rewritten. */
+        /** Whether a restart would repeat the last journal replay. Compaction must not rewrite segments until then. */
         default boolean mayRepeatReplay() {
             return false;
         }
 
-        /** Durably caps the offsets, including a recovery point that the caller has not seen yet. */
+        /** Durably lowers the recovery point and high watermark to at most these, even if a flush just raised them. */
         void lower(LogOffsets offsets);
 
         /** Durably replaces the offsets, evaluating them while no {@link #lower} runs. Any thread. */

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The log of one partition. The partition loop appends, truncates, and begins and completes flushes; readers on any
- * thread use the published {@link #view}. A {@link DiskException} takes the directory offline unless its kind is FULL:
- * then the append is rolled back, although a crash may bring its batches back.
+ * thread use the published {@link #view}. A {@link DiskException} takes the directory offline unless its kind is FULL
+ * and the operation had no effect or, like a failed append, could be rolled back.
  */
 public final class PartitionLog {
     private final LogStorage storage;
@@ -67,7 +67,6 @@ public final class PartitionLog {
         config = storage.config().with(topic);
     }
 
-    /** Which record timestamps the topic accepts. */
     public TimestampBounds timestampBounds() {
         return config.timestamps();
     }
@@ -172,12 +171,10 @@ public final class PartitionLog {
         storage.health().checkOnline();
     }
 
-    /** First offset that the log still holds. */
     public long logStart() {
         return logStart;
     }
 
-    /** Offset that the next record will have. */
     public long logEnd() {
         return logEnd;
     }
@@ -192,7 +189,7 @@ public final class PartitionLog {
         return Math.min(durable.end(), indexFiles.pendingFrom());
     }
 
-    /** Leader epoch of the last batch, {@link EpochEnd#NO_EPOCH} for an empty log. */
+    /** The leader epoch of the last batch, even if retention has deleted it; {@link EpochEnd#NO_EPOCH} if unknown. */
     public int lastEpoch() {
         return epochs.latest();
     }
@@ -212,7 +209,7 @@ public final class PartitionLog {
         return producers;
     }
 
-    /** Takes over epochs and producer state, which also cover deleted batches, from the retired source of a move. */
+    /** Takes over the epochs and producer state of a move's source log, since they also cover deleted batches. */
     public void inherit(PartitionLog original) {
         epochs = original.epochs;
         producers = original.producers;
@@ -237,7 +234,7 @@ public final class PartitionLog {
         corruption.write(this::offsets);
     }
 
-    /** Whether the log is corrupt and the next start will know. Any thread. */
+    /** Whether recovery found the log corrupt, or {@link #writeCorruptionMarker} has run. Any thread. */
     public boolean isLost() {
         return corruption.isPersisted();
     }
@@ -328,13 +325,13 @@ public final class PartitionLog {
         });
     }
 
-    /** Empties the log and lets it begin at the offset. Durable on return. */
+    /** Deletes all records and restarts the log at the offset. Durable on return. */
     public void truncateFullyAndStartAt(long offset) {
         checkWritable();
         compaction.abortCleaningAndRun(segments, () -> resetTo(offset));
     }
 
-    /** Also adopts the producer state below the offset, if given. On a full disk it is kept only in memory. */
+    /** Also installs the producer snapshot, if given. If the disk is full, the snapshot is kept only in memory. */
     public void truncateFullyAndStartAt(long offset, @Nullable ByteBuffer producerSnapshot) {
         truncateFullyAndStartAt(offset);
         var adopted = producerSnapshot == null
@@ -352,7 +349,7 @@ public final class PartitionLog {
 
     private long resetTo(long offset) {
         view = newView();
-        // Down to the checkpointed start, so that recovery does not expect the data deleted next.
+        // Lower the recovery point to the checkpointed start, so that recovery does not expect the deleted data.
         prepareTruncation(Math.min(pendingDeletion.checkpointedStart(), offset), () -> {});
         return storage.health().runOrFail(() -> {
             pendingDeletion.beforeFullTruncation();

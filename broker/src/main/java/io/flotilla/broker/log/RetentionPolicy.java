@@ -5,8 +5,8 @@ import io.flotilla.model.image.LogSettings;
 import java.util.List;
 
 /**
- * Time and size retention. As in Kafka it deletes whole segments, oldest first, never one with uncommitted records, and
- * the active one too if it has expired.
+ * Time and size retention. As in Kafka, it deletes whole segments, oldest first, including the active one. It never
+ * deletes a segment that has uncommitted records.
  *
  * @param ms {@code retention.ms}, measured from a segment's newest record, or {@link #UNLIMITED}
  * @param bytes {@code retention.bytes}, which the remaining segments must still hold, or {@link #UNLIMITED}
@@ -15,7 +15,7 @@ import java.util.List;
 public record RetentionPolicy(long ms, long bytes, long deleteDelayMs) {
     public static final long UNLIMITED = -1;
 
-    /** A week, any size, files stay for a minute: Kafka's defaults. */
+    /** Kafka's defaults: one week, no size limit, and a deletion delay of one minute. */
     public static final RetentionPolicy DEFAULT = new RetentionPolicy(7 * 24 * 3_600_000L, UNLIMITED, 60_000);
 
     public RetentionPolicy {
@@ -33,7 +33,7 @@ public record RetentionPolicy(long ms, long bytes, long deleteDelayMs) {
                 topic.fileDeleteDelayMs().orElse(deleteDelayMs));
     }
 
-    /** The new log start offset, a segment boundary. Uncommitted records and future timestamps do not expire. */
+    /** The new log start offset: the first offset of the oldest segment to keep, or the log end if there is none. */
     public long startOf(List<SegmentExtent> segments, long highWatermark, long nowMs) {
         long excess = bytes == UNLIMITED ? -1 : total(segments) - bytes;
         long start = segments.get(0).baseOffset();

@@ -34,7 +34,7 @@ public final class SegmentsPendingDeletion {
     private record ScheduledDeletion(LogSegment segment, long dueNanos) {}
 
     /**
-     * @param checkpointedStart the recovered start; if only the files imply it, it may be corruption and is not written
+     * @param checkpointedStart the recovered log start; not written back, as that could hide a lost first segment
      * @param offsets supplies the offsets to checkpoint
      */
     SegmentsPendingDeletion(
@@ -65,7 +65,7 @@ public final class SegmentsPendingDeletion {
         runIfOnline(() -> checkpointAndRename(nowNanos));
     }
 
-    /** Also deletes the files renamed {@code file.delete.delay.ms} ago. Blocks: not on the loop. */
+    /** Does {@link #markDeleted}, then deletes the files whose {@code file.delete.delay.ms} has passed. Blocks. */
     public void delete(long nowNanos) {
         if (isIdle()) {
             return;
@@ -116,7 +116,7 @@ public final class SegmentsPendingDeletion {
         return true;
     }
 
-    /** Renames the queued files now, because the log may restart below them. On the loop. */
+    /** Renames the queued files now, because a full truncation may reuse their offsets. On the loop. */
     synchronized void beforeFullTruncation() {
         if (!toRename.isEmpty()) {
             storage.checkpoint().replace(offsets);

@@ -79,11 +79,11 @@ record Truncation(LogSegment segment, long end, int position, long newestMs, lon
         IndexFiles.deleteAbove(storage, end);
         segments.removeAbove(segment.baseOffset());
         if (position < segment.sizeBytes()) {
-            if (segment.deleteIndexFile()) { // first, and durably: the segment may regrow to the same size
+            if (segment.deleteIndexFile()) { // first: a stale index looks valid if the segment regrows
                 storage.disk().syncDirectory(storage.folder());
             }
             segment.truncateTo(position, end);
-            segment.sync(); // or a power loss could restore the tail, contiguous with a later segment
+            segment.sync(); // or a power loss could restore the tail, and it might line up with a later segment
             segment.resetMaxTimestamp(newestMs, newestOffset);
         }
         storage.disk().delete(storage.path(LogFileNames.TRUNCATION_MARKER));

@@ -20,7 +20,6 @@ final class AsyncSegmentDeletion {
         this.onDone = onDone;
     }
 
-    /** Whether segment files are being renamed. */
     boolean isBusy() {
         return busy;
     }

@@ -8,8 +8,8 @@ import io.flotilla.model.image.Durability;
 import java.util.function.Consumer;
 
 /**
- * Schedules a log's fsyncs, one at a time. A synced topic is flushed immediately, because acknowledgements wait for it;
- * a replicated topic together with the other logs of its directory. Loop thread only.
+ * Schedules a log's fsyncs, one at a time. With {@code durability=synced} it is flushed at once, because
+ * acknowledgements wait for that; otherwise together with the other logs of its directory. Loop thread only.
  */
 final class FlushScheduler {
     private final PartitionContext context;
@@ -34,7 +34,6 @@ final class FlushScheduler {
         this.whenDone = whenDone;
     }
 
-    /** Whether an fsync is in flight. */
     boolean isBusy() {
         return busy;
     }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #TIMEOUT_NANOS}, so that a hung disk cannot block the partition.
  */
 public final class LogPause {
-    /** The longest that an abandoned move delays clients. */
+    /** How long a pause that is never committed or ended can delay clients. */
     static final long TIMEOUT_NANOS = 1_000_000_000L;
 
     private enum State {

@@ -69,7 +69,7 @@ public final class Partition implements FollowerPartition {
     /** In place of a request's leader epoch, skips the epoch check. */
     public static final int ANY_EPOCH = EpochEnd.NO_EPOCH;
 
-    /** Tasks deferred by a pause at which client requests fail as if the loop's queue were full. */
+    /** Once a pause has deferred this many tasks, client requests fail with OVERLOADED. */
     static final int DEFERRED_TASKS_MAX = 10_000;
 
     private final Loop loop;
@@ -161,7 +161,7 @@ public final class Partition implements FollowerPartition {
         if (isTerminated() || isStale(committed.leaderEpoch())) {
             return;
         }
-        if (committed.leaderEpoch() == role.leaderEpoch()) { // rounds and sessions rely on one LeaderState per epoch
+        if (committed.leaderEpoch() == role.leaderEpoch()) { // one LeaderState per epoch: it tracks followers
             if (role instanceof LeaderReplica leader) {
                 guard(() -> leader.onMetadata(committed));
             }
@@ -318,7 +318,7 @@ public final class Partition implements FollowerPartition {
         };
     }
 
-    /** Looks up an offset by position or timestamp. The caller runs the returned lookup off the loop. */
+    /** Serves ListOffsets. The caller runs the returned lookup off the loop. */
     public void findOffset(OffsetSearchParams params, ResultCallback<OffsetSearch> callback) {
         submit(callback, () -> guard(() -> role.findOffset(params, callback)));
     }
@@ -330,7 +330,7 @@ public final class Partition implements FollowerPartition {
 
     /**
      * Returns the leader's log start and end offsets in this epoch, including uncommitted records and all appends
-     * submitted earlier. For a log's only writer, such as the group coordinator, to find its starting point.
+     * submitted earlier. Tells a log's only writer, such as the group coordinator, where its next append will start.
      */
     public void findBounds(int leaderEpoch, ResultCallback<LogBounds> callback) {
         submit(callback, () -> validations.afterQueued(() -> readBounds(leaderEpoch, callback)));
@@ -450,8 +450,8 @@ public final class Partition implements FollowerPartition {
     // ---- log failures --------------------------------------------------------------------------------------------
 
     /**
-     * Marks the differing records as corrupt and resigns, after this replica found in this leader epoch that a majority
-     * of all replicas disagrees with it (R19, docs/design/replication.md).
+     * Marks the log as corrupt and resigns, because a majority of the replicas holds different records (R19). Ignored
+     * if the leader epoch has changed since the comparison, or if the records have been deleted.
      */
     public void resignAsCorrupt(int leaderEpoch, LogCorruption found) {
         execute(() -> {
@@ -554,8 +554,8 @@ public final class Partition implements FollowerPartition {
     }
 
     /**
-     * Pauses all access to the log so that it can switch directories. Fsyncs continue until the pause begins between
-     * two of them, because clients wait for them.
+     * Pauses all access to the log so that it can switch directories. New fsyncs still start until the pause begins,
+     * because clients wait for them.
      *
      * @param onPaused called on the loop once no log I/O is in flight, and must not block; never called if the replica
      *     stops first or another pause is requested

@@ -125,9 +125,8 @@ final class ReadOnlyReplica implements ReplicaRole {
     }
 
     /**
-     * Returns the end offset of an epoch that ends below the corruption. The end of an epoch that extends into it is
-     * unknown, which is no proof of truncation (R16). A client that has read an epoch missing here is ahead of this
-     * log.
+     * Returns the end offset of an epoch that ends below the corruption, and -1 for one that extends into it, so that
+     * the client does not assume a truncation (R16). Fails for an epoch that this log lacks: the client is ahead of it.
      */
     @Override
     public void findEpochEnd(EpochEndParams params, ResultCallback<EpochEndResult> callback) {

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 final class ValidationQueue {
     private static final int ON_LOOP_BYTES_MAX = 1 << 20;
 
-    /** No further validation starts above this, so that partitions take turns on the validators. */
+    /** No validation starts while this many bytes are in progress, so that partitions share the validators fairly. */
     private static final int STARTED_BYTES_MAX = 2 << 20;
 
-    /** Converting a Kafka batch of nothing but tiny headers more than doubles it. */
+    /** The factor by which conversion may grow a Kafka batch. One that has only tiny headers more than doubles. */
     private static final int CONVERSION_GROWTH_MAX = 3;
 
     private static final BatchValidator.Cost NO_COST = new BatchValidator.Cost(0, false);
@@ -36,14 +36,12 @@ final class ValidationQueue {
     private final Appender appender;
     private final Deque<Entry> waiting = new ArrayDeque<>(0);
 
-    /** Older than all that are waiting. */
+    /** Requests whose validation has started. All of them arrived before those in {@code waiting}. */
     private final Deque<Entry> started = new ArrayDeque<>(0);
 
     private long startedBytes;
 
-    /**
-     * Takes the requests in order. It must reject without validating if it does not lead or the request has expired.
-     */
+    /** Takes the requests in order. Must reject without validating if not the leader, or if a request has expired. */
     interface Appender {
         void append(AppendRequest request, Supplier<BatchValidator.Result> validation, AppendCallback callback);
     }

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 /** The view of this broker's logs that registration and heartbeats need. Thread-safe. */
 public interface LocalLogs {
     /**
-     * Records this incarnation in every log directory and blocks until that is durable.
+     * Records this incarnation in every online log directory and blocks until that is durable.
      *
      * @return the incarnations stored in each directory, including this one
      */

@@ -44,7 +44,7 @@ public final class LogDirMover {
     private static final long PAUSE_WAIT_NANOS_MAX = SECOND_NANOS;
 
     private static final int CHUNK_BYTES = 1 << 20;
-    /** The limit per log and round, for fairness between moves. */
+    /** The most bytes copied per log and round, for fairness between moves. */
     private static final int ROUND_BYTES = 32 << 20;
 
     private final Context context;
@@ -80,7 +80,7 @@ public final class LogDirMover {
     /** The state of one move. Mover only. */
     private static final class Move {
         private final LogDirectory to;
-        /** Null until the topic's name is known and there was space to begin. */
+        /** Null until the future log is open, which needs the topic's name and free space. */
         private @Nullable LogMove log;
 
         private boolean warned;

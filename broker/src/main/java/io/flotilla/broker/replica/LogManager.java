@@ -218,12 +218,10 @@ public final class LogManager {
                         !directory.health().isOffline() && !directory.space().acceptsLeaderAppends());
     }
 
-    /** How many logs are open. */
     public int openLogCount() {
         return openLogs.size();
     }
 
-    /** Logs that the directories hold. */
     List<PartitionId> logs() {
         return directories.stream()
                 .flatMap(directory -> directory.logs().stream())
@@ -458,7 +456,6 @@ public final class LogManager {
         preferredDirectories.put(partition, directory);
     }
 
-    /** Replaces the current log with its future log. */
     void replaceCurrentWithFutureLog(PartitionId partition, OpenLog log) {
         openLogs.put(partition, log);
     }

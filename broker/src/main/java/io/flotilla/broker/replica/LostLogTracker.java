@@ -22,7 +22,7 @@ final class LostLogTracker {
     private final ReplicaRegistry registry;
     /** The log revision of each local log. A lost log keeps its old revision. */
     private final Map<PartitionId, Long> revisions = new ConcurrentHashMap<>();
-    /** Logs of a missing directory, until the metadata shows a newer log revision. */
+    /** Logs that may be in a directory that is no longer in log.dirs, until the metadata shows a newer revision. */
     private final Set<PartitionId> missing = ConcurrentHashMap.newKeySet();
 
     /** Lost logs that this incarnation found empty, with their log revisions, until the metadata shows newer ones. */
@@ -64,7 +64,7 @@ final class LostLogTracker {
         }
     }
 
-    /** Logs with an older log revision may be in a missing directory; 0 if no directory is missing. */
+    /** Logs with a log revision below this may be in a missing directory; 0 if no directory is missing. */
     void missingBefore(long revision) {
         missingBefore = revision;
     }
@@ -88,14 +88,14 @@ final class LostLogTracker {
         return lost;
     }
 
-    /** Lost logs with an older log revision are reported again if they are empty; 0 for none. */
+    /** Lost logs with a log revision below this are reported again if they are still empty; 0 disables that. */
     void emptyBefore(long revision) {
         emptyBefore = revision;
     }
 
     /**
      * Whether the controller must first learn that a log lost by an earlier incarnation is still empty. It would
-     * otherwise take the restart for the return of that log, and prefer it in an automatic unclean election.
+     * otherwise assume that the restart brought the log back, and prefer it in an automatic unclean election.
      */
     boolean checkStillEmpty(Role role, int broker) {
         PartitionId id = role.id();

@@ -54,6 +54,6 @@ public sealed interface ReplicaChange {
     /** Stop the replica and delete its log: the topic was deleted or the assignment ended (R8). */
     record Remove(PartitionId id) implements ReplicaChange {}
 
-    /** Stop the replica but keep its log: its assignment was lost with a majority of the controllers. */
+    /** Stop the replica but keep its log: a metadata recovery after quorum loss dropped its assignment. */
     record Abandon(PartitionId id) implements ReplicaChange {}
 }

@@ -251,7 +251,7 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
                     new PartitionConfig(
                             id, log.log(), log.flusher(), log.space(), loopOf(id), context.ports(), context.settings()),
                     local.bounds());
-            if (role instanceof BecomeLeader) { // before a request can find it, or that request would see no leader
+            if (role instanceof BecomeLeader) { // apply the role first, or a request could find it without a leader
                 applyRole(partition, role);
                 context.registry().add(partition);
                 return;
@@ -375,7 +375,7 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
         return context.logManager().offlineDirectories();
     }
 
-    /** Partitions that have no other in-sync replica accept writes until the other leaderships have moved. */
+    /** Partitions with no other in-sync replica keep accepting writes until all other leaderships have moved. */
     @Override
     public CompletionStage<Void> drain() {
         CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -396,7 +396,7 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
         }
     }
 
-    /** Fencing would fail their pending appends, and producers without idempotence would store those again. */
+    /** Drains the remaining leaders. Fencing would fail their pending appends, whose retries could be duplicates. */
     private CompletionStage<Void> drainRemainingLeaders() {
         List<CompletableFuture<Void>> pending = new ArrayList<>();
         for (Role role : roles.values()) {

@@ -31,8 +31,8 @@ final class StartupRecovery {
 
     /**
      * A disk failure can leave a partition in two directories, and the broker cannot tell which log holds the
-     * acknowledged records. Both are renamed and kept, and the replica counts as lost. The first directory still lists
-     * it.
+     * acknowledged records. Both are renamed and kept, and the replica counts as lost. The first directory keeps
+     * listing it, as a missing log.
      */
     static void quarantineDuplicates(List<LogDirectory> directories) {
         Map<PartitionId, List<LogDirectory>> holders = new TreeMap<>();
@@ -66,8 +66,8 @@ final class StartupRecovery {
     }
 
     /**
-     * A rebuilt catalogue also lists the leftovers of moves, which must not displace the log that one intact catalogue
-     * lists. A rebuilt directory has no incarnations. Returns whether that resolved the duplicate.
+     * If exactly one of the directories has an intact catalogue, keeps its log, renames the others and returns true. A
+     * rebuilt catalogue also lists the leftovers of moves; its directory is recognized by having no incarnations.
      */
     private static boolean quarantineRebuiltCopies(PartitionId partition, List<LogDirectory> copies) {
         List<LogDirectory> rebuilt = copies.stream()

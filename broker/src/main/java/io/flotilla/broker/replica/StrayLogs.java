@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs left by a previous incarnation that are no longer assigned to this broker, grouped by cause. A partition absent
- * from the metadata was deleted, unless the quorum was ever recovered from a lost majority. In that case the cause is
- * unknown however old the recovery is, since a log may be older.
+ * from the metadata was deleted, unless the quorum was ever recovered from a lost majority. Then its assignment may
+ * have been lost instead, since a log can be older than any recovery.
  *
  * @param reassigned logs of partitions reassigned to other brokers
  * @param deleted logs of deleted topics
@@ -34,7 +34,7 @@ record StrayLogs(List<PartitionId> reassigned, List<PartitionId> deleted, List<P
         return historyComplete ? new StrayLogs(moved, deleted, List.of()) : new StrayLogs(List.of(), List.of(), logs);
     }
 
-    /** Logs what will happen to them. */
+    /** Logs which of the logs will be deleted and which kept. */
     void logSummary(Duration deletedTopicRetention) {
         for (PartitionId id : reassigned) {
             LOG.info(

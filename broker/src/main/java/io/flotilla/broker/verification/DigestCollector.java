@@ -21,7 +21,7 @@ final class DigestCollector {
     private final PeerClient peers;
     private final Supplier<MetadataImage> image;
 
-    /** A replica that cannot be read has the reason in its digest. */
+    /** If the replica could not be read, its digest holds the error. */
     record BrokerDigest(int brokerId, DigestReplicaResponse digest) {
         private BrokerDigest withMore(boolean more) {
             return new BrokerDigest(brokerId, digest.toBuilder().setMore(more).build());

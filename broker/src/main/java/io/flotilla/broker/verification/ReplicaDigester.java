@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaDigester {
     private static final int READ_BYTES = 1 << 20;
-    /** About 24 MiB of memory for one digest. */
+    /** The most keys in one digest, which take about 24 MiB of memory. */
     private static final int KEYS_MAX = 900_000;
 
     private ReplicaDigester() {}
@@ -157,7 +157,7 @@ public final class ReplicaDigester {
 
     private static ByteBuffer read(DigestRange range, long offset) {
         ByteBuffer region = read(range, offset, READ_BYTES, range.endOffset());
-        // A batch that crosses the end of the range on this replica only is part of the difference.
+        // Also digest a batch that spans the range's end: replicas with other batch boundaries must not match.
         ByteBuffer batches = region.hasRemaining() ? region : read(range, offset, 1, Long.MAX_VALUE);
         BatchDefect defect = BatchCheck.storedRegion(batches);
         if (defect != null || !batches.hasRemaining()) {

@@ -34,7 +34,7 @@ public final class ReplicaVerifier {
         this.image = image;
     }
 
-    /** Fails with UNKNOWN_TOPIC_OR_PARTITION; a replica that cannot be read has the reason in its digest. */
+    /** Fails if the topic or a partition does not exist. If a replica cannot be read, its digest holds the error. */
     public CompletionStage<VerifyReplicasResponse> compare(VerifyReplicasRequest request, CallContext caller) {
         MetadataImage now = image.get();
         TopicImage topic = now.topics().named(request.getTopic()).orElse(null);

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ScrubVerifier implements ReplicaComparator {
     private static final Logger LOG = LoggerFactory.getLogger(ScrubVerifier.class);
-    /** A range is read in milliseconds; the scrubber waits for at most two rounds. */
+    /** The timeout of one round of digest requests. A comparison takes at most two, and the scrubber waits for it. */
     private static final long TIMEOUT_MS = 15_000;
 
     private final int brokerId;

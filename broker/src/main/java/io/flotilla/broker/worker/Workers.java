@@ -42,8 +42,9 @@ public final class Workers implements Executor {
     }
 
     /**
-     * A loop or flusher whose task is lost never runs again, while the broker keeps sending heartbeats. A network
-     * thread would only log the error, and -XX:+ExitOnOutOfMemoryError does not cover a thread that fails to start.
+     * Passes a failure to start a thread to the uncaught exception handler. Otherwise a loop or flusher would stop
+     * forever while heartbeats continue: a network thread only logs the error, and -XX:+ExitOnOutOfMemoryError ignores
+     * it.
      */
     private static void start(Executor threads, Runnable task) {
         try {
@@ -110,7 +111,7 @@ public final class Workers implements Executor {
         }
     }
 
-    /** The tasks behind a failed one still run, so that the broker can shut down. */
+    /** Reports a failure instead of throwing it, so that later tasks still run and the broker can shut down. */
     private static void runReportingFailure(Runnable task) {
         try {
             task.run();

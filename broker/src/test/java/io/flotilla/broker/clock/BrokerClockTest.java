@@ -45,7 +45,7 @@ class BrokerClockTest implements Clock {
 
     @ParameterizedTest
     @ValueSource(longs = {YEAR_MS, -YEAR_MS})
-    void anOutvotedClockStampsThePeersTimeAndNeverSettles(long error) {
+    void aClockThatDisagreesWithTheMajorityReturnsThePeersTimeAndKeepsExpiryPaused(long error) {
         peersAreOffBy(0, 0);
         errorMs = error;
         assertThat(clock.wallMs()).isEqualTo(trueMs());
@@ -75,14 +75,14 @@ class BrokerClockTest implements Clock {
     }
 
     @Test
-    void oneWrongPeerOfTwoPausesNothing() {
+    void oneWrongPeerOfTwoDoesNotPauseExpiry() {
         peersAreOffBy(YEAR_MS, SKEW_MS);
 
         assertThat(clock.isExpiryPaused()).isFalse();
     }
 
     @Test
-    void twoBrokersThatDisagreePauseUntilTheOtherHasBeenDownForTheSettleTime() {
+    void disagreeingWithTheOnlyPeerPausesExpiryUntilThatPeerIsDownForTheSettleTime() {
         peersAreOffBy(-SKEW_MS - 1);
         clock.updatePeers(Set.of(), false);
         assertThat(clock.isExpiryPaused()).isTrue();
@@ -94,7 +94,7 @@ class BrokerClockTest implements Clock {
     }
 
     @Test
-    void aSingleBrokerResumesWhenAJumpHasSettled() {
+    void aSingleBrokerResumesExpiryOneSettleTimeAfterAJump() {
         clock.updatePeers(Set.of(), true);
         assertThat(clock.expiryMs()).isEqualTo(START_MS);
 
@@ -127,7 +127,7 @@ class BrokerClockTest implements Clock {
     }
 
     @Test
-    void aClockThatDriftsAwayInSmallStepsIsOutvoted() {
+    void aClockThatDriftsAheadOfItsPeersInSmallStepsExpiresNothingEarly() {
         for (int step = 0; step < 100; step++) {
             peersAreOffBy(0, 0);
             errorMs += SKEW_MS / 2;
@@ -158,7 +158,7 @@ class BrokerClockTest implements Clock {
     }
 
     @Test
-    void aPauseIsLoggedOnceWithAllTimes() {
+    void anExpiryPauseIsLoggedOnceWithTheLocalAndThePeersTimes() {
         peersAreOffBy(0, 0);
         errorMs = YEAR_MS;
 

@@ -56,7 +56,7 @@ class PeerClockPollerTest {
     }
 
     @Test
-    void aTimelyResponseOfTheRightBrokerCounts() {
+    void lateResponsesAndResponsesFromAnotherBrokerAreIgnored() {
         register(SELF, 7);
         var late = requests.get(6);
         loop.pass(2_001);
@@ -71,7 +71,7 @@ class PeerClockPollerTest {
     }
 
     @Test
-    void aResponseWithoutATimeIsNoDisagreement() {
+    void aResponseWithoutATimeDoesNotPauseExpiry() {
         register(SELF, 6);
 
         requests.get(6).complete(WhoAreYouResponse.newBuilder().setBrokerId(6).build());

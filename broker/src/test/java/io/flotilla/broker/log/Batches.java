@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 public final class Batches {
     private Batches() {}
 
-    /** Records without a producer id, at these times. */
+    /** A batch without a producer id, with one record for each timestamp. */
     public static ByteBuffer at(long... timestampsMs) {
         var builder = new RecordBatchBuilder(Codec.NONE, 0);
         for (long timestampMs : timestampsMs) {
@@ -34,7 +34,7 @@ public final class Batches {
         return builder.build();
     }
 
-    /** One region of several batches. */
+    /** Concatenates the batches. */
     public static ByteBuffer together(ByteBuffer... batches) {
         int size = 0;
         for (var batch : batches) {

@@ -22,7 +22,7 @@ class CorruptionMarkerTest {
 
     private final LogOnDisk world = new LogOnDisk(LogOnDisk.SMALL);
 
-    /** Batches of two records, durable, the first segment full. */
+    /** Appends and fsyncs twenty batches, alternately of two records and of one, in several segments. */
     private void tenBatches() {
         for (int i = 0; i < 10; i++) {
             world.append(1, Batches.at(i, i));
@@ -187,7 +187,7 @@ class CorruptionMarkerTest {
     }
 
     @Test
-    void logIsLostEvenWithoutSpaceForTheMarker() {
+    void logIsReportedLostEvenIfTheDiskIsTooFullForTheMarker() {
         tenBatches();
         world.disk.limitFreeBytes(0);
         world.log.markCorrupt(CORRUPTION);

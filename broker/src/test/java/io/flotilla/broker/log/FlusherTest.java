@@ -68,7 +68,7 @@ class FlusherTest {
     }
 
     @Test
-    void theFirstOfManyLogsDoNotWaitForTheLast() {
+    void tasksOfManyLogsCompleteInGroupsOfEight() {
         for (int i = 0; i < 20; i++) {
             var other = new LogOnDisk(LogConfig.DEFAULT);
             other.append(0, Batches.at(1));

@@ -35,7 +35,7 @@ class LogGrowthTest {
     private long appended;
 
     @Test
-    void costsStayFlat(@TempDir Path folder) {
+    void growingLogReopensCompletelyAndKeepsNoIdleIndexInMemory(@TempDir Path folder) {
         var file = new FileLog(folder, new LogConfig(Math.min(128, MIB_MAX / 4) << 20, 4096, ProducerLimits.DEFAULT));
         log = file.log();
         random.nextBytes(value);

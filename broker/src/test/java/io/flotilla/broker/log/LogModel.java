@@ -11,7 +11,6 @@ import java.util.Random;
 public interface LogModel {
     PartitionId id();
 
-    /** The topic's settings. */
     LogSettings settings();
 
     /** Switches to a newly opened log. */
@@ -29,7 +28,7 @@ public interface LogModel {
     /** Advances the log start offset, randomly or by the topic's retention. */
     void advanceLogStart(long nowMs, Random random);
 
-    /** This log start offset is now checkpointed. */
+    /** Called once this log start offset is checkpointed. */
     void onStartCheckpointed(long offset);
 
     /** Offsets below this were reported as durable, and must survive a power loss. */

@@ -91,7 +91,7 @@ public final class LogOnDisk {
         return log.appendAsLeader(Batches.together(batches), epoch, 5000);
     }
 
-    /** The batches from the log's start to its end, each as its bytes. */
+    /** The bytes of each batch in the log. */
     public List<ByteBuffer> content() {
         return content(log.view(), log.logStart(), Integer.MAX_VALUE);
     }

@@ -54,7 +54,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void aFlippedBitAboveTheRecoveryPointEndsTheLog() {
+    void aFlippedBitAboveTheRecoveryPointIsTruncatedAsATornWrite() {
         for (int bit = 0; bit < 108 * 8; bit += 5) {
             var fresh = new LogOnDisk(LogOnDisk.SMALL);
             fresh.append(0, Batches.at(1, 2));
@@ -236,7 +236,7 @@ class LogRecoveryTest {
     }
 
     @Test
-    void anIndexThatVanishesLaterIsRebuiltFromTheSegment() {
+    void anIndexDeletedAfterRecoveryIsRebuiltFromTheSegment() {
         for (int i = 0; i < 80; i++) {
             world.append(0, Batches.at(i, i));
         }

@@ -101,7 +101,7 @@ public final class ModelledLog implements LogModel {
             long next = Batches.view(batch).nextOffset();
             end = next <= target ? next : end;
         }
-        if (end < start) { // inside the first batch, of which only the end still counts
+        if (end < start) { // the batch spans the log start, so truncating it empties the log
             beginRestartAt(end);
         } else {
             promised = Math.min(promised, end);

@@ -20,7 +20,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Thousands of random operations and crashes against a list of batches; the seed is the parameter. */
+/** Checks a log against a list of its batches, under random operations and crashes. */
 class PartitionLogRandomTest {
     private static final int OPERATIONS = 1500;
 
@@ -206,7 +206,7 @@ class PartitionLogRandomTest {
         }
     }
 
-    /** Drops the epoch of the last deleted batch. */
+    /** Omits the first epoch if all its batches have been deleted. */
     private List<LeaderEpochCache.EpochEntry> ofBatches(List<LeaderEpochCache.EpochEntry> starts) {
         boolean given = !starts.isEmpty()
                 && starts.get(0).startOffset() == world.log.logStart()

@@ -122,7 +122,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void readsOutsideTheLogAreNullAndAtItsEndEmpty() {
+    void readReturnsNullOutsideTheLogAndAnEmptySliceAtItsEnd() {
         world.append(0, Batches.at(1, 2, 3));
         assertThat(log.view().read(4, 100, Long.MAX_VALUE)).isNull();
         assertThat(log.view().read(3, 100, Long.MAX_VALUE).isEmpty()).isTrue();
@@ -219,7 +219,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void truncationTrimsTheEpochHistoryEvenAtTheEnd() {
+    void truncationRemovesOnlyTheEpochsThatStartAtOrAboveTheNewEnd() {
         world.append(1, Batches.at(1));
         world.append(3, Batches.at(2));
         world.append(6, Batches.at(3));
@@ -298,7 +298,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void timestampsFindRecordsAcrossSegments() {
+    void timestampLookupsFindRecordsAcrossSegments() {
         for (int i = 0; i < 100; i++) {
             world.append(0, Batches.at(1000 + 10 * i, 1003 + 10 * i));
         }
@@ -313,7 +313,7 @@ class PartitionLogTest {
     }
 
     @Test
-    void aFollowerAppendsTheRestOfAFillerThatBeginsWithinItsLog() {
+    void aFollowerTrimsAFillerBatchThatSpansItsLogEndOffset() {
         var disk = new LogOnDisk(LogOnDisk.SMALL);
         disk.append(3, Batches.at(1, 2));
         var like = Batches.view(Batches.at(1));

@@ -14,7 +14,6 @@ import java.util.function.Supplier;
 
 /** A log fixture on a simulated disk that can lose power and restart. */
 public final class RestartableLog implements LogStorage.Checkpoint {
-    /** The limits on tracked producers. */
     public static final int PRODUCERS_MAX = 50;
 
     public static final long PRODUCER_EXPIRATION_MS = 60_000;
@@ -48,7 +47,6 @@ public final class RestartableLog implements LogStorage.Checkpoint {
         return health;
     }
 
-    /** Checkpoints the log's offsets. */
     public void checkpoint() {
         checkpointed = log.offsets();
     }

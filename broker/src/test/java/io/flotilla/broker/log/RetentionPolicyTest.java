@@ -25,7 +25,7 @@ class RetentionPolicyTest {
     }
 
     @Test
-    void withoutLimitsEverythingStays() {
+    void nothingIsDeletedWithoutLimits() {
         assertThat(start(NONE, NONE, 30, Long.MAX_VALUE)).isZero();
     }
 
@@ -81,7 +81,7 @@ class RetentionPolicyTest {
     }
 
     @Test
-    void anEmptyLastSegmentStays() {
+    void anEmptyActiveSegmentIsKept() {
         var segments = List.of(new SegmentExtent(0, 10, 100, 1_000), new SegmentExtent(10, 10, 0, -1));
         assertThat(new RetentionPolicy(500, 0, 0).startOf(segments, 10, 9_000)).isEqualTo(10);
     }

@@ -215,7 +215,7 @@ class SegmentsPendingDeletionTest {
     }
 
     @Test
-    void deletedRecordsDoNotReturnWhenTheLogRestartsBelowThem() {
+    void deletedRecordsDoNotReappearAfterAFullTruncationToALowerOffset() {
         for (int operations = 0; operations < 60; operations++) {
             for (long seed = 0; seed < 4; seed++) {
                 var trial = new SegmentsPendingDeletionTest();

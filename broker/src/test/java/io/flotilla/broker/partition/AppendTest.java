@@ -234,7 +234,7 @@ class AppendTest {
     }
 
     @Test
-    void r20UnknownKafkaProducerEvictsNoActiveOne() {
+    void r20UnknownKafkaProducerDoesNotEvictAnActiveProducer() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         for (int id = 0; id < RestartableLog.PRODUCERS_MAX; id++) {
             partition.produce(Acks.ALL, TestBatches.idempotent(id, 0, 1));

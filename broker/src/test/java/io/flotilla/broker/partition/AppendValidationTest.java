@@ -59,7 +59,7 @@ class AppendValidationTest {
     }
 
     @Test
-    void theQueueIsBounded() {
+    void fullValidationQueueRejectsAppendsAsOverloaded() {
         submit(compressed(500));
         for (int i = 1; i < PartitionSettings.defaults().pendingAcksMax(); i++) {
             assertThat(submit(TestBatches.of(i)).isPending()).isTrue();

@@ -24,7 +24,7 @@ class CommittedLogTest {
     };
 
     @Test
-    void recordsAreReadableAndReportedOnlyOnceCommitted() {
+    void recordsAreReadableAndFireTheWatchOnlyOnceCommitted() {
         var leader = watched(PartitionFixture.synced().leads(1, 2));
         leader.fetchedBy(2, 0, -1);
         leader.produce(Acks.ALL, 1, 2);
@@ -73,7 +73,7 @@ class CommittedLogTest {
     }
 
     @Test
-    void aNewLogStartOrLeaderEpochIsReported() {
+    void aWatchFiresOnANewLogStartOrLeaderEpoch() {
         var leader = alone();
         leader.produce(Acks.ALL, 1, 2);
         watched(leader).deletesBelow(1, 1_000);
@@ -105,7 +105,7 @@ class CommittedLogTest {
     }
 
     @Test
-    void onlyTheLoopRespondsToAnotherEpochOrAnOffsetOutsideTheCommittedLog() {
+    void committedLogDoesNotCoverAFetchWithAnotherEpochOrAnOffsetOutsideIt() {
         var leader = alone();
         leader.produce(Acks.ALL, 1, 2);
         leader.deletesBelow(1, 1_000);

@@ -114,7 +114,7 @@ class CorruptionCheckTest {
         assertThat(partition.log().corruption()).isNull();
     }
 
-    /** Its fetches count only once it has raised its log start offset, for which it needs a valid response. */
+    /** The follower cannot join the ISR before it advances its log start offset, which takes a valid response. */
     @Test
     void reportOfAFollowerWithAStaleLogStartIsStillChecked() {
         var partition = leader();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A flusher that waits for the loop's worker delays every log in its directory. */
+/** A flusher task must not stay deferred while its thread reads the disk: that would delay the whole directory. */
 class DeferredFsyncTest {
     private final PartitionFixture leader = PartitionFixture.synced().leads(1, 2);
     private final Queue<Runnable> woken = new ArrayDeque<>();

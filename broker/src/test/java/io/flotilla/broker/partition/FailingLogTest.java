@@ -26,7 +26,7 @@ class FailingLogTest {
         var rejected = partition.produce(Acks.ALL, TestBatches.together(first, TestBatches.of(2)));
         assertThat(rejected.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
         assertThat(rejected.outcome())
-                .isEqualTo(Outcome.UNKNOWN); // the rollback is not fsynced, so a crash may undo it
+                .isEqualTo(Outcome.UNKNOWN); // the first batch was written in full before the rollback
         partition.storage.disk().limitFreeBytes(1 << 20);
         assertThat(partition.produce(Acks.ALL, 3).get().baseOffset()).isZero();
     }

@@ -126,7 +126,7 @@ class FollowerReplicaTest {
     }
 
     @Test
-    void r11TruncationTrimsTheEpochHistoryEvenAtTheEnd() {
+    void r11TruncationRemovesTheEpochThatStartsAtTheNewLogEnd() {
         var partition = PartitionFixture.synced().follows(2, 3).receives(2, 0, TestBatches.stored(0, 3, 1));
         partition.follows(3, 5).receives(3, 0, TestBatches.stored(1, 5, 2));
         partition.follows(2, EPOCH).diverges(2, 3, 1);
@@ -180,7 +180,7 @@ class FollowerReplicaTest {
     void restartedFollowerDoesNotFollowMetadataOlderThanItsLog() {
         var partition = PartitionFixture.synced().follows(2, EPOCH).receives(2, 0, TestBatches.stored(0, EPOCH, 1));
         var restarted = PartitionFixture.restartedFrom(partition).follows(3, EPOCH - 1);
-        assertThat(restarted.status().role()).isEqualTo(PartitionStatus.Role.IDLE); // broker 3 was deposed before
+        assertThat(restarted.status().role()).isEqualTo(PartitionStatus.Role.IDLE); // its log has a newer epoch
         assertThat(restarted.leadsIn(EPOCH - 1, 1, 2).status().role()).isEqualTo(PartitionStatus.Role.IDLE);
         assertThat(restarted.follows(2, EPOCH).lastFetch().logEnd()).isEqualTo(1);
     }

@@ -345,7 +345,7 @@ class LeaderReplicaTest {
     }
 
     @Test
-    void r15LatestOffsetWaitsUntilTheMembersEchoTheRound() {
+    void r15LatestOffsetWaitsUntilTheIsrConfirmsTheLeaderEpoch() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.ALL, 1);
         var held = partition.fetchedBy(2, 1, EPOCH);

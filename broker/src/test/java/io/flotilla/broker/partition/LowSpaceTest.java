@@ -82,7 +82,7 @@ class LowSpaceTest {
     }
 
     @Test
-    void followerStillAppendsJustBelowTheMinimum() {
+    void followerStillAppendsJustBelowTheMinimumFreeSpace() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         find(partition, FREE_BYTES_MIN - 1);
         partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1));

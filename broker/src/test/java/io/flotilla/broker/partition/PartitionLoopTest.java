@@ -249,7 +249,7 @@ class PartitionLoopTest {
     }
 
     @Test
-    void loopServesRequestsWhileTheFsyncThatItStartedHangs() throws Exception {
+    void loopServesRequestsWhileAnFsyncThatItStartedHangs() throws Exception {
         var loop = startedLoop();
         var fsyncStarted = new CompletableFuture<Boolean>();
         var fsyncMayEnd = new CompletableFuture<Boolean>();

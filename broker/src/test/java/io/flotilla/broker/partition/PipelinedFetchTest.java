@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A fetch with several responses, at both ends. */
+/** How a leader and a follower handle a fetch that gets several responses. */
 class PipelinedFetchTest {
     private final List<ReplicaResponseHeader> responses = new ArrayList<>();
 
@@ -47,7 +47,7 @@ class PipelinedFetchTest {
     }
 
     @Test
-    void endOffsetQueryEndsTheFetchSoThatTheFollowerConfirmsTheRound() {
+    void endOffsetQueryEndsTheFetchSoThatTheFollowerConfirmsTheLeaderEpoch() {
         fetchedBy(PartitionFixture.synced().leads(1, 2), 1 << 20, 16).findOffset(OffsetSpec.LATEST);
         assertThat(responses)
                 .extracting(ReplicaResponseHeader::round, ReplicaResponseHeader::fetchContinues)

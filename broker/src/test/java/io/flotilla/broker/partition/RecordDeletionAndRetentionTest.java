@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class RecordDeletionAndRetentionTest {
     private static final long WEEK_MS = 7 * 24 * 3_600_000L;
 
-    /** A leader of three records, all committed; follower 2 is in sync. */
+    /** A leader with three committed records; follower 2 is in sync. */
     private static PartitionFixture leader() {
         var partition = PartitionFixture.synced().leads(1, 2);
         partition.produce(Acks.ALL, TestBatches.at(partition.clock.wallMs(), 1, 2, 3));

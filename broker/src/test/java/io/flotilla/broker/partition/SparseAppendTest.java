@@ -51,7 +51,7 @@ class SparseAppendTest {
     }
 
     @Test
-    void everyOldSequenceIsFoundOrProvenAbsentAfterARestart() {
+    void afterARestartStoredSequencesAreDuplicatesAndSkippedOnesAreNotApplied() {
         Random random = new Random(1);
         Map<Long, Long> offsets = new TreeMap<>();
         for (long sequence = 1; offsets.size() < 200; sequence += 2 + random.nextInt(1 << 28)) {
@@ -74,7 +74,7 @@ class SparseAppendTest {
 
     @ParameterizedTest
     @ValueSource(ints = {BatchLayout.PRODUCER_ID, BatchLayout.BASE_SEQUENCE})
-    void corruptOriginalMakesTheRetryUnknownNotAbsent(int field) {
+    void retryOfACorruptBatchHasUnknownOutcome(int field) {
         append(ANY, batch(10));
         append(ANY, batch(20));
         int body = BatchView.at(batch(10), 0).bodyPosition();
@@ -98,7 +98,7 @@ class SparseAppendTest {
     }
 
     @Test
-    void retryBelowTheLogStartIsUnknown() {
+    void retryOfADeletedBatchHasUnknownOutcome() {
         append(ANY, batch(10), batch(20), batch(30));
         leader.deletesBelow(2, 1_000);
 
@@ -107,7 +107,7 @@ class SparseAppendTest {
     }
 
     @Test
-    void retryOfACompactedBatchIsUnknown() {
+    void retryOfACompactedBatchHasUnknownOutcome() {
         leader = PartitionFixture.synced();
         ByteBuffer removed = BatchRewrite.filler(BatchView.at(batch(20), 0), 1);
         ByteBuffer emptied = BatchRewrite.emptied(BatchView.at(batch(40), 0));
@@ -135,7 +135,7 @@ class SparseAppendTest {
     }
 
     @Test
-    void newProducerCountsAgainstTheLimit() {
+    void newProducerIsRejectedAtTheProducerLimit() {
         for (int i = 0; i < RestartableLog.PRODUCERS_MAX; i++) {
             leader.produce(Acks.ALL, TestBatches.idempotent(100 + i, 0, 1));
         }

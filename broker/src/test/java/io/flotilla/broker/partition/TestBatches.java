@@ -19,7 +19,7 @@ final class TestBatches {
         return build(new RecordBatchBuilder(Codec.NONE, 64), values);
     }
 
-    /** Records with timestamps relative to this one. */
+    /** Each record's timestamp is {@code timestampMs} plus its value. */
     static ByteBuffer at(long timestampMs, long... values) {
         return build(new RecordBatchBuilder(Codec.NONE, 64), timestampMs, values);
     }

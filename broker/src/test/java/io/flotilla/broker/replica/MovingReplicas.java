@@ -205,7 +205,6 @@ final class MovingReplicas {
         }
     }
 
-    /** The number of log pauses. */
     int pauses() {
         return pauses;
     }

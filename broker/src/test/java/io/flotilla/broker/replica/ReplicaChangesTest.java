@@ -141,7 +141,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void replacedIncarnationLeadsNothing() {
+    void incarnationReplacedByANewerRegistrationDoesNotLead() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
         assertThat(broker1.of(change(before, new BrokerSet(broker(1, 50)), set(led(1, 6, 10)))))
@@ -158,7 +158,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void topicMissingAfterAMetadataRecoveryIsAbandonedNotRemoved() {
+    void topicMissingAfterAMetadataRecoveryIsStoppedButKeepsItsLog() {
         MetadataImage before = withOrders(led(1, 5, 9));
         MetadataImage recovered = threeBrokers().withCluster("c1", "h2").withRevision(1L << 32);
 
@@ -167,7 +167,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void newLogRevisionAfterAMetadataRecoveryKeepsTheLog() {
+    void newAssignmentRevisionAfterAMetadataRecoveryKeepsTheLog() {
         MetadataImage before = withOrders(led(1, 5, 9));
         PartitionState readded = replicas(new Replica(1, 4), new Replica(2, 8), new Replica(3, 4));
         MetadataImage after = change(before, set(readded)).after().withCluster("c1", "h2");

@@ -396,7 +396,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void afterARestartTheLogsAreThereAndNothingIsLost() {
+    void restartKeepsTheLogsAndStartsTheirReplicasAfterRegistration() {
         MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
         show(created);
 
@@ -451,7 +451,7 @@ class ReplicaManagerTest {
                 .anySatisfy(each -> assertThat(each.list("")).anyMatch(name -> name.endsWith(".damaged-1")));
     }
 
-    /** Its leader may just have proposed it for the ISR, based on the old log. */
+    /** The leader may just have proposed the replica for the ISR, based on the old log. */
     @Test
     void corruptLogOutsideTheIsrIsKeptUntilItsLogRevisionChanges() {
         PartitionState outside = isr(led(2, 0, 1), 2, 3);
@@ -513,7 +513,7 @@ class ReplicaManagerTest {
         assertThat(node.local.logs()).containsExactly(new PartitionId(ORDERS, 1));
     }
 
-    /** Its log may belong to an assignment that comes later in the replayed metadata. */
+    /** The log may belong to an assignment that comes later in the replayed metadata. */
     @Test
     void replayOfOldMetadataDeletesNoLog() {
         MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
@@ -607,7 +607,7 @@ class ReplicaManagerTest {
         assertThat(node.local.logs()).contains(ORDERS_0);
     }
 
-    /** Partition 0 of two has left broker 1. */
+    /** A topic with two partitions, of which partition 0 was reassigned away from broker 1. */
     private static MetadataImage movedAway() {
         PartitionState rest = new PartitionState(
                 List.of(new Replica(2, 4), new Replica(3, 4)),
@@ -622,7 +622,7 @@ class ReplicaManagerTest {
     }
 
     @Test
-    void aFailedDirectoryLosesItsLogsAndNewOnesGoElsewhere() {
+    void logsOfAFailedDirectoryAreReportedLostAndNewLogsGoToAnother() {
         show(change(threeBrokers(), orders(led(2, 0, 0), led(2, 0, 0))).after());
         LogDirectory failed = node.directories.stream()
                 .filter(directory -> directory.holds(ORDERS_0))
@@ -659,7 +659,7 @@ class ReplicaManagerTest {
         assertThat(held()).as("a replica assigned since registration is new").contains(new PartitionId(ORDERS, 1));
     }
 
-    /** The first disk records a move to the second, whose copy belongs to a later move from a third. */
+    /** The first disk records a move to the second, but the second's future log is from a later move out of a third. */
     @Test
     void possiblyStaleCopyIsReportedOnEveryStartUntilTheBrokerIsUnfenced() {
         LogDirectory first = node.directories.get(0);

@@ -60,7 +60,7 @@ class ReplicaDigesterTest {
     }
 
     @Test
-    void aLongRangeIsDigestedInPieces() {
+    void digestStopsAtItsByteLimitAndCanBeContinued() {
         append(one, batch("a"));
         append(one, batch("b", "c"));
         append(one, batch("d"));

@@ -117,7 +117,7 @@ class ScrubVerifierTest {
     }
 
     @Test
-    void copiesThatAgreeAreReadOnceInTheLeadersEpoch() {
+    void matchingReplicasAreDigestedOnceWithTheCurrentLeaderEpoch() {
         hold("same", "same", "same");
         assertThat(compare()).isEqualTo(new Comparison(Outcome.ALIKE, 3 * BYTES));
         assertThat(replicas.get(3).requested).singleElement().satisfies(request -> {

@@ -59,7 +59,7 @@ class WorkersTest {
     }
 
     @Test
-    void taskOfOtherWorkersIsNotDeferred() {
+    void taskSubmittedToAnotherPoolIsNotDeferred() {
         Queue<Runnable> othersWoken = new ArrayDeque<>();
         Workers others = new Workers(othersWoken::add);
         workers.execute(() -> others.execute(() -> ran.add("other")));

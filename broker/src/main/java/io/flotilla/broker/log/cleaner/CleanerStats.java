@@ -28,7 +28,7 @@ public record CleanerStats(
         WHOLE,
         /** The offset map filled up; the next cleaning continues. */
         PART,
-        /** Not even the keys of one batch fit. */
+        /** The offset map is too small for the keys of a single batch. */
         KEYS_DO_NOT_FIT,
         /** Rewritten batches grew so much that the cleaned segment would exceed the maximum file size. */
         SEGMENT_TOO_LARGE,
@@ -46,7 +46,7 @@ public record CleanerStats(
         return new CleanerStats(end, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
     }
 
-    /** True when the log is cleaner than before. */
+    /** Whether the first dirty offset advanced. */
     public boolean isProgress() {
         return end == Outcome.WHOLE || end == Outcome.PART;
     }

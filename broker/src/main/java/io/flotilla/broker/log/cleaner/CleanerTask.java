@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Cleans one log: builds the offset map of the dirty range, then rewrites the segments without superseded records. A
- * segment is cleaned only after all earlier ones are durable, so a tombstone outlives the values it deletes.
+ * cleaned segment is swapped in only after all earlier ones are durable, so a tombstone outlives the values it deletes.
  * Single-threaded; the caller releases the claim.
  */
 final class CleanerTask {
@@ -48,7 +48,7 @@ final class CleanerTask {
 
     /**
      * @param keysMax capacity of the offset map
-     * @param cleanedBytesMax size of one cleaned segment
+     * @param cleanedBytesMax maximum size of one cleaned segment
      */
     record Limits(int keysMax, int cleanedBytesMax) {}
 
@@ -75,7 +75,7 @@ final class CleanerTask {
     static CleanableRange cleanableRange(PartitionLog log, CompactionState.Claim claim, Clock clock) {
         var rules = log.compaction().config().compaction();
         claim.view().loadAppendTimes(clock.wallMs());
-        long expiryMs = clock.expiryMs(); // min.compaction.lag.ms is a retention too
+        long expiryMs = clock.expiryMs(); // a wrong clock must not shorten min.compaction.lag.ms
         var part = CleanableRange.of(claim.view().extents(), claim.cleanedTo(), claim.limit(), rules, expiryMs);
         if (part.isEmpty() || part.isDue(rules) || rules.lagMsMax() == Long.MAX_VALUE) {
             return part;

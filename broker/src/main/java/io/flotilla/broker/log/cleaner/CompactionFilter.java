@@ -106,7 +106,6 @@ final class CompactionFilter {
         return batch.recordCount() == 0 ? batch.entry() : BatchRewrite.emptied(batch);
     }
 
-    /** The records in all batches so far. */
     long recordsRead() {
         return recordsRead;
     }
@@ -115,7 +114,6 @@ final class CompactionFilter {
         return recordsKept;
     }
 
-    /** The records removed because they have no key. */
     long keyless() {
         return keyless;
     }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compacts logs, dirtiest first. A failure is logged and retried in a later round; corruption is reported to the log.
- * Any number of threads may run rounds, but never a loop.
+ * Thread-safe; blocks, so never call it on a partition loop.
  */
 public final class LogCleaner {
     private static final Logger LOG = LoggerFactory.getLogger(LogCleaner.class);

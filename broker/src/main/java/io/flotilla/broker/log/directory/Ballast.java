@@ -7,8 +7,8 @@ import java.nio.ByteBuffer;
 import java.util.Random;
 
 /**
- * Reserves disk space so that a full disk does not take the directory offline. The file is deleted when a required
- * metadata file cannot be replaced, and recreated afterwards. Thread-safe.
+ * Reserves disk space so that a full disk does not take the directory offline. The ballast file is deleted when there
+ * is no space to replace a required metadata file, and recreated afterwards. Thread-safe.
  */
 final class Ballast {
     static final String FILE = "ballast";
@@ -22,7 +22,7 @@ final class Ballast {
     private final Disk disk;
     private final long bytes;
 
-    /** Guarded by this, as the file is. */
+    /** Whether the file has its full size. This and the file are guarded by this. */
     private boolean isAllocated;
 
     /** @param freeBytesMin {@code log.free.bytes.min}; 0 disables the ballast */
@@ -31,7 +31,7 @@ final class Ballast {
         this.bytes = Math.min(freeBytesMin, BYTES_MAX);
     }
 
-    /** Runs a step that has no effect on a full disk, and retries it in the reserved space if needed. */
+    /** Runs a step that changes nothing if it throws FULL; in that case, deletes the ballast and retries it. */
     void runWithReserve(Runnable step) {
         try {
             step.run();

@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
  * Thread-safe; the caller closes the file.
  */
 final class BlockWriter {
-    /** The file doubles until it grows in steps of this size, each of which delays one commit. */
+    /** The file doubles in size, but grows by at most this much at a time. Each growth delays one commit. */
     private static final int GROWTH_BYTES_MAX = 1 << 20;
 
     /** A larger commit takes several writes. */
@@ -23,7 +23,7 @@ final class BlockWriter {
 
     private final DiskFile file;
 
-    /** The entries from {@code bufferStart} on, up to its position. */
+    /** The file's content from {@code bufferStart} to the end of the last entry. */
     private ByteBuffer buffer;
 
     /** A multiple of the block size. */
@@ -54,8 +54,8 @@ final class BlockWriter {
     }
 
     /**
-     * Passes the buffer to the writer of a file without entries; this one must not append again. A discarded direct
-     * buffer that has been promoted would keep its memory until the old generation is collected.
+     * Returns a writer for the next, empty file; this writer must not append again. The direct buffer is reused,
+     * because a discarded one may keep its memory until the old generation is collected.
      */
     synchronized BlockWriter continueIn(DiskFile next) {
         Invariant.check(!hasUnwritten, "the journal rolled before its entries were written");
@@ -109,7 +109,7 @@ final class BlockWriter {
             allocatedBytes = at;
         } finally {
             if (at < size) {
-                file.truncate(allocatedBytes); // the rest of a full disk is needed elsewhere
+                file.truncate(allocatedBytes); // give back the space of the partial growth
             }
         }
     }

@@ -13,9 +13,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of the {@code offsets} file. With a commit journal, the file starts with -2, or -3 if it is
- * preallocated, and the journal's state; the generation, which comes first otherwise, is always positive. A zero byte
- * follows -3: the odd length keeps older versions from reading the file as a generation and a list of logs.
+ * The contents of the {@code offsets} file. Without a commit journal, it starts with the generation, which is positive.
+ * With one, the generation is preceded by a marker (-2, or -3 if preallocated) and the journal's state. A zero byte
+ * follows -3, so that the odd length keeps older versions from parsing the file as a generation and a list of logs.
  *
  * @param journal null while the directory uses {@link RecoveryPointJournal}
  */
@@ -29,10 +29,10 @@ public record CheckpointContents(
     static final int PARTITION_BYTES = ID_BYTES + Integer.BYTES;
 
     /**
-     * The journal files that must exist, both inclusive.
+     * The journal files that must exist: {@code firstFile} to {@code lastFile}, inclusive.
      *
      * @param replayFrom for each log whose segment may lack journaled data, the oldest generation to replay
-     * @param syncedBytes for each preallocated file, where its fsynced entries end, which its size does not show
+     * @param syncedBytes for each preallocated file, the position at which its fsynced entries end
      */
     public record JournalState(
             long firstFile, long lastFile, Map<PartitionId, Long> replayFrom, List<Long> syncedBytes) {

@@ -3,9 +3,9 @@ package io.flotilla.broker.log.directory;
 import io.flotilla.model.disk.Disk;
 
 /**
- * Marks that the incarnation with the directory's recorded broker epoch, and every later one, shut down cleanly, so the
- * broker still has all it had in that epoch (R6). An incarnation that found no marker and stops before it registers may
- * have lost data, and never writes one. Guarded by its directory.
+ * The clean shutdown marker. It proves that the broker has not crashed since it registered with the directory's
+ * recorded broker epoch, and so still has all data of that epoch (R6). After a start that found no marker, it is
+ * written only once the broker has registered again. Guarded by its directory.
  */
 final class CleanShutdownFile {
     static final String FILE = ".clean-stop";
@@ -34,7 +34,7 @@ final class CleanShutdownFile {
         return found;
     }
 
-    /** The controller knows what this start found, so the new broker epoch covers it. */
+    /** Allows the marker to be written: the registration has told the controller about any earlier crash. */
     void registered() {
         mayWrite = true;
     }

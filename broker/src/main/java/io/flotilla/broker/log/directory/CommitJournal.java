@@ -48,7 +48,7 @@ public final class CommitJournal implements FlushJournal {
     private boolean hasNewEntries;
     private boolean rejectsData;
 
-    /** The last checkpoint still lists replayed entries, which {@link #dirty} does not track. */
+    /** Entries were replayed at start-up and no checkpoint has superseded them. {@link #dirty} omits their logs. */
     private volatile boolean replayed;
 
     private ByteBuffer buffer = ByteBuffer.allocate(JournalEntry.HEADER_BYTES);
@@ -91,8 +91,8 @@ public final class CommitJournal implements FlushJournal {
     }
 
     /**
-     * A recycled file contains old records. A producer that could predict the file's next number could put a valid
-     * entry in one, so the numbers start at a random value.
+     * File numbers start at a random value. A recycled file still contains old records, so a producer that could
+     * predict the file's next number could embed a forged journal entry in a record.
      */
     static long firstPreallocatedNumber(long seed) {
         return PREALLOCATED_FROM + (seed >>> 3);
@@ -202,7 +202,7 @@ public final class CommitJournal implements FlushJournal {
         return rolledBytes + active.size();
     }
 
-    /** Whether the active file takes disk space, used or not. */
+    /** Whether any disk space is allocated to the active file, even if it has no entries. */
     boolean holdsSpace() {
         return active.allocatedBytes() > 0;
     }
@@ -228,7 +228,7 @@ public final class CommitJournal implements FlushJournal {
         return log == null ? null : log.segment();
     }
 
-    /** The caller must release the segments. */
+    /** The segments with bytes that are durable only in the journal. The caller must release them. */
     List<LogSegment> retainDirtySegments() {
         return dirty.values().stream().map(log -> retain(log.segment())).toList();
     }
@@ -238,7 +238,7 @@ public final class CommitJournal implements FlushJournal {
         return segment;
     }
 
-    /** The state to checkpoint, which stops the replay of the given logs. */
+    /** The state to checkpoint so that the existing entries of these logs are no longer replayed. */
     JournalState stateWithout(Set<PartitionId> logs) {
         var state = state(firstFile, lastFile);
         logs.forEach(state.replayFrom()::remove);

@@ -17,7 +17,7 @@ public record DirectoryFile(Disk disk, String name, Ballast ballast) {
         ballast.runWithReserve(() -> ChecksummedFile.replace(disk, name, content));
         try {
             disk.syncDirectory("");
-        } catch (DiskException e) { // must not surface as FULL, which implies no effect
+        } catch (DiskException e) { // never FULL, which tells callers that nothing changed
             throw new DiskException(DiskException.Kind.SYNC_FAILED, "failed to fsync the new " + name + ": " + e, e);
         }
     }

@@ -75,8 +75,9 @@ record DirectoryMetadata(
     }
 
     /**
-     * Null for a directory to format. The identity is never rebuilt, because only the operator knows whose logs these
-     * are. The advice has a new directory id, so that the controller does not trust them (R6).
+     * Returns null if the directory must be formatted. A bad identity file is never rebuilt: only the operator knows
+     * whose logs these are. The error suggests one with a new directory id, so the controller does not trust the logs
+     * (R6).
      */
     private static @Nullable DirectoryIdentity readIdentity(Disk disk, DirectorySettings settings) {
         try {
@@ -145,7 +146,7 @@ record DirectoryMetadata(
         catalogue.with(Status.COPY).stream()
                 .filter(partition -> !folders.has(partition))
                 .forEach(this::planCopy);
-        missingLogs.addAll(catalogue.with(Status.LEFT)); // until the other directory is found to have them
+        missingLogs.addAll(catalogue.with(Status.LEFT)); // until move recovery finds them elsewhere
     }
 
     private void planCopy(PartitionId partition) {
@@ -155,7 +156,7 @@ record DirectoryMetadata(
         }
     }
 
-    /** A log without a folder may never have had one. */
+    /** Handles a listed log without a folder: it is lost, unless it is PLANNED and never had durable records. */
     private void missing(PartitionId partition) {
         String name = catalogue.plannedName(partition);
         if (name != null && !wasSynced(partition)) {
@@ -166,8 +167,8 @@ record DirectoryMetadata(
     }
 
     /**
-     * Marks newly created folders as required, so every later start detects their loss whatever the checkpoint says. On
-     * a full disk the next call retries.
+     * Marks logs whose folders now exist as PRESENT, so that every later start detects a lost folder, even if the log
+     * has no recovery point. On a full disk the next call retries.
      */
     void markCreatedFoldersPresent(Disk disk) {
         var made =
@@ -187,7 +188,7 @@ record DirectoryMetadata(
         }
     }
 
-    /** A missing log has a new, durable folder. */
+    /** Records that a lost log was replaced, and that its new folder is durable. */
     void replaced(PartitionId partition) {
         if (catalogue.status(partition) == Status.LEFT) {
             catalogue.requireFolders(List.of(partition));

@@ -124,7 +124,7 @@ final class DirectoryRepair {
         return folders;
     }
 
-    /** Any stored byte may have been acknowledged, so the recovery point covers even an invalid tail (R19). */
+    /** Any stored byte may have been acknowledged, so the recovery point is set past even an invalid tail (R19). */
     private static LogOffsets offsetsOf(Disk disk, String folder, @Nullable LogOffsets known) {
         var segments = new TreeMap<Long, String>();
         for (String name : disk.list(folder)) {

@@ -8,7 +8,7 @@ import io.flotilla.model.id.DirectoryId;
  *
  * @param idWhenNew used only if the directory is empty and gets formatted
  * @param freeBytesMin appends are rejected below this much free space; 0 disables the check
- * @param journalSeed numbers the files of a new commit journal; clients must not be able to predict it
+ * @param journalSeed determines the first file number of a preallocated journal; must be unpredictable to clients
  */
 public record DirectorySettings(
         String clusterId, int nodeId, DirectoryId idWhenNew, LogConfig log, long freeBytesMin, long journalSeed) {

@@ -68,7 +68,7 @@ final class FutureLogs {
         }
     }
 
-    /** Durably records which of the moved logs this directory has, as a current or future log. */
+    /** Adds to {@link RecoveredMovesFile} those of the moved logs that are here, as a current or a future log. */
     void recordRecoveredMoves(Set<PartitionId> moved) {
         synchronized (directory) {
             var here =
@@ -77,7 +77,7 @@ final class FutureLogs {
         }
     }
 
-    /** A dry run that needs the time and space of a real catalogue change. Throws FULL on a full disk. */
+    /** Rewrites the catalogue unchanged, to check that a real change would succeed. Throws FULL on a full disk. */
     void rewriteCatalogue() {
         synchronized (directory) {
             directory.health().checkOnline();
@@ -87,7 +87,7 @@ final class FutureLogs {
 
     // ---- destination ----
 
-    /** Recovers the future log or durably creates an empty one. Blocks. A full disk throws FULL with no effect. */
+    /** Recovers the future log, or durably creates an empty one. Blocks. Throws FULL if the disk is full. */
     PartitionLog open(PartitionId partition, String topic) {
         if (contains(partition)) {
             var found = recover(partition);
@@ -157,7 +157,7 @@ final class FutureLogs {
         }
     }
 
-    /** Durably makes the future log, open or not, the current one. A full disk throws FULL with no effect. */
+    /** Durably makes the future log the current one. If the disk is full, throws FULL and changes nothing. */
     void promote(PartitionId partition) {
         synchronized (directory) {
             directory.health().checkOnline();
@@ -195,8 +195,8 @@ final class FutureLogs {
     // ---- source ----
 
     /**
-     * The commit point of a move: from now on, across restarts, the destination holds the log. Durable on return. A
-     * full disk throws FULL with no effect.
+     * The commit point of a move: from now on, across restarts, the destination holds the log. Durable on return. If
+     * the disk is full, throws FULL and changes nothing.
      *
      * @return a rollback, valid only while the future log is unused, that returns false on failure
      */
@@ -215,7 +215,7 @@ final class FutureLogs {
         }
     }
 
-    /** Closes and unlists the source once the destination lists the log. Open slices stay readable. */
+    /** Closes the source and marks it DELETING, once the destination lists the log. Open slices stay readable. */
     void releaseSource(PartitionId partition) {
         synchronized (directory) {
             content.catalogue().markDeleting(partition);
@@ -224,7 +224,7 @@ final class FutureLogs {
         }
     }
 
-    /** Stops reporting a moved log that another directory accounts for until restart, and keeps its files. */
+    /** Until restart, stops reporting a moved log as lost, because another directory lists it. Keeps its files. */
     void disregard(PartitionId partition) {
         synchronized (directory) {
             content.catalogue().disregard(partition);

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param file the number of the journal file; with {@code filePosition}, this rules out stale or embedded headers
  * @param syncedBytes how much of the file had been fsynced; an invalid entry below this is corrupt, not torn
- * @param generation the last checkpoint before the entry
+ * @param generation the generation of the last checkpoint before the entry
  * @param end the log's new recovery point
  * @param segment the base offset of the segment that the data belongs to
  * @param position where the data starts in that segment
- * @param length bytes of data; 0 if the log was fsynced in place, which supersedes its earlier entries
+ * @param length bytes of data; 0 if the segment was fsynced instead, which supersedes the log's earlier entries
  */
 public record JournalEntry(
         long file,

@@ -116,7 +116,7 @@ final class JournalFile {
         size = newSize;
     }
 
-    /** Throws FULL, with no effect, if the buffered entries cannot be written. */
+    /** Writes and fsyncs the entries. If the disk is full, throws FULL and keeps them buffered for a retry. */
     synchronized void sync() {
         if (failure != null) {
             throw failure;

@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Restores the segment bytes that only the {@link CommitJournal} holds, before the logs are recovered. It can be
- * repeated after a crash. Data that neither file has leaves the log short of its recovery point, and so corrupt (R19).
+ * repeated after a crash. If both the journal and the segment lack some data, the log ends below its recovery point and
+ * is corrupt (R19).
  */
 final class JournalReplay {
     private static final Logger LOG = LoggerFactory.getLogger(JournalReplay.class);
@@ -49,7 +50,7 @@ final class JournalReplay {
     /**
      * Restores and fsyncs the segments, and raises the checkpoint's recovery points in memory.
      *
-     * @return a defect that hides which logs may have lost records, or null
+     * @return null, or a description of journal corruption after which any log may lack records
      */
     @Nullable
     String run(Executor threads) {
@@ -141,7 +142,8 @@ final class JournalReplay {
     }
 
     /**
-     * Writes even bytes that are already there: after a failed fsync, the page cache holds bytes that the disk lacks.
+     * Also rewrites bytes that the segment already has: after a failed fsync, the page cache holds bytes that the disk
+     * lacks.
      *
      * @param overwrite false if an unreadable entry may have superseded this one: the segment is then only extended
      */

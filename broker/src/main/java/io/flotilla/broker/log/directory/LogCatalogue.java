@@ -55,7 +55,7 @@ public final class LogCatalogue {
 
     /**
      * @param note the folder name if PLANNED or COPY; the destination directory id if LEFT
-     * @param isDisregarded another directory accounts for the moved log until restart; not stored
+     * @param isDisregarded the moved log is not reported, because another directory lists it; in memory only
      */
     private record Entry(Status status, byte[] note, boolean isDisregarded) {
         static final Entry PRESENT = new Entry(Status.PRESENT, new byte[0]);
@@ -192,7 +192,7 @@ public final class LogCatalogue {
         }
     }
 
-    /** Adds a COPY entry; durable on return. No effect on a full disk. */
+    /** Adds a COPY entry; durable on return. If the disk is full, throws and changes nothing. */
     void planFutureLog(PartitionId partition, String folder) {
         change(partition, Entry.named(Status.COPY, folder));
     }
@@ -204,7 +204,7 @@ public final class LogCatalogue {
         change(partition, hasFolder ? Entry.PRESENT : Entry.named(Status.PLANNED, folder));
     }
 
-    /** Durably marks the log LEFT; no effect on a full disk. Returns an undo action with the same guarantees. */
+    /** Durably marks the log LEFT and returns a durable undo. On a full disk, either throws and changes nothing. */
     Runnable markMoved(PartitionId partition, DirectoryId destination) {
         var before = entry(partition);
         change(partition, new Entry(Status.LEFT, destination.bytes()));
@@ -242,7 +242,7 @@ public final class LogCatalogue {
         write();
     }
 
-    /** Marks a log DELETING whose stored state already implies that; written with the next change. */
+    /** Marks a moved log DELETING. Written with the next change, as the stored LEFT already implies the deletion. */
     void markDeleting(PartitionId partition) {
         put(partition, Entry.DELETING);
     }
@@ -271,12 +271,12 @@ public final class LogCatalogue {
         write();
     }
 
-    /** Durable on return. No effect on a full disk. */
+    /** Durably rewrites the file. If the disk is full, throws and leaves the old file unchanged. */
     void write() {
         replace(new byte[0], logs);
     }
 
-    /** The last entry for a partition wins. */
+    /** Writes {@code first}, which is already encoded, and {@code then}. On reading, a partition's last entry wins. */
     private void replace(byte[] first, Map<PartitionId, Entry> then) {
         int size = first.length;
         for (var entry : then.values()) {

@@ -42,7 +42,7 @@ public final class LogDirectory {
     /** The commit journal is trimmed at this size, which spreads the fsyncs of its segments over many commits. */
     private static final long TRIM_BYTES = 64L << 20;
 
-    /** A smaller journal is trimmed after this many checkpoints, so that it holds on to no deleted segment. */
+    /** A smaller journal is trimmed after this many checkpoints, so that it does not keep deleted segments open. */
     private static final int TRIM_CHECKPOINTS = 12;
 
     private final Disk disk;
@@ -136,7 +136,7 @@ public final class LogDirectory {
         return List.copyOf(content.strayFolders());
     }
 
-    /** Broker epoch of the last registration that the directory knows, -1 for none. */
+    /** The broker epoch of the last registration recorded in this directory; -1 if there is none. */
     public synchronized long brokerEpoch() {
         return content.mark().brokerEpoch();
     }
@@ -195,7 +195,7 @@ public final class LogDirectory {
         return space;
     }
 
-    /** True when the directory must hold the log. */
+    /** Whether {@link #logs} includes the log. */
     public boolean holds(PartitionId partition) {
         return content.catalogue().lists(partition);
     }
@@ -211,24 +211,23 @@ public final class LogDirectory {
         return List.copyOf(lost);
     }
 
-    /** True for a log that {@link #lost} lists. */
     public boolean isLost(PartitionId partition) {
         var log = open.get(partition);
         return content.missingLogs().contains(partition) || (log != null && log.isLost());
     }
 
-    /** Whether any start since the broker last served found the log in the middle of a move. */
+    /** Whether a start found the log in the middle of a move, and the broker has not been unfenced since. */
     public boolean wasMoving(PartitionId partition) {
         return content.recoveredMoves().contains(partition)
                 || content.catalogue().status(partition) == LogCatalogue.Status.LEFT;
     }
 
-    /** The controller has recorded all that start-up found. No I/O. */
+    /** Allows {@link RecoveredMovesFile} to be deleted: the controller now knows of all lost logs. No I/O. */
     public void onBrokerUnfenced() {
         content.recoveredMoves().markObsolete();
     }
 
-    /** Sums up the open logs without I/O. */
+    /** Does no I/O. */
     public DirectoryUsage usage() {
         return DirectoryUsage.of(open.values());
     }
@@ -259,7 +258,7 @@ public final class LogDirectory {
         return log;
     }
 
-    /** Bulk form of {@link #openLog}: do not rely on the logs until {@link #completeRecovery} returns. */
+    /** Like {@link #openLog}, for many logs: do not use them until {@link #completeRecovery} returns. */
     public PartitionLog recoverLog(PartitionId partition) {
         var storage = storageOf(partition);
         PartitionLog log;
@@ -320,7 +319,7 @@ public final class LogDirectory {
         });
     }
 
-    /** Unlists a missing log because another directory holds it. */
+    /** Removes a missing log from the catalogue, because another directory holds it. */
     public synchronized void disown(PartitionId partition) {
         Invariant.check(content.missingLogs().contains(partition), "log %s is not missing from %s", partition, name());
         run(() -> {
@@ -353,7 +352,7 @@ public final class LogDirectory {
         }
     }
 
-    /** Checkpoints changed offsets. Call every few seconds, off the loops. A full disk throws FULL with no effect. */
+    /** Checkpoints changed offsets. Call every few seconds, off the loops. Throws FULL if the disk is full. */
     public void checkpoint() {
         if (health.isOffline()) {
             return;
@@ -426,7 +425,7 @@ public final class LogDirectory {
         }
     }
 
-    /** As {@link #close(Executor)}, one log after the other. */
+    /** Like {@link #close(Executor)}, but flushes the logs one at a time. */
     public void close() {
         close(Runnable::run);
     }

@@ -37,7 +37,7 @@ final class LogFolders {
         folders.put(partition, LogFolder.found(newFolders, name));
     }
 
-    /** The log gets a folder of this name with its first file. */
+    /** Registers a folder that is created later, with the log's first file. */
     void plan(PartitionId partition, String name) {
         folders.put(partition, LogFolder.planned(newFolders, name));
     }

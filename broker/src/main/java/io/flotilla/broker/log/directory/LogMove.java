@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * FULL has no effect and is retriable; after any other, one of the directories is offline.
  */
 public final class LogMove {
-    /** The most that is copied while the log is paused. */
+    /** The most bytes that are copied while the log is paused. */
     public static final int PAUSED_BYTES_MAX = 1 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(LogMove.class);
@@ -93,8 +93,9 @@ public final class LogMove {
     // ---- while the log is live ----
 
     /**
-     * Copies up to {@code bytesMax}, but at least one batch, and returns the size; 0 if caught up or blocked until
-     * {@link #finish}. The source may be truncated concurrently.
+     * Copies up to {@code bytesMax}, but at least one batch, and returns the bytes copied. Returns 0 if caught up, or
+     * if {@link #finish} must first check for divergence, as at the start or after a truncation. The source may be
+     * truncated concurrently.
      */
     public synchronized int copyNext(PartitionLog log, int bytesMax) {
         var sameHistory = matchedView;
@@ -145,7 +146,7 @@ public final class LogMove {
                 return NOTHING;
             }
             return batches;
-        } catch (LogTruncatedException | CorruptLogException | DiskException e) { // or the log was closed meanwhile
+        } catch (LogTruncatedException | CorruptLogException | DiskException e) { // also if the log was closed
             return NOTHING;
         }
     }
@@ -182,7 +183,10 @@ public final class LogMove {
         return catchUp(paused, bytesMax, nowNanos) && tryCommit(paused.log(), commitPause);
     }
 
-    /** Locks both directories first, as the pause cannot end during the commit. No other code locks two. */
+    /**
+     * Locks both directories, which may be slow, before {@code commitPause} disables the pause's timeout. No other code
+     * locks two directories, so this cannot deadlock.
+     */
     private boolean tryCommit(PartitionLog log, BooleanSupplier commitPause) {
         synchronized (from) {
             synchronized (to) {
@@ -231,7 +235,7 @@ public final class LogMove {
     private void truncateToMatch(PausedLog log) {
         boolean cleanedSince = matchedLog != log.log() && log.log().compaction().isEnabled();
         boolean restartCopy = cleanedSince && copy.logEnd() > copy.logStart();
-        if (restartCopy || copy.logStart() > log.logStart()) { // or it followed another log, which was lost
+        if (restartCopy || copy.logStart() > log.logStart()) { // or it was copied from a log since replaced
             copy.truncateFullyAndStartAt(log.logStart());
         }
         boolean agrees = false;
@@ -267,7 +271,7 @@ public final class LogMove {
             }
             bytes += more;
         }
-        if (copy.logEnd() > log.logEnd()) { // the pause ended early
+        if (copy.logEnd() > log.logEnd()) { // the pause timed out and the source grew
             return false;
         }
         copy.advanceLogStart(log.logStart());

@@ -66,8 +66,9 @@ public final class LogMoveRecovery {
     }
 
     /**
-     * Promotes the future log, unless a current log exists, in which case it belongs to a later move. Must precede
-     * removing source entries: a log may have left two directories in turn, the first absent since.
+     * Promotes the future log, unless a current log exists: the future log then belongs to a later move. Must run
+     * before any LEFT entry is removed, because two directories may have one if the first was absent during the second
+     * move.
      */
     private void completeCommittedMove(LogDirectory from, PartitionId partition) {
         if (!isUsed(partition)) {

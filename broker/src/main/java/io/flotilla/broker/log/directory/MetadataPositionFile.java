@@ -39,7 +39,7 @@ final class MetadataPositionFile {
         current = current.max(position);
     }
 
-    /** Writes the position if it has advanced; durable on return. No effect on a full disk. */
+    /** Durably writes the position if it has advanced. If the disk is full, throws and keeps the old file. */
     synchronized void flush() {
         var position = current;
         if (!position.equals(stored)) {

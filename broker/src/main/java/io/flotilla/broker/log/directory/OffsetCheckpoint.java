@@ -33,7 +33,7 @@ public final class OffsetCheckpoint {
     private final DirectoryFile file;
     private final @Nullable DiskException replayFailure;
 
-    /** Guarded by this: the handles of open logs. Handles of removed logs are fenced. */
+    /** Guarded by this: the handles of open logs. Any other handle writes nothing. */
     private final TreeMap<PartitionId, LogCheckpoint> openCheckpoints = new TreeMap<>();
 
     /** Guarded by this: the last checkpoint, with the recovery points journaled since. */
@@ -55,7 +55,7 @@ public final class OffsetCheckpoint {
         this.journal = journal;
     }
 
-    /** Writes the first generation and an empty journal; durable on return. The journal is missing until the end. */
+    /** Durably writes the first checkpoint, then an empty journal. A crash in between makes the next start repair. */
     static void create(DirectoryFile file, Map<PartitionId, LogOffsets> offsets) {
         var disk = file.disk();
         if (disk.deleteIfExists(RecoveryPointJournal.FILE)) {
@@ -224,7 +224,7 @@ public final class OffsetCheckpoint {
         }
     }
 
-    /** A log sees a flush complete after its checkpoint does, so only {@code lower} reduces the recovery point. */
+    /** Keeps the higher recovery point: a flush is recorded here before its log learns that it has completed. */
     private LogOffsets merged(PartitionId partition, LogOffsets now) {
         return new LogOffsets(
                 now.logStart(), Math.max(of(partition).recoveryPoint(), now.recoveryPoint()), now.highWatermark());
@@ -287,7 +287,7 @@ public final class OffsetCheckpoint {
         }
         var disk = file.disk();
         var state = JournalState.empty(number);
-        disk.deleteIfExists(CommitJournal.SPARE); // left by a journal that a repair set aside
+        disk.deleteIfExists(CommitJournal.SPARE); // left over from a journal that DirectoryRepair renamed
         CommitJournal.createFile(disk, number);
         writeFile(contents.offsets(), state);
         journal = new CommitJournal(disk, state);
@@ -355,7 +355,7 @@ public final class OffsetCheckpoint {
         return journal instanceof CommitJournal commits ? commits.stateWithout(logs) : null;
     }
 
-    /** Replaces the file. A full disk leaves both disk and memory unchanged. */
+    /** Replaces the file. If the disk is full, throws and leaves both the file and this object unchanged. */
     private void write(NavigableMap<PartitionId, LogOffsets> offsets, @Nullable JournalState state) {
         writeFile(offsets, state);
         if (state != null && journal instanceof CommitJournal commits) {

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The logs of a directory that a start found in the middle of a move. If another directory is missing, it may hold a
  * newer log, so these must be reported as lost (R6). Recovering the move erases that evidence from the catalogues; this
- * file keeps it until the broker has served. Modified under the directory's lock.
+ * file keeps it until the broker is unfenced. Modified under the directory's lock.
  */
 final class RecoveredMovesFile {
     static final String FILE = "recovered-moves";
@@ -24,7 +24,7 @@ final class RecoveredMovesFile {
     private final Set<PartitionId> logs = new ConcurrentSkipListSet<>();
     private volatile boolean obsolete;
 
-    /** Reads the file, if any. A corrupt one stands for every log in the catalogue. */
+    /** Reads the file, if any. If it is corrupt, every log in the catalogue counts as moving. */
     RecoveredMovesFile(DirectoryFile file, LogCatalogue catalogue) {
         this.file = file;
         var content = ChecksummedFile.read(file.disk(), file.name());

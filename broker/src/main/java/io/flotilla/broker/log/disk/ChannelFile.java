@@ -35,7 +35,7 @@ final class ChannelFile implements DiskFile {
     /** Appends and truncations that have ended, including failed ones. */
     private final AtomicLong writes = new AtomicLong();
 
-    /** The writes covered by an fsync; -1 before the first, since a killed process may have left dirty pages. */
+    /** {@link #writes} at the last fsync; initially -1, since a killed process may have left dirty pages. */
     private final AtomicLong syncedWrites = new AtomicLong(-1);
 
     private final Object syncLock = new Object();
@@ -51,7 +51,7 @@ final class ChannelFile implements DiskFile {
     /** Written under this: null while evicted and once closed. */
     private volatile @Nullable FileChannel cached;
 
-    /** Guarded by this: the hard link to reopen, once {@code path} may name another file or none. */
+    /** Guarded by this: the hard link to reopen, after {@code path} was renamed, replaced or deleted. */
     private @Nullable Path link;
 
     /** Guarded by this: no link could be created, so the file is never evicted. */

@@ -79,7 +79,7 @@ public final class DiskProbe {
         return pendingMs() >= stallMs;
     }
 
-    /** The length of the stall so far, or else the longest of the recent probes, including a pending one. */
+    /** The duration of the current stall, or else of the slowest recent probe, including a pending one. */
     public synchronized long latencyMs() {
         return isStalled() ? pendingMs() : Arrays.stream(recentMs).reduce(pendingMs(), Math::max);
     }

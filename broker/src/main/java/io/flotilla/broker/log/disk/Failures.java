@@ -30,7 +30,7 @@ final class Failures {
                         && anyOpenFailsWith(failure.getReason()));
     }
 
-    /** The system's messages may be translated, but an error that also hits /dev/null is not the disk's. */
+    /** Error messages may be localized. If opening /dev/null fails for the same reason, the disk is not the cause. */
     private static boolean anyOpenFailsWith(String reason) {
         try {
             FileChannel.open(Path.of("/dev/null")).close();

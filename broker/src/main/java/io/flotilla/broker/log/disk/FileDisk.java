@@ -34,7 +34,7 @@ public final class FileDisk implements Disk {
     private static final Logger LOG = LoggerFactory.getLogger(FileDisk.class);
     private static final @Nullable OpenOption DIRECT = findDirectOption();
 
-    /** Open files of a disk that has a cache of its own, as in the command-line tools. */
+    /** The open file limit of a disk that shares no cache, as in the command-line tools. */
     private static final int PRIVATE_CACHE_FILES = 128;
 
     private final Path root;
@@ -63,7 +63,7 @@ public final class FileDisk implements Disk {
         return at(directory, SyncWatch.NONE, new OpenFileCache(PRIVATE_CACHE_FILES));
     }
 
-    /** The same, with timed fsyncs and a cache that other disks may share. */
+    /** Like {@link #at(Path)}, with timed fsyncs and a cache that other disks may share. */
     public static FileDisk at(Path directory, SyncWatch syncs, OpenFileCache cache) {
         var root = directory.toAbsolutePath().normalize();
         try {

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 public final class OpenFileCache {
     private static final Logger LOG = LoggerFactory.getLogger(OpenFileCache.class);
 
-    /** Idle files examined for one that is clean and not recently used, before settling for the best of them. */
+    /** The most idle files that one eviction examines in search of a clean one that was not used recently. */
     private static final int CANDIDATES_MAX = 64;
 
     private static final long RETRY_BACKOFF_NANOS = 50_000_000L;
@@ -86,7 +86,6 @@ public final class OpenFileCache {
         pins.computeIfPresent(file, (unused, count) -> count == 1 ? null : count - 1);
     }
 
-    /** Files closed to make room for others. */
     public long evictions() {
         return evictions.get();
     }
@@ -112,8 +111,8 @@ public final class OpenFileCache {
     }
 
     /**
-     * Runs the opener until the process has a descriptor for it. Most callers are halfway through a change that cannot
-     * be abandoned without failing the directory, whereas all of them tolerate a slow disk. Each failure closes half of
+     * Retries the opener until a file descriptor is available. Giving up would take the directory offline, since most
+     * callers are halfway through a change, whereas a delay only looks like a slow disk. Each failure closes half of
      * the cache, which also frees descriptors for sockets and the Raft log.
      */
     <T> T retryWhileExhausted(Opener<T> opener) throws IOException {

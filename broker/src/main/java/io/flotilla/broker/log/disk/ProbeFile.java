@@ -23,7 +23,7 @@ public final class ProbeFile implements AutoCloseable {
         this.path = directory.resolve(".probe");
     }
 
-    /** An error, such as a full disk, is no stall; the logs' own I/O decides whether the directory has failed. */
+    /** Ignores errors such as a full disk. They are not stalls, and only the logs' own I/O fails a directory. */
     public void writeAndSync() {
         try {
             if (channel == null) {

@@ -2,7 +2,6 @@ package io.flotilla.broker.log.disk;
 
 /** Wraps every fsync of a file, so that metrics can time it. Called on the fsyncing thread. */
 public interface SyncWatch {
-    /** Measures nothing. */
     SyncWatch NONE = Runnable::run;
 
     /** Runs the fsync once, and propagates its exceptions. */

@@ -216,7 +216,7 @@ public final class LogDump {
                 .with("partition", partition.partition());
     }
 
-    /** A codec's name as topics are configured with it. */
+    /** The codec's name as it is spelled in topic configs. */
     static String name(@Nullable Codec codec) {
         return codec == null ? "unknown" : codec.name().toLowerCase(Locale.ROOT);
     }

@@ -59,7 +59,7 @@ public final class LogVerification {
         return LogFolder.parse(folder) != null;
     }
 
-    /** Verifies the log in a folder of the disk; {@code ""} is the disk itself. */
+    /** Verifies the log in a folder of the disk; {@code ""} means the disk's root. */
     public static Result of(Disk disk, String folder) {
         return new LogVerification(disk, folder).run();
     }
@@ -173,7 +173,7 @@ public final class LogVerification {
         producers = ProducerState.decode(snapshot.encode(), unlimited());
     }
 
-    /** Deleted segments, never the last, may reappear after a power loss, so their producers are optional. */
+    /** A power loss may restore deleted segments, so only producers of the current segment must be in both states. */
     private boolean sameProducers(ProducerState stored, ProducerState walked) {
         var known = stored.lastBatchesFrom(firstOffset);
         var expected = walked.lastBatchesFrom(firstOffset);
@@ -237,7 +237,7 @@ public final class LogVerification {
             newestMs = Math.max(newestMs, batch.maxTimestampMs());
         }
 
-        /** An index for another segment size is stale and never used. */
+        /** Skips an index that records another segment size: it is stale, and the broker never uses it. */
         void end(long size) {
             if (summary != null
                     && summary.sizeBytes() == size

@@ -73,7 +73,7 @@ public final class DirectoryHealth {
         }
     }
 
-    /** Runs a step that has no effect on a full disk. Rethrows failures; all but FULL take the directory offline. */
+    /** Runs a step that changes nothing if it throws FULL. Rethrows; other failures take the directory offline. */
     public void runOrFailUnlessFull(Runnable step) {
         try {
             step.run();
@@ -98,7 +98,7 @@ public final class DirectoryHealth {
         }
     }
 
-    /** Runs an optional step off the loops; false on a disk failure. All but FULL take the directory offline. */
+    /** Runs an optional step and returns false on a disk failure. Any failure but FULL takes the directory offline. */
     public boolean tryRun(Runnable step) {
         try {
             return runIfSpace(step);

@@ -32,12 +32,12 @@ public final class LogFolder {
         this.number = number;
     }
 
-    /** A folder that is on the disk, and durable. */
+    /** A folder that already exists and is durable. */
     public static LogFolder found(UnsyncedFolders directory, String name) {
         return new LogFolder(directory, name, FOUND);
     }
 
-    /** The folder of a log that has no file. */
+    /** A folder that does not exist until {@link #create} is called. */
     public static LogFolder planned(UnsyncedFolders directory, String name) {
         return new LogFolder(directory, name, PLANNED);
     }

@@ -35,7 +35,7 @@ public final class ProducerState {
 
     /**
      * Validates the batches of one append at leader time {@code nowMs}. They must be all new or all duplicates; a mix
-     * is out of order. Batches of the same producer must be consecutive, and an unknown producer must start at 0.
+     * is out of order. A producer's sequences must be consecutive, and start at 0 if it is unknown.
      */
     public SequenceCheckResult check(BatchRegion region, long nowMs) {
         var latest = new TreeMap<Long, BatchView>();
@@ -61,7 +61,7 @@ public final class ProducerState {
     }
 
     /**
-     * Validates ascending batches of one producer whose sequences may have gaps.
+     * Validates batches of one producer whose sequences ascend but may have gaps; see {@link SparseSequence}.
      *
      * @param previous the required sparse sequence of the producer's last batch; -1 skips the check
      */
@@ -172,7 +172,7 @@ public final class ProducerState {
         producers.forEach(visitor);
     }
 
-    /** The last batch of each producer active at or above the offset. Older state depends on retention timing. */
+    /** Each producer's last batch, if it starts at or above the offset. Older state depends on when retention ran. */
     public Map<Long, String> lastBatchesFrom(long offset) {
         var last = new TreeMap<Long, String>();
         producers.forEach((id, entry) -> {

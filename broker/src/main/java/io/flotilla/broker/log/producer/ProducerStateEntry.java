@@ -15,7 +15,7 @@ public final class ProducerStateEntry {
 
     private int epoch;
     private int count;
-    /** When a leader appended its last batch, on that leader's clock. */
+    /** The append time of the producer's last batch, on the clock of the leader that appended it. */
     private long lastAppendMs;
 
     private final int[] baseSequences = new int[BATCHES_MAX];
@@ -30,7 +30,6 @@ public final class ProducerStateEntry {
         return epoch;
     }
 
-    /** Offset at which the producer's last batch begins. */
     long lastBaseOffset() {
         return baseOffsets[count - 1];
     }
@@ -111,7 +110,7 @@ public final class ProducerStateEntry {
         return Arrays.stream(baseOffsets, 0, count).boxed().toList();
     }
 
-    /** The batches, oldest first, each as its sequences and its offset. */
+    /** The batches, oldest first, each as {@code baseSequence-lastSequence@baseOffset}. */
     public List<String> batches() {
         return IntStream.range(0, count)
                 .mapToObj(i -> baseSequences[i] + "-" + lastSequences[i] + "@" + baseOffsets[i])

@@ -13,10 +13,10 @@ public sealed interface SequenceCheckResult {
     /** The batches are neither next in sequence nor among the producer's last five. */
     record OutOfOrder(long producerId, int expectedSequence, int baseSequence) implements SequenceCheckResult {}
 
-    /** A sparse batch is not above the producer's last. If it is stored, its base offset is at most this one. */
+    /** A sparse sequence is at most the producer's last. Its original, if stored, starts at or below this offset. */
     record Retry(long baseOffsetMax) implements SequenceCheckResult {}
 
-    /** Sparse batches do not follow the required batch, or a retry was not sent alone. */
+    /** The producer's last sparse sequence is not the required one, or a retry came with other batches. */
     record SparseOutOfOrder(long producerId, long lastSequence, long sequence) implements SequenceCheckResult {}
 
     /** The producer is unknown and its sequence does not start at 0. */

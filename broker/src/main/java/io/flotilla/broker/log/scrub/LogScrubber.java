@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Incrementally rereads the durable data of a directory's open logs, to find corruption while other replicas are
  * intact. Corruption is reported to the log. Valid ranges are compared with the other replicas, one at a time, before
- * reading continues. One thread at a time, never a loop.
+ * reading continues. Not thread-safe; blocks, so never call it on a partition loop.
  */
 public final class LogScrubber {
     private static final Logger LOG = LoggerFactory.getLogger(LogScrubber.class);
@@ -33,7 +33,7 @@ public final class LogScrubber {
     private long pieceStart;
 
     private long pieceBytes;
-    /** False after the first mismatch: the log is then refetched or needs an operator. */
+    /** Whether the current log is still compared. False after a mismatch, which needs a refetch or an operator. */
     private boolean comparesCurrent;
 
     private @Nullable PendingComparison comparing;
@@ -55,7 +55,6 @@ public final class LogScrubber {
         return directory.health();
     }
 
-    /** Begins a pass, with the first log. */
     public void begin() {
         pass = Pass.NONE;
         advancePast(null);
@@ -77,7 +76,8 @@ public final class LogScrubber {
     }
 
     /**
-     * Reads up to {@code bytesMax}, but at least one batch, or consumes a comparison result. Not while waiting.
+     * Reads up to {@code bytesMax}, but at least one batch, or handles the result of a finished comparison. Must not be
+     * called while {@link #isWaiting}.
      *
      * @return bytes read, including by other replicas; 0 if it only advanced to the next log
      */

@@ -5,7 +5,6 @@ import java.util.concurrent.CompletableFuture;
 
 /** Compares scrubbed ranges with the other replicas. Called on the scrubber thread. */
 public interface ReplicaComparator {
-    /** Compares nothing. */
     ReplicaComparator NONE =
             (partition, startOffset, endOffset) -> CompletableFuture.completedFuture(Comparison.NOTHING);
 
@@ -17,9 +16,8 @@ public interface ReplicaComparator {
         public static final Comparison NOTHING = new Comparison(Outcome.NOT_COMPARED, 0);
     }
 
-    /** Whether the replicas match. */
     enum Outcome {
-        /** Another broker is responsible, or no replica is available. */
+        /** This broker is not the leader, or the replicas have no comparable range. */
         NOT_COMPARED,
         ALIKE,
         /** The replicas differ although their checksums are valid. */

@@ -13,7 +13,7 @@ public final class ScrubScheduler {
 
     private static final double SECOND_NANOS = 1e9;
     private static final int STEP_BYTES = 64 << 10;
-    /** Bounds a tick, because empty logs use no budget. */
+    /** The most steps per tick. The byte budget alone is no bound, because empty logs use none of it. */
     private static final int STEPS_MAX = 1_000;
 
     private final LogScrubber scrub;

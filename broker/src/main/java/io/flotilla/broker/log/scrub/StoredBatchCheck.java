@@ -58,7 +58,7 @@ public record StoredBatchCheck(
             return new StoredBatchCheck(offset, 0, null);
         } catch (CorruptLogException e) {
             return new StoredBatchCheck(offset, 0, e.corruption());
-        } catch (DiskException e) { // the log was closed, or the file deleted, meanwhile
+        } catch (DiskException e) { // the log was closed or the file deleted in the meantime
             return new StoredBatchCheck(offset, 0, null);
         }
     }

@@ -35,7 +35,7 @@ public final class BatchCursor {
         window.limit(0);
     }
 
-    /** Moves to the next batch; false at the limit, and where there is {@link #defect}. */
+    /** Moves to the next batch. Returns false at the limit, or at an invalid header, which sets {@link #defect}. */
     public boolean advance() {
         batch = null;
         if (next >= limit) {

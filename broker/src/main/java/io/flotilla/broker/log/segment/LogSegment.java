@@ -38,7 +38,7 @@ public final class LogSegment {
     /** Whether the index was used since the last idle check. */
     private volatile boolean indexUsed;
 
-    /** Guarded by this: when it was last found used. */
+    /** Guarded by this: the time of the last idle check that found the index in use. */
     private long idleSinceNanos;
 
     /** Guarded by this: the index file is unusable, so the rebuilt index is never evicted. */
@@ -61,12 +61,10 @@ public final class LogSegment {
     /** Latest append time of the batches indexed since start-up. */
     private volatile long maxAppendMs = NO_TIMESTAMP;
 
-    /**
-     * The same for batches known only from the index file, which does not record it; {@link #NOT_LOADED} until read.
-     */
+    /** The latest append time of the batches that recovery skipped; {@link #NOT_LOADED} until it is read from disk. */
     private volatile long restoredAppendMs = NO_TIMESTAMP;
 
-    /** Time of the first batch; {@link #NO_TIMESTAMP} until it is known. */
+    /** The first batch's timestamp, as used for rolling; {@link #NO_TIMESTAMP} until it is known. */
     private long firstMs = NO_TIMESTAMP;
 
     /** Guarded by this. Includes the log's own reference. */
@@ -96,7 +94,6 @@ public final class LogSegment {
         this.exists = exists;
     }
 
-    /** A new, empty file. */
     public static LogSegment create(Disk disk, String folder, long baseOffset, int indexIntervalBytes) {
         var segment = planned(disk, folder, baseOffset, indexIntervalBytes);
         segment.createFile();
@@ -157,14 +154,12 @@ public final class LogSegment {
         return capped(timestampMs, Math.max(maxAppendMs, restoredAppendMs));
     }
 
-    /** A producer's timestamp, but no later than the append time, which also stands in for a missing or zero one. */
+    /** The producer's timestamp capped at the append time, or the append time if the timestamp is not positive. */
     private static long capped(long timestampMs, long appendTimeMs) {
         return timestampMs > 0 ? Math.min(timestampMs, appendTimeMs) : appendTimeMs;
     }
 
-    /**
-     * Reads the append time from the last batches of a restored segment that would otherwise not age. Not on a loop.
-     */
+    /** Reads the append time of a recovered segment whose timestamp is missing or in the future. Not on a loop. */
     void loadAppendTime(long nowMs) {
         if (restoredAppendMs != NOT_LOADED || newestMs() <= nowMs || !retain()) {
             return;
@@ -257,7 +252,7 @@ public final class LogSegment {
         }
     }
 
-    /** Reads the index file of a rolled segment; null, and due for a rewrite, unless it covers exactly the segment. */
+    /** Reads a rolled segment's index file. Unless it matches the segment, flags it for repair and returns null. */
     public @Nullable SegmentSummary checkIndexFile() {
         var summary = storedSummary();
         boolean valid = summary != null && summary.sizeBytes() == sizeBytes && summary.nextOffset() == nextOffset;
@@ -354,7 +349,7 @@ public final class LogSegment {
         maxTimestampOffset = offset;
     }
 
-    /** Drops what a failed append may have left behind the last whole batch. */
+    /** Truncates any bytes that a failed append left after the last whole batch. */
     public void dropPartialAppend() {
         if (exists()) {
             file().truncate(sizeBytes);
@@ -386,7 +381,7 @@ public final class LogSegment {
         return new SegmentSummary(index(), sizeBytes, nextOffset, maxTimestampMs, maxTimestampOffset);
     }
 
-    /** Bytes that the file has on disk, whole batches or not. */
+    /** The file size, including any partial batch. */
     public long fileBytes() {
         return file().size();
     }
@@ -441,12 +436,12 @@ public final class LogSegment {
         release();
     }
 
-    /** Whether the log no longer has this segment, so that a reference only delays freeing its disk space. */
+    /** Whether the log has dropped this segment, so that remaining references only keep its disk space in use. */
     boolean isRemoved() {
         return releasedByLog || replaced;
     }
 
-    /** Returns whether it existed. */
+    /** Returns whether the index file existed. */
     public boolean deleteIndexFile() {
         return disk.deleteIfExists(indexPath());
     }

@@ -23,7 +23,7 @@ public final class LogSlice implements AutoCloseable {
     private final boolean inActiveSegment;
     private final TruncationTracker.Generation current;
 
-    /** Taken before any byte is read, so that a report of corruption also voids a verification in progress. */
+    /** Captured before any byte is read, so that {@link #markVerified} is ignored if corruption was reported since. */
     private final int verificationEpoch;
 
     private volatile boolean open;
@@ -56,7 +56,6 @@ public final class LogSlice implements AutoCloseable {
         return length == 0;
     }
 
-    /** Bytes of all batches. */
     public int length() {
         return length;
     }

@@ -34,12 +34,10 @@ public final class LogView {
         this.current = current;
     }
 
-    /** First offset that the log still holds. */
     public long logStart() {
         return logStart;
     }
 
-    /** Offset that the next record will have. */
     public long logEnd() {
         return logEnd;
     }
@@ -94,8 +92,8 @@ public final class LogView {
     }
 
     /**
-     * Whether {@link #read} from this offset, which must be in the log, should not wait for the disk: it finds the file
-     * open, the index in memory, and the batch headers in a range that was appended or verified recently. Does no I/O.
+     * Whether a {@link #read} from this offset, which must be in the log, is unlikely to wait for the disk: the file is
+     * open, the index is in memory, and the bytes were appended or verified recently. Does no I/O.
      */
     public boolean isCached(long fromOffset, int maxBytes, long nowNanos) {
         int i = segmentAt(fromOffset);
@@ -130,7 +128,7 @@ public final class LogView {
         while (found && cursor.batch().nextOffset() <= fromOffset) {
             found = cursor.advance();
         }
-        if (!found || cursor.batch().baseOffset() > fromOffset) { // logs have no gaps: this is another file's content
+        if (!found || cursor.batch().baseOffset() > fromOffset) { // logs have no gaps, so this is corruption
             throw current.corrupt(
                     fromOffset,
                     segment.path() + " is damaged: it should hold offset " + fromOffset + ", and "
@@ -143,7 +141,7 @@ public final class LogView {
                             + cursor.batch().nextOffset() + ", the log to " + logEnd);
         }
         if (cursor.batch().nextOffset() > upper) {
-            // Bounds are normally batch boundaries, and a corrupt offset delta must not stall the reader.
+            // The bound is normally a batch boundary, so verify this batch: a corrupt one would stall the reader.
             cursor.wholeBatch();
             return LogSlice.empty(fromOffset);
         }
@@ -169,7 +167,7 @@ public final class LogView {
             end = jump;
             nextOffset = segment.baseOffset() + segment.index().offsetAtOrBefore(jump);
         }
-        // Base offsets have their own checksum, so after a mismatch the previous batch's end is what is corrupt.
+        // Base offsets are covered by the header CRC, so a gap means that the previous batch's last offset is corrupt.
         long previousOffset = cursor == first ? baseOffset : nextOffset;
         while (cursor.advance()
                 && cursor.nextPosition() <= limit
@@ -205,7 +203,6 @@ public final class LogView {
                 .add(current.verificationEpoch(), lastSegmentBytes - bytes, lastSegmentBytes, nowNanos);
     }
 
-    /** Bytes of all segments. */
     public long sizeBytes() {
         long bytes = 0;
         for (int i = 0; i < segments.length; i++) {

@@ -32,7 +32,7 @@ public final class OffsetIndex {
         this.intervalBytes = intervalBytes;
     }
 
-    /** Indexes a batch unless the last entry is too close. {@code newestBeforeMs} covers the preceding batches. */
+    /** Indexes a batch unless it is within the index interval. The timestamp is the largest of all earlier batches. */
     public void maybeAppend(int relativeOffset, int position, long newestBeforeMs) {
         int size = count;
         var current = entries;

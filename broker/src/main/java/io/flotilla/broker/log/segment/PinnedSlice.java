@@ -3,8 +3,8 @@ package io.flotilla.broker.log.segment;
 import io.flotilla.broker.log.disk.PinnedChannel;
 
 /**
- * The place of a {@link LogSlice} in its open file. It holds its own reference to the segment, so it outlives the slice
- * and the segment's deletion. The caller closes it exactly once, on any thread.
+ * The open file and position of a {@link LogSlice}, for sendfile. It holds its own reference to the segment, so it
+ * outlives the slice and the segment's deletion. The caller closes it exactly once, on any thread.
  */
 public final class PinnedSlice implements AutoCloseable {
     private final LogSegment segment;

@@ -88,7 +88,7 @@ final class SegmentReader {
         return offsetAt(cursor.nextPosition(), cursor.nextOffset());
     }
 
-    /** Offset of an unreadable batch, clamped because the end of the preceding one, or -1, was not validated. */
+    /** The offset of an unreadable batch. {@code precedingEnd}, -1 if unknown, is unverified and therefore clamped. */
     private long offsetAt(long position, long precedingEnd) {
         return clamp(
                 precedingEnd < 0 ? segment.baseOffset() + segment.index().offsetAtOrBefore(position) : precedingEnd);

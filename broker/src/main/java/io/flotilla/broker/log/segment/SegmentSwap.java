@@ -30,11 +30,11 @@ public final class SegmentSwap {
     }
 
     /**
-     * Durably replaces the open segments. A {@link DiskException} of kind FULL means that nothing changed; after any
-     * other the directory is unusable.
+     * Durably replaces the segments, whose files must be open. A {@link DiskException} of kind FULL means that nothing
+     * changed; after any other the directory is unusable.
      *
      * @param cleaned written, fsynced and closed
-     * @param snapshotsBelow producer snapshots below are deleted, because replay no longer reproduces them
+     * @param snapshotsBelow producer snapshots below this offset are deleted, because replay no longer reproduces them
      */
     public void replace(List<LogSegment> segments, LogSegment cleaned, long snapshotsBelow) {
         long base = cleaned.baseOffset();
@@ -94,7 +94,7 @@ public final class SegmentSwap {
                 continue;
             }
             long base = checkpointed.getAsLong();
-            if (disk.exists(path(base, LogFileNames.CLEANED))) { // not renamed
+            if (disk.exists(path(base, LogFileNames.CLEANED))) { // the swap was not committed
                 disk.delete(path(base, LogFileNames.MERGED));
                 disk.syncDirectory(folder);
             } else {

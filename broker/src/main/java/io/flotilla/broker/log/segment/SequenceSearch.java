@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * loop.
  */
 public final class SequenceSearch {
-    /** The most that a search reads to prove that a batch is absent. */
+    /** The most bytes that a search reads and verifies to prove that a batch is absent. */
     public static final long VERIFIED_BYTES_MAX = 256L << 20;
 
     private final LogView view;
@@ -22,7 +22,7 @@ public final class SequenceSearch {
     private boolean verifying;
 
     private long verifiedBytes;
-    /** The last probe passed offsets whose batches were removed. */
+    /** Whether the last probe skipped offsets whose batches retention or compaction had removed. */
     private boolean passedRemoved;
 
     /** Why a search found no batch. */
@@ -36,7 +36,6 @@ public final class SequenceSearch {
     /** The whole batch, with verified checksums. */
     public record Found(BatchView batch) implements Result {}
 
-    /** The outcome of a search. */
     public sealed interface Result {}
 
     /** @param headersMax the search gives up after this many batches of other producers */
@@ -58,7 +57,7 @@ public final class SequenceSearch {
         if (result != Missing.NEVER_STORED) {
             return result;
         }
-        // The client will store these records again, and only the whole batch's CRC covers the producer fields.
+        // Verify before reporting absence, as the client will resend: only the full CRC covers the producer fields.
         verifying = true;
         return search(baseOffsetMax);
     }

@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /**
  * Looks up offsets by timestamp in a log view, below an upper offset. Segment timestamps and indexes keep the I/O
- * independent of the log size. Skipped batches are validated too, since only the checksum of the whole batch covers its
+ * independent of the log size. Every batch that is examined is read in full, because the header CRC does not cover its
  * timestamp. Blocks: not on a loop.
  */
 final class TimestampSearch {
@@ -105,7 +105,7 @@ final class TimestampSearch {
         return newestMs;
     }
 
-    /** A full scan, for when the record with that timestamp is deleted or unreadable. */
+    /** Scans the whole segment; used when the record with its largest timestamp is deleted or unreadable. */
     private Optional<TimestampedOffset> walk(int number) {
         Optional<TimestampedOffset> newest = Optional.empty();
         var segment = view.segment(number);

@@ -58,7 +58,7 @@ public final class TruncationTracker {
             return truncations.count == count;
         }
 
-        /** The log's current epoch, which every truncation and every report of corruption ends. */
+        /** A counter that every truncation and every report of corruption increments, to invalidate verified ranges. */
         int verificationEpoch() {
             return truncations.verificationEpoch.get();
         }

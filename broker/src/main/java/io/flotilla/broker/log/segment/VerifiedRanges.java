@@ -13,7 +13,7 @@ import java.util.List;
 final class VerifiedRanges {
     static final long EXPIRY_NANOS = 60_000_000_000L;
 
-    /** A range grows for this long and keeps its first time, so a sequential reader or writer needs at most six. */
+    /** A range is extended for this long without renewing its expiry, so sequential access needs about six ranges. */
     static final long MERGE_NANOS = 10_000_000_000L;
 
     static final int RANGES_MAX = 32;

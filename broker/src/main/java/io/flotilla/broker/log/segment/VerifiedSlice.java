@@ -116,7 +116,7 @@ public final class VerifiedSlice implements RegionBytes {
         return position >= windowStart && position + bytes <= windowStart + window.bytes.limit();
     }
 
-    /** False if no batch is Kafka-encoded. Only a read of every header can tell. */
+    /** False if no batch is Kafka-encoded. Known only here, because verification reads every header. */
     public boolean hasKafkaBatches() {
         return hasKafkaBatches;
     }

@@ -55,7 +55,7 @@ public final class CommittedLogPublisher {
         }
     }
 
-    /** Sends readers to the loop, and notifies the watchers. */
+    /** Clears the published log, so that fetches go through the partition's loop, and notifies the watchers. */
     public void withdraw() {
         if (current != null) {
             current = null;

@@ -161,7 +161,7 @@ public final class PartitionContext {
         loop.keepTicking(member);
     }
 
-    /** Deletes the records below the offset, if there are any, and logs that. */
+    /** Deletes the records below the offset, if there are any, and logs the deletion. */
     public void advanceLogStart(long offset, String cause) {
         long start = log.logStart();
         log.advanceLogStart(offset);

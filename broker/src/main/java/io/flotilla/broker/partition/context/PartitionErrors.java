@@ -91,7 +91,7 @@ public final class PartitionErrors {
         return requested < current ? error.withLeader(hint(brokerId, current)) : error;
     }
 
-    /** The same check without a leader hint, for a replica that may not be the leader. */
+    /** Like {@link #checkLeaderEpoch} without a leader hint, for a replica that may not be the leader. */
     public @Nullable FlotillaError checkEpochWithoutHint(int requested, int latest) {
         return requested == EpochEnd.NO_EPOCH || requested == latest ? null : epochMismatch(requested, latest);
     }
@@ -150,7 +150,7 @@ public final class PartitionErrors {
         return notApplied(code, defect.message());
     }
 
-    /** The error for a failed producer sequence check. The verdict must be a rejection. */
+    /** The error for a failed producer sequence check. The result must be a rejection. */
     public FlotillaError sequence(SequenceCheckResult sequenceCheck) {
         if (sequenceCheck instanceof SequenceCheckResult.OutOfOrder wrong) {
             return notApplied(

@@ -20,11 +20,10 @@ public record PartitionStatus(
         long reportedOffset,
         long highWatermark,
         long followerLagMax) {
-    /** The replica's role on this broker. */
     public enum Role {
         LEADER,
         FOLLOWER,
-        /** There is no leader, or no metadata yet. */
+        /** There is no leader or no metadata yet, or the log is corrupt. */
         IDLE,
         /** Its log failed; nothing is served until the broker is restarted. */
         OFFLINE,

@@ -80,7 +80,7 @@ public interface ReplicaRole {
 
     default void cancelDrain() {}
 
-    /** An fsync completed. */
+    /** Called when the replica's reported offset may have changed, normally after an fsync. */
     default void onSynced(long nowNanos) {}
 
     /** Called at the end of a loop iteration that marked the partition dirty. */

@@ -5,9 +5,9 @@ import java.util.concurrent.Executor;
 
 /**
  * A broker's threads for validating produced batches. A thread holds one decompressed batch at a time, so the thread
- * counts bound the memory. The wiring owns the executors.
+ * counts bound the memory. Does not own the executors.
  *
- * @param small a few threads, for requests that cost at most {@link DecompressionLimit#SMALL_BYTES_MAX}
+ * @param small a few threads, for requests that need at most {@link DecompressionLimit#SMALL_BYTES_MAX}
  * @param large one thread for all others, which therefore cannot delay the small ones
  */
 public record Validators(Executor small, Executor large) {

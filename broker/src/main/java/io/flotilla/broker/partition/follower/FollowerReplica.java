@@ -34,7 +34,6 @@ public final class FollowerReplica implements ReplicaRole {
     private final PartitionContext context;
     private final FollowerAssignment assignment;
     private final FollowerState state;
-    /** The offset last reported to the leader. */
     private long lastReportedOffset = -1;
     /** When to retry after an unusable response; Long.MAX_VALUE while a fetch is in flight. */
     private long retryAtNanos = Long.MAX_VALUE;
@@ -170,8 +169,9 @@ public final class FollowerReplica implements ReplicaRole {
     }
 
     /**
-     * Recovered metadata may have a stale ISR, so its leader may lack acknowledged records. The log is then treated as
-     * corrupt (R19), which keeps its files. The checkpointed high watermark may lag, so every record counts.
+     * Refuses to truncate records written before a metadata recovery: the recovered ISR may be stale, so the new leader
+     * may lack acknowledged records. The log is treated as corrupt instead (R19), which keeps its files. This includes
+     * records above the high watermark, whose checkpoint may lag.
      */
     private void refuseTruncationAfterRecovery(long offset) {
         PartitionLog log = context.log();

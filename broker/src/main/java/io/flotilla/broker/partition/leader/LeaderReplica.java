@@ -156,7 +156,7 @@ public final class LeaderReplica implements ReplicaRole {
     }
 
     private void rejectAppend(AppendRequest request, AppendCallback callback, FlotillaError error) {
-        if (error.code() != ErrorCode.UNKNOWN_PRODUCER_ID) { // a retry must get the same error
+        if (error.code() != ErrorCode.UNKNOWN_PRODUCER_ID) { // else a retry would fail as out of order
             context.rejectedProducers().add(request.batches());
         }
         request.reject(callback, error);
@@ -197,8 +197,8 @@ public final class LeaderReplica implements ReplicaRole {
     }
 
     /**
-     * A failed write is truncated without an fsync, so a crash may restore its bytes, and recovery accepts every
-     * complete batch. Only a single batch that did not fit on the disk is certain to be incomplete.
+     * If the rollback of a failed write fails too, recovery accepts every complete batch that it left behind. Only a
+     * single batch that did not fit on the disk is certain to be incomplete.
      */
     private static Outcome failedWriteOutcome(AppendRequest request, DiskException failure) {
         BatchRegion region = BatchRegion.of(request.batches());
@@ -440,8 +440,8 @@ public final class LeaderReplica implements ReplicaRole {
     }
 
     /**
-     * Acknowledges at once and without I/O. The rest of {@link #afterIteration} may read the log, and is needed only if
-     * a request other than an append can complete, or the ISR can change.
+     * Acknowledges appends at once and without I/O. Schedules {@link #afterIteration}, which may read the log, only if
+     * another kind of request may complete or the ISR may change.
      */
     private void onReport(FollowerStream from, ReplicaRequest request, long reportedOffset) {
         long highWatermark = state.highWatermark();
@@ -632,7 +632,7 @@ public final class LeaderReplica implements ReplicaRole {
     }
 
     private void completeAcks() {
-        // Before the acknowledgements, so that a fetch that follows one finds its records.
+        // Publish first, so that a fetch sent after an acknowledgement finds the records.
         context.publisher().publish(context.log().view(), state.highWatermark(), state.leaderEpoch());
         acks.complete(state.ownReported(), state.highWatermark());
     }

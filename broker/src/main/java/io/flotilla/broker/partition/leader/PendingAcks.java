@@ -18,9 +18,9 @@ final class PendingAcks {
     private record Pending(long endOffset, long deadlineNanos, AppendResult result, AppendCallback callback) {}
 
     private final int sizeMax;
-    /** By end offset, ascending: wait for the leader's own reported offset. */
+    /** Appends with acks=1, by end offset. They wait until the leader stores them at the topic's durability. */
     private final ArrayDeque<Pending> forLeader = new ArrayDeque<>();
-    /** By end offset, ascending: wait for the high watermark. */
+    /** Appends with acks=all, by end offset. They wait for the high watermark. */
     private final ArrayDeque<Pending> forAll = new ArrayDeque<>();
     /** A lower bound of all pending deadlines. */
     private long firstDeadlineNanos = Long.MAX_VALUE;

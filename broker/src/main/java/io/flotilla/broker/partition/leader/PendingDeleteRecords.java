@@ -49,7 +49,7 @@ final class PendingDeleteRecords {
             callback.onFailure(
                     context.errors().overloaded("deletions", context.settings().pendingFetchesMax()));
         } else {
-            waiting.add(new Waiting(offset, params.deadlineNanos(), callback)); // first: the log may fail below
+            waiting.add(new Waiting(offset, params.deadlineNanos(), callback)); // first, in case the log fails
             context.advanceLogStart(offset, "a DeleteRecords request");
             context.markDirty();
         }

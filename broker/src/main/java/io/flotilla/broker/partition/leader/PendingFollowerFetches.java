@@ -85,7 +85,7 @@ final class PendingFollowerFetches {
     /**
      * Completes the fetches for which records are available.
      *
-     * @param awaitingRound whether a request is waiting for followers to echo the current round
+     * @param awaitingRound whether a log end query is waiting for followers to confirm the leader epoch (R15)
      */
     void completeWithRecords(boolean awaitingRound) {
         long logEnd = context.log().logEnd();
@@ -95,7 +95,7 @@ final class PendingFollowerFetches {
 
     /**
      * Sends the high watermark and log start offset to waiting followers that are getting no records. Called every
-     * tick. A new high watermark waits a whole tick, since the next records carry it without another message.
+     * tick. A new high watermark is delayed by a whole tick, since a response with records may carry it meanwhile.
      *
      * @param awaitingLogStart whether a request is waiting for followers to reach the leader's log start offset
      */
@@ -150,8 +150,9 @@ final class PendingFollowerFetches {
     }
 
     /**
-     * Pipelines responses to an in-sync follower at the log end, within the fetch's limits. Only a new fetch reports
-     * the follower's log start offset and the round that it has seen.
+     * Whether the fetch stays pending after this response: only for an in-sync follower at the log end, within the
+     * fetch's limits. It ends if the follower must report a new log start offset or confirmation round, which takes a
+     * new fetch.
      */
     private boolean continues(Pending waiting, LogSlice records) {
         ReplicaRequestType.Fetch fetch = waiting.fetch();
@@ -170,13 +171,13 @@ final class PendingFollowerFetches {
                 && !view.isCached(offset, fetch.maxBytes(), context.nowNanos());
     }
 
-    /** Returns what stays pending. */
+    /** Sends one response. Returns the remainder of a pipelined fetch, or null if the fetch is complete. */
     private @Nullable Pending respond(Pending waiting) {
         ReplicaRequestType.Fetch fetch = waiting.fetch();
         LogView view = context.log().view();
         LogSlice previous = waiting.previous();
         if (previous == null && mayWaitForDisk(view, fetch)) {
-            Workers.handOff(); // a deferred flusher would hold up every log of its directory
+            Workers.handOff(); // or a flusher task deferred on this thread would wait for the disk read
         }
         LogSlice records = previous == null
                 ? view.read(fetch.logEnd(), fetch.maxBytes(), context.log().logEnd())

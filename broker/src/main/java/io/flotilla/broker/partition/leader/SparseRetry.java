@@ -22,8 +22,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Completes the retry of a sparse batch: waits in {@link PendingAcks} until the part of the log that may hold the
- * original is committed, then finds and compares it on a reader thread.
+ * Completes the retry of a batch with a {@link SparseSequence}: waits in {@link PendingAcks} until the part of the log
+ * that may hold the original is committed, then finds and compares it on a reader thread.
  */
 final class SparseRetry implements AppendCallback {
     private static final int HEADERS_MAX = 100_000;

@@ -13,7 +13,7 @@ public interface Loop {
 
     /**
      * Like {@link #execute}, for a short task that does no I/O and never waits. If the loop is idle, the task runs on
-     * the calling thread, which may be a network thread. Members that it marks dirty are never called there.
+     * the calling thread, which may be a network thread. Members that it marks dirty are still called on a worker.
      */
     void executeNonBlocking(Runnable task);
 

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartitionLoop implements Loop, AutoCloseable {
     /**
-     * Ticks get a tenth of the loop's time, but their interval grows at most tenfold. Otherwise the ticks of thousands
-     * of new partitions would starve the work that makes those ticks unnecessary.
+     * Slow ticks stretch the tick interval, at most tenfold, so that they take only a tenth of the loop's time.
+     * Otherwise the ticks of thousands of new partitions would starve the tasks that those partitions wait for.
      */
     private static final int TICKS_ONE_IN = 10;
 
@@ -43,7 +43,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
 
     private long nextTickNanos;
 
-    /** Whether the timer will run the loop. Loop thread only. */
+    /** Whether a tick is scheduled on the timer. Loop thread only. */
     private boolean timerSet;
 
     /** The thread that sets this runs the loop. It stays set before the start and after the end. */
@@ -129,7 +129,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
     /**
      * Runs the loop until it is closed. Call once.
      *
-     * @param timer this loop's own thread for ticks, which may block on the disk
+     * @param timer must not be shared, because it runs the loop's iterations, which may block on the disk
      */
     public void start(Workers workers, ScheduledExecutorService timer) {
         threads = new Threads(workers, timer);
@@ -226,7 +226,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
         return task;
     }
 
-    /** The second pass serves the members that the first marks dirty: streams send what their partitions queued. */
+    /** The second pass calls the members that the first marked dirty, such as the sender of follower requests. */
     private void endIteration() {
         callDirtyMembers();
         callDirtyMembers();

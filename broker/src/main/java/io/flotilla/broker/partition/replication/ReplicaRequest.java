@@ -7,7 +7,7 @@ import io.flotilla.model.error.FlotillaError;
  *
  * @param logRevision the metadata revision from which the follower's log is valid
  * @param session increases with each truncation and restart of the follower; echoed in the response
- * @param seenRound the highest confirmation round that the follower has received in this epoch
+ * @param seenRound the highest confirmation round (R15) that the follower has received in this leader epoch
  */
 public record ReplicaRequest(int leaderEpoch, long logRevision, long session, long seenRound, ReplicaRequestType type) {
     /** The follower's log end offset in a fetch; 0 for other request types. */

@@ -1,6 +1,6 @@
 package io.flotilla.broker.partition.replication;
 
-/** Receives the response to a follower's request, unless it is replaced. Called on the loop; must not block. */
+/** Receives the responses to a follower's request; a replaced fetch gets none. Called on the loop; must not block. */
 @FunctionalInterface
 public interface ReplicaResponseCallback {
     void onResult(ReplicaResponse response);

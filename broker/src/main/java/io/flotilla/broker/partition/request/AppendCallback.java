@@ -3,9 +3,9 @@ package io.flotilla.broker.partition.request;
 import io.flotilla.model.error.FlotillaError;
 
 /**
- * Receives the progress of one append. Called on the loop, on a reader for a sparse retry, or on the caller's thread
- * when the queue is full; must not block. With {@link Acks#NONE} neither {@link #onAcknowledged} nor {@link #onFailed}
- * is called.
+ * Receives the progress of one append. Called on the loop, on a reader thread for the retry of a sparse sequence, or on
+ * the caller's thread when the queue is full; must not block. With {@link Acks#NONE} neither {@link #onAcknowledged}
+ * nor {@link #onFailed} is called.
  */
 public interface AppendCallback {
     /** The request is about to be rejected because a record breaks these rules. Called before {@link #onConsumed}. */
@@ -15,8 +15,8 @@ public interface AppendCallback {
     default void onConsumed() {}
 
     /**
-     * The batches are in the leader's log, not yet acknowledged. Later appends in this epoch follow them, and are lost
-     * if they are. Not called for a duplicate.
+     * The batches are in the leader's log, not yet acknowledged. Later appends in this epoch get higher offsets, and
+     * cannot be committed without them. Not called for a duplicate.
      */
     default void onLocalAppend() {}
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param context the caller and its deadline; a request that expires before the append is rejected
  * @param leaderEpoch the leader epoch known to the client; -1 skips the check
- * @param batches canonical entries between position and limit; writable, because the leader patches its fields in
- *     place; owned by the partition until {@link AppendCallback#onConsumed}
+ * @param batches encoded batches between position and limit; writable, because the leader assigns offsets in place;
+ *     owned by the partition until {@link AppendCallback#onConsumed}
  * @param sparse null for consecutive sequences
  * @param kafka null unless the batch came from a Kafka client
  */

@@ -33,7 +33,7 @@ public record CommittedLog(LogView view, long highWatermark, int leaderEpoch) {
         }
     }
 
-    /** The result without records, for a fetch that this log covers. Does no I/O. */
+    /** An empty result with the current offsets, for a fetch that this log covers. Does no I/O. */
     public FetchResult skip(FetchParams params) {
         LogSlice empty = Objects.requireNonNull(view.read(params.offset(), 0, params.offset()));
         return new FetchResult(empty, highWatermark, view.logStart(), leaderEpoch);

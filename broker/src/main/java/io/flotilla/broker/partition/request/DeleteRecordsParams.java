@@ -7,6 +7,5 @@ package io.flotilla.broker.partition.request;
  * @param deadlineNanos when to stop waiting for the ISR, on the monotonic clock
  */
 public record DeleteRecordsParams(long offset, long deadlineNanos) {
-    /** Stands for the high watermark. */
     public static final long HIGH_WATERMARK = -1;
 }

@@ -9,15 +9,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param startOffset -1 for the log start offset
  * @param endOffset -1 for the high watermark
- * @param leaderEpoch -1 for an operator's request, which covers exactly this range of the records that the topic
- *     guarantees to retain; a scrub covers the stored bytes that are present and committed, and only in this epoch
+ * @param leaderEpoch the required leader epoch for a scrub, which digests the stored bytes of the committed part of the
+ *     range; -1 for VerifyReplicas, which on a compacted topic digests only the last record of each key
  */
 public record DigestParams(long startOffset, long endOffset, int leaderEpoch) {
     public boolean isScrub() {
         return leaderEpoch != EpochEnd.NO_EPOCH;
     }
 
-    /** Returns null unless all of an operator's range is present and committed. */
+    /** Returns null if VerifyReplicas gave an end offset, and part of the range is deleted or uncommitted. */
     public @Nullable DigestRange resolve(PartitionLog log, long highWatermark) {
         if (isScrub()) {
             long start = Math.max(startOffset, log.logStart());

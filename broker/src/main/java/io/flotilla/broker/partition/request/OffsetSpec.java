@@ -1,6 +1,5 @@
 package io.flotilla.broker.partition.request;
 
-/** Which offset to look for. */
 public enum OffsetSpec {
     /** The log start offset. */
     EARLIEST,

@@ -102,7 +102,7 @@ class CleaningSpaceTest {
     }
 
     @Test
-    void writesNothingIfThatWouldUseTheReserve() {
+    void cleanerWritesNothingIfItWouldUseTheFreeSpaceReserve() {
         logOn(10_000);
         var before = content();
         long syncs = disk.syncCount();

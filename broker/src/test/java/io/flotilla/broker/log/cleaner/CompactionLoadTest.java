@@ -52,14 +52,14 @@ class CompactionLoadTest {
     private final Random random = new Random(12);
     private final byte[] value = new byte[VALUE_BYTES];
 
-    /** Last offset of each key; its complement where that is a tombstone. */
+    /** The last offset of each key, or its bitwise complement if that record is a tombstone. */
     private final long[] model = new long[KEYS];
 
     private PartitionLog log;
     private int round;
 
     @Test
-    void equalsTheModel(@TempDir Path folder) {
+    void logCompactedDuringAppendsKeepsTheLastRecordOfEachKey(@TempDir Path folder) {
         int segmentBytes = (int) Math.min(128L << 20, BYTES / 16);
         var config = new LogConfig(
                 segmentBytes,
@@ -176,7 +176,7 @@ class CompactionLoadTest {
         log.updateHighWatermark(log.durableEnd());
     }
 
-    /** Checks that every live key is at its last offset, and that closed segments hold nothing else. */
+    /** Checks that each live key's last record remains, and older ones only if the last is in the active segment. */
     private void check() {
         var extents = log.view().extents();
         long open = extents.get(extents.size() - 1).baseOffset();

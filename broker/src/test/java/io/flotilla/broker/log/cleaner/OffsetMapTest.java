@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** Compares the cleaner's key map with a HashMap, also when it is full. */
 class OffsetMapTest {
     @Test
-    void knowsTheLastOffsetOfEachKey() {
+    void returnsTheLastOffsetOfEachKeyAndRejectsNewKeysWhenFull() {
         var random = new Random(4);
         var keys = new OffsetMap(5_000);
         var model = new HashMap<ByteBuffer, Long>();

@@ -67,7 +67,7 @@ class BallastTest {
         assertThat(ballastBytes()).isEqualTo(BYTES);
     }
 
-    /** The catalogue is already replaced, and an exception would tell the caller that it is not. */
+    /** The catalogue has already been replaced, but a FULL exception would tell the caller that nothing changed. */
     @Test
     void failureToRecreateTheBallastDoesNotFailTheChange() {
         boolean[] full = {false};

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Directed cases; {@link LogDirectoryModelTest} crashes the journal at every step. */
+/** Specific scenarios; {@link LogDirectoryModelTest} covers crashes at random steps. */
 class CommitJournalTest {
     static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(5, 6)), 0);
     static final int BATCH_BYTES = Batches.at(1).remaining();
@@ -57,7 +57,7 @@ class CommitJournalTest {
         return CommitJournal.fileName(firstFile());
     }
 
-    /** The first batch is committed in the old format. */
+    /** Commits one batch with the recovery point journal, then upgrades to the commit journal. */
     @BeforeEach
     void upgrade() {
         restart();
@@ -146,7 +146,7 @@ class CommitJournalTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void eitherCopyOfTheDataIsEnough(boolean inJournal) {
+    void dataSurvivesCorruptionOfEitherTheJournalOrTheSegment(boolean inJournal) {
         commit(log);
         commit(log);
         disk = disk.copy();
@@ -158,7 +158,7 @@ class CommitJournalTest {
     }
 
     @Test
-    void missingJournalKeepsTheRecordsButMakesTheDirectoryUntrusted() {
+    void missingJournalKeepsTheRecordsButErasesTheDirectorysIncarnations() {
         commit(log);
         disk.delete(journal());
         restart();
@@ -195,7 +195,7 @@ class CommitJournalTest {
     }
 
     @Test
-    void theJournalOfACorruptCheckpointIsKept() {
+    void theJournalIsKeptUnderAnotherNameIfTheCheckpointIsCorrupt() {
         commit(log);
         byte[] entries = disk.contentOf(journal());
         disk.flipBit(OffsetCheckpoint.FILE, 9, 0);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Corrupt or missing directory files cost no records, and the directory no longer vouches for its logs (R6). */
+/** Repairing a directory's files loses no records, but erases its incarnations so that its logs count as lost (R6). */
 class DirectoryRepairTest {
     private static final PartitionId ID = new PartitionId(new TopicId(new UUID(5, 6)), 0);
     private static final IncarnationId REGISTERED = new IncarnationId(new UUID(1, 1));
@@ -121,7 +121,7 @@ class DirectoryRepairTest {
     }
 
     @Test
-    void theAdviceForAnyCorruptByteOfTheIdentityKeepsTheLogs() {
+    void corruptMetaPropertiesCanBeReplacedAsTheErrorSuggestsWithoutLosingLogs() {
         var before = DirectoryIdentity.read(disk).directoryId();
         for (int at = 0; at < disk.contentOf(DirectoryIdentity.FILE).length; at++) {
             var copy = disk.copy();

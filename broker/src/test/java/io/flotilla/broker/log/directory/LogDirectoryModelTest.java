@@ -105,8 +105,8 @@ class LogDirectoryModelTest {
     }
 
     /**
-     * The directory starts in the old format, and is upgraded by its first checkpoint. Halfway, the journal becomes
-     * preallocated.
+     * The directory starts with the recovery point journal, and its first checkpoint upgrades it to the commit journal.
+     * Halfway through, the journal becomes preallocated.
      */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")

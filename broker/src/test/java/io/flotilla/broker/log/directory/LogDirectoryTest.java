@@ -147,7 +147,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void aSyncedLogIsThereAfterAPowerLoss() {
+    void anFsyncedLogSurvivesAPowerLoss() {
         logWithOneBatch(open(), FIRST);
         disk.crash(new Random(5));
         var directory = open();
@@ -158,7 +158,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void aCreatedLogIsThereAfterAPowerLossEvenEmpty() {
+    void aNewEmptyLogSurvivesAPowerLoss() {
         open().create(Map.of(FIRST, "orders", SECOND, "orders"));
         disk.crash(new Random(5));
         var directory = open();
@@ -168,7 +168,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void cleanShutdownNeedsNoFsyncAndKeepsTheHighWatermark() {
+    void logOpensWithoutAnFsyncAndWithItsHighWatermarkAfterACleanShutdown() {
         var directory = open();
         var log = logWithOneBatch(directory, FIRST);
         log.updateHighWatermark(2);
@@ -207,7 +207,7 @@ class LogDirectoryTest {
     void recoveryPointsOfManyLogsAreRecordedWithOneFsync() {
         int few = syncsToRecover(4);
         int many = syncsToRecover(40);
-        assertThat(many - few).isEqualTo((40 - 4) * 2); // the tail of each, and its folder
+        assertThat(many - few).isEqualTo((40 - 4) * 2); // each log's segment and folder
 
         for (int partition = 0; partition < 40; partition++) {
             String folder = LogFolder.name(new PartitionId(TOPIC, partition), "orders");
@@ -360,7 +360,7 @@ class LogDirectoryTest {
     }
 
     @Test
-    void deletionIsFinishedAfterACrashAndNothingReturns() {
+    void deletedLogDoesNotReappearAfterAPowerLoss() {
         for (long seed = 0; seed < 100; seed++) {
             var fresh = new LogDirectoryTest();
             var directory = fresh.open();

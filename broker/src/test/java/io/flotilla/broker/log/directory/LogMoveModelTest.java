@@ -66,7 +66,7 @@ class LogMoveModelTest {
     private PartitionLog log;
     private @Nullable LogMove move;
     private Random random;
-    /** One epoch never has two batches of the same offset, as on a real replica. */
+    /** Incremented after every truncation and restart, so that no offset is written twice in one epoch. */
     private int epoch;
 
     private boolean processEnded;

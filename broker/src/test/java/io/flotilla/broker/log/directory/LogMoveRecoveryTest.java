@@ -81,7 +81,7 @@ class LogMoveRecoveryTest {
                 .isTrue();
     }
 
-    /** Commits a move in the source, but fails before the complete copy takes over. */
+    /** Commits a move in the source, but fails the destination before it promotes the future log. */
     private void leave(SimulatedDisk from, SimulatedDisk to) {
         var log = PausedLog.of(in(from).openLogs().get(ID));
         var move = begin(from, to);
@@ -107,7 +107,7 @@ class LogMoveRecoveryTest {
     }
 
     @Test
-    void aFailureOfAnotherDirectoryStopsNoMove() {
+    void committedMoveCompletesEvenIfAnUnrelatedDirectoryFails() {
         start(a, b, c);
         create(a);
         leave(a, b);
@@ -129,7 +129,7 @@ class LogMoveRecoveryTest {
     }
 
     @Test
-    void movedLogIsLostWithItsDestinationAndTheSourceKeepsTheRecord() {
+    void sourceReportsAMovedLogAsLostOnceItsFailedDestinationIsRemoved() {
         start(a, b);
         create(a);
         move(a, b);
@@ -159,7 +159,7 @@ class LogMoveRecoveryTest {
 
     /** The first directory was absent during the second move. */
     @Test
-    void laterOfTwoCommittedMovesLocatesTheLog() {
+    void afterTwoCommittedMovesTheLogIsInTheDestinationOfTheSecond() {
         start(a, b);
         create(a);
         move(a, b);

@@ -182,7 +182,7 @@ class LogMoveTest {
         assertThat(finish(begin())).isTrue();
     }
 
-    /** The deletion of a large log holds that lock for a long time. */
+    /** Deleting a large log holds a directory's lock for a long time, and a committed pause cannot time out. */
     @Test
     void moveTakesBothDirectoryLocksBeforeItCommits() throws InterruptedException {
         write(3);
@@ -219,9 +219,9 @@ class LogMoveTest {
         assertThat(move.isDone()).isFalse();
     }
 
-    /** The failure comes between the source's commit and the destination's takeover. */
+    /** The destination fails after the source has committed the move, and before the future log is promoted. */
     @Test
-    void committedMoveIsLostWithoutItsDestinationAndCompletesWithIt() {
+    void logOfACommittedMoveIsLostUntilItsDestinationReturns() {
         write(30);
         var move = begin();
         assertThatThrownBy(() -> move.finish(PausedLog.of(log), LogMove.PAUSED_BYTES_MAX, 0, () -> {
@@ -280,7 +280,7 @@ class LogMoveTest {
     }
 
     @Test
-    void aCopyWithoutItsLogIsKeptUnderAnotherName() {
+    void aFutureLogWhoseSourceIsMissingIsKeptUnderAnotherName() {
         write(3);
         begin().finish(PausedLog.of(log), 1_000, 0, () -> false);
         restart();

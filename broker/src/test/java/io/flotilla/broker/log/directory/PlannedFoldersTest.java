@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A log is in the catalogue before it has a folder. A missing folder is a loss only once it was made durable. */
+/** A log is in the catalogue before it has a folder. A missing folder is a lost log only if it was once durable. */
 class PlannedFoldersTest {
     private static final TopicId TOPIC = new TopicId(new UUID(5, 6));
     private static final PartitionId LOG = new PartitionId(TOPIC, 0);

@@ -124,7 +124,7 @@ class PreallocatedJournalTest extends CommitJournalTest {
     }
 
     @Test
-    void theLostLastEntryOfARolledFileIsCorruption() {
+    void anInvalidLastEntryOfARolledFileIsCorruptionNotATornWrite() {
         commit(log);
         directory.beginShutdown();
         directory.trimJournal();
@@ -217,7 +217,7 @@ class PreallocatedJournalTest extends CommitJournalTest {
     }
 
     @Test
-    void diskUsageFollowsTheLoad() {
+    void trimsShrinkAndThenReleaseTheFilesOfAnIdleJournal() {
         recycle();
         commit(log);
         directory.trimJournal();
@@ -251,7 +251,7 @@ class PreallocatedJournalTest extends CommitJournalTest {
     }
 
     @Test
-    void aRealFileIsContinuedWithinABlock(@TempDir Path root) {
+    void aReopenedFileOnARealDiskAcceptsAppendsInTheMiddleOfABlock(@TempDir Path root) {
         var real = FileDisk.at(root);
         real.create("file").close();
         var expected = new byte[3 << 20];
@@ -273,7 +273,7 @@ class PreallocatedJournalTest extends CommitJournalTest {
         assertThat(root.resolve("file")).hasBinaryContent(expected);
     }
 
-    /** Fills a file and trims until it is active again; returns its new name. */
+    /** Fills a journal file, then trims twice so that it is reused as the active file. Returns its new name. */
     private String recycle() {
         enableJournal();
         IntStream.range(0, COMMITS).forEach(i -> commit(log));

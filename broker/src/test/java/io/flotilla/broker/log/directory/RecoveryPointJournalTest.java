@@ -130,7 +130,7 @@ class RecoveryPointJournalTest {
     }
 
     @Test
-    void recoveryPointSetByARestartSurvivesTheNext() {
+    void recoveryPointRecordedDuringRecoverySurvivesAPowerLoss() {
         append();
         disk.kill();
         restart();

@@ -39,7 +39,7 @@ class FileDiskTest {
     }
 
     @Test
-    void appendsGatherAndReadsArePositional() {
+    void appendWritesSeveralBuffersAndReadStartsAtAnyPosition() {
         try (var file = disk.create("f")) {
             var direct = ByteBuffer.allocateDirect(2).put(bytes(3, 4)).flip();
             file.append(bytes(1, 2), bytes(), direct);
@@ -57,7 +57,7 @@ class FileDiskTest {
     }
 
     @Test
-    void aFileOpenedAgainGrowsAtItsEnd() {
+    void aReopenedFileIsAppendedToAtItsEnd() {
         try (var file = disk.create("f")) {
             file.append(bytes(1, 2, 3));
             file.truncate(1);
@@ -111,7 +111,7 @@ class FileDiskTest {
     }
 
     @Test
-    void theLockIsHeldOnceAndFreedWhenClosed() {
+    void theLockIsExclusiveUntilItIsClosed() {
         var lock = disk.lock(".lock");
         var other = FileDisk.at(temp.resolve("a/b"));
         assertFails(Kind.LOCKED, () -> other.lock(".lock"));

@@ -112,7 +112,7 @@ class LogDumpTest {
     }
 
     @Test
-    void corruptSegmentIsDumpedUpToTheCorruptionWhichIsLocated() {
+    void dumpOfACorruptSegmentStopsAtTheCorruptionAndReportsItsPosition() {
         log.appendAsLeader(Batches.at(1), 0, 10);
         log.appendAsLeader(Batches.at(2), 0, 10);
         int bytes = Batches.at(1).remaining();
@@ -126,7 +126,7 @@ class LogDumpTest {
     @Test
     void indexFilesAndDirectoryFilesAreDumped() {
         fillAndRestart();
-        long second = log.view().logEnd(); // every file is named by an offset that the batches have
+        long second = log.view().logEnd();
         assertThat(second).isEqualTo(120);
 
         assertThat(show(path(0, LogFileNames.INDEX), false)).isNull();

@@ -53,7 +53,7 @@ class ProducerStateTest {
     }
 
     @Test
-    void anUnknownProducerStartsAtZero() {
+    void anUnknownProducerMustStartAtSequenceZero() {
         assertThat(check(Batches.from(7, 0, 0, 3))).isEqualTo(SequenceCheckResult.ACCEPT);
         assertThat(check(Batches.from(7, 0, 1, 3))).isEqualTo(new UnknownProducer(7, 1));
     }
@@ -89,7 +89,7 @@ class ProducerStateTest {
     }
 
     @Test
-    void sequencesWrapAfterTheLargest() {
+    void sequencesWrapAroundAfterIntegerMaxValue() {
         int largest = Integer.MAX_VALUE;
         stored(0, Batches.from(7, 0, largest - 1, 3));
         assertThat(check(Batches.from(7, 0, 1, 1))).isEqualTo(SequenceCheckResult.ACCEPT);
@@ -100,7 +100,7 @@ class ProducerStateTest {
     }
 
     @Test
-    void batchesOfOneRequestContinueOneAnother() {
+    void batchesOfOneRequestMustBeConsecutiveAndEitherAllNewOrAllDuplicates() {
         var first = Batches.from(7, 0, 0, 2);
         var second = Batches.from(7, 0, 2, 2);
         assertThat(check(first, second)).isEqualTo(SequenceCheckResult.ACCEPT);

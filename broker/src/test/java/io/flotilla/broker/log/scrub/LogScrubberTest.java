@@ -150,7 +150,7 @@ class LogScrubberTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"scrub", "read", "restart"})
-    void aCorruptIndexIsNamedAndRebuilt(String foundBy) {
+    void aCorruptIndexIsReportedByVerificationAndRebuiltByTheBroker(String foundBy) {
         var log = log(FIRST);
         String index = segment(FIRST, 0).replace(".log", ".index");
         byte[] intact = disk.contentOf(index);

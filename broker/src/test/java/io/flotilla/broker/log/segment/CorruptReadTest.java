@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A flipped byte never changes a reader's result, and the check at the reported offset confirms it. */
+/** A flipped bit never gives a reader a wrong result, and a re-read at the reported offset confirms the corruption. */
 class CorruptReadTest {
     private static final String SEGMENT = "p/00000000000000000000.log";
 
@@ -86,7 +86,7 @@ class CorruptReadTest {
     }
 
     @Test
-    void slicesAndBatchesMayExceedTheBufferAndShareIt() {
+    void slicesAreVerifiedEvenIfTheyExceedOrShareTheThreadsBuffer() {
         world = new LogOnDisk(LogConfig.DEFAULT);
         world.append(0, Batches.ofBytes((1 << 20) - 150), Batches.ofBytes(2_500_000), Batches.ofBytes(10));
         world.log.onCorruption(reports::add);
@@ -104,7 +104,7 @@ class CorruptReadTest {
     }
 
     @Test
-    void aResponseThatIsSentAtOnceIsNotReadAgain() {
+    void aSliceSentRightAfterVerificationIsNotReadFromDiskAgain() {
         fill();
         byte[] intact = world.disk.contentOf(SEGMENT);
         try (var verified = VerifiedSlice.of(world.log.view().read(0, 1 << 20, 80))) {

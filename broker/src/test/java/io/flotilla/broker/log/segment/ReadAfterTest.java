@@ -24,7 +24,7 @@ class ReadAfterTest {
     }
 
     @Test
-    void keepsToMaxBytes() {
+    void respectsMaxBytes() {
         LogSlice previous = firstAppend();
         world.append(0, Batches.at(1), Batches.at(2));
 

@@ -15,7 +15,7 @@ class VerifiedRangesTest {
     private final LogOnDisk world = new LogOnDisk(LogOnDisk.SMALL);
 
     @Test
-    void readersAtDifferentPositionsAreRememberedAndTheGapIsNot() {
+    void separateRangesAreCoveredButTheGapBetweenThemIsNot() {
         ranges.add(0, 500, 600, 0);
         ranges.add(0, 0, 100, 0);
         ranges.add(0, 100, 200, 0);
@@ -29,7 +29,7 @@ class VerifiedRangesTest {
     }
 
     @Test
-    void aSteadyWriterDoesNotRenewItsEarlierBytes() {
+    void continuousAppendsDoNotDelayTheExpiryOfEarlierBytes() {
         long stepNanos = MERGE_NANOS / 10;
         for (int i = 0; i < 600; i++) {
             ranges.add(0, i, i + 1, i * stepNanos);
@@ -42,7 +42,7 @@ class VerifiedRangesTest {
     }
 
     @Test
-    void theOldestRangeMakesRoom() {
+    void theOldestRangeIsEvictedAtTheLimit() {
         for (int i = 0; i <= RANGES_MAX; i++) {
             ranges.add(0, 10 * i, 10 * i + 5, 0);
         }
@@ -71,7 +71,7 @@ class VerifiedRangesTest {
     }
 
     @Test
-    void aTruncationForgetsEverythingAndVoidsAVerificationInProgress() {
+    void aTruncationInvalidatesAllRangesAndAnyVerificationInProgress() {
         append();
         append();
         try (var stale = world.log.view().read(0, 1, 1)) {
@@ -84,7 +84,7 @@ class VerifiedRangesTest {
     }
 
     @Test
-    void aReportOfCorruptionForgetsEverythingAndVoidsAVerificationInProgress() {
+    void aReportOfCorruptionInvalidatesAllRangesAndAnyVerificationInProgress() {
         append();
         try (var earlier = world.log.view().read(0, 1, 1)) {
             world.log.view().reportCorruption(new LogCorruption(0, "suspected"));
@@ -101,7 +101,7 @@ class VerifiedRangesTest {
     }
 
     @Test
-    void aReopenedLogRemembersNothing() {
+    void aReopenedLogHasNoVerifiedRanges() {
         append();
         world.sync();
         world.log.close();
