@@ -43,7 +43,7 @@ public final class InternalTopicCreator {
     private final AtomicReference<@Nullable CompletableFuture<MetadataImage>> inFlight = new AtomicReference<>();
 
     /**
-     * Used if this broker creates the topic.
+     * The size of the topic; ignored if the topic already exists.
      *
      * @param partitions at least 1; cannot be changed later
      * @param replicationFactor 0 means min(3, brokers)

@@ -18,10 +18,10 @@ import java.util.function.Function;
 public final class RevisionWaiter {
     /** Used if the caller has no deadline. */
     private static final long DEFAULT_TIMEOUT_NANOS = 30_000_000_000L;
-    /** Longest delay of the response to a change that is already committed. */
+    /** How long the response to a committed change may wait for this broker to apply the change. */
     private static final long COMMITTED_WAIT_NANOS = 2_000_000_000L;
 
-    /** The fraction of the remaining time that is reserved for the error to reach the client. */
+    /** The wait ends 1/10 of the remaining time early, so that the error reaches the client before its deadline. */
     private static final int MARGIN_DIVISOR = 10;
 
     private static final long MARGIN_NANOS_MAX = 100_000_000L;
@@ -38,7 +38,7 @@ public final class RevisionWaiter {
     }
 
     /**
-     * An image of at least this revision. Cancel it to stop waiting.
+     * Completes with a metadata image of at least this revision. Cancel the future to stop waiting.
      *
      * @return fails with REQUEST_TIMED_OUT, NOT_APPLIED, at the caller's deadline, or after 30 s if it has none
      */

@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
  * (follower.replication.throttled.rate). Each fetch reserves its maximum size and is sent once the rate has covered the
  * earlier reservations. Its response refunds the unused bytes.
  *
- * <p>A replica that has reached the leader's last known high watermark is counted but never delayed: it may be joining
- * the ISR, and acknowledgements wait for it before this broker's metadata shows that. ISR members and other followers
+ * <p>A replica that has reached the leader's last known high watermark is counted but never delayed: the leader may already treat it as in sync, so a delay would stall acks=all producers. ISR members and other followers
  * are not counted. Thread-safe.
  */
 public final class FollowerThrottle implements ReplicaRequestSender {
@@ -52,7 +51,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
     /** Bytes reserved or received that the rate has not covered yet; at least 0. */
     private double debtBytes;
 
-    /** A fetch is released only when nothing is owed, so only the latest reservation can be unpaid. */
+    /** The only partition whose reservation can still be in debtBytes, since fetches wait until that is 0. */
     private @Nullable PartitionId lastReserved;
 
     private long refilledAtNanos;
@@ -127,7 +126,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
             send(partition, throttled);
             return;
         }
-        delayed.put(partition, throttled); // replaces a delayed fetch, keeping its place
+        delayed.put(partition, throttled); // a replaced fetch keeps its position in the queue
         sendDueFetches();
     }
 
@@ -193,8 +192,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
     }
 
     /**
-     * Drops a lost or stopped fetch. Refunding paid reservations would release one fetch per partition at once after a
-     * reconnect.
+     * Drops the reservation of a lost or stopped fetch. Only the latest reservation is refunded; refunding older ones would cause a burst of one fetch per partition after a reconnect.
      */
     private void cancelReservation(PartitionId partition) {
         if (partition.equals(lastReserved)) {
@@ -221,7 +219,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
                 : Long.parseLong(configs.value(brokerId, BrokerConfigKey.FOLLOWER_REPLICATION_THROTTLED_RATE));
     }
 
-    /** Credits the time since the last refill, and returns the rate. */
+    /** Reduces debtBytes by what the rate allowed since the last refill, and returns the rate. */
     private long refillQuota() {
         long rate = rate();
         long nowNanos = clock.nanos();

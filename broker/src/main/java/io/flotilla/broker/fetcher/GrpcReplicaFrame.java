@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  * A message from a leader, with its batches unparsed.
  *
  * @param fields the message without its batches
- * @param batches entries of field 1, unchecked
+ * @param batches the encoded batches (protobuf field 1), not yet validated
  * @param message holds the batches; the receiver closes it
  * @param defect the parse error, or empty
  */

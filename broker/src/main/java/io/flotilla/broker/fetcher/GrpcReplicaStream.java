@@ -62,7 +62,7 @@ final class GrpcReplicaStream extends ClientCall.Listener<GrpcReplicaFrame> impl
     void start(ReplicaStreamParams params, long creditBytes) {
         work.set(1);
         call.start(this, new Metadata());
-        // The credit bounds the inbound data.
+        // Inbound data is limited by the byte credit granted to the leader, not by a message count.
         call.request(Integer.MAX_VALUE);
         call.sendMessage(FetchReplicaRequest.newBuilder()
                 .setOpen(OpenReplicaStream.newBuilder()

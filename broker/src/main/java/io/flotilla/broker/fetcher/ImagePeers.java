@@ -7,7 +7,7 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Looks up both ends of a replica stream in the applied metadata. Thread-safe if the supplier is. */
+/** Looks up follower and leader registrations in the applied metadata. Thread-safe if the supplier is. */
 public final class ImagePeers implements ReplicaPeers {
     private final Supplier<MetadataImage> image;
     private final int brokerId;

@@ -81,7 +81,7 @@ final class LeaderStream {
         return silentTicks.get() * settings.heartbeatNanos() >= Math.max(timeoutNanos, settings.silenceNanosMax());
     }
 
-    /** An unreachable broker is retried after its partitions have moved, so that they do not move back too early. */
+    /** Keeps probing an unreachable broker with no partitions, so that leadership does not return to it too early. */
     private boolean isNeeded() {
         return !fetching.isEmpty() || isUnreachable(0);
     }

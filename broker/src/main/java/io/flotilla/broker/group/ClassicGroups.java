@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs the classic groups of one offsets partition: their records, timers and share of the quota. One thread. */
 final class ClassicGroups {
-    /** An empty group keeps its protocol type, which the quota does not count. */
+    /** Limited here because even an empty group stores its protocol type, and the quota does not count it. */
     private static final int PROTOCOL_TYPE_BYTES_MAX = 1_024;
 
     private final Groups groups;
     private final GroupSettings settings;
 
-    /** At most one entry per group, never later than its next deadline. */
+    /** At most one timer per group. It may fire before the group's next deadline, but never after it. */
     private final NavigableSet<Timer> timers =
             new TreeSet<>(Comparator.comparingLong(Timer::nanos).thenComparing(Timer::group));
 

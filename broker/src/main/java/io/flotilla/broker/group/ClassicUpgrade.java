@@ -35,7 +35,7 @@ record ClassicUpgrade(Group group, GroupContext context) {
         if (!classic().protocolType().equals(ConsumerProtocol.TYPE)) {
             return impossible("its protocol type is '" + classic().protocolType() + "', not 'consumer'");
         }
-        if (classic().state() != ClassicState.STABLE) { // ownership is unknown, and requests are parked
+        if (classic().state() != ClassicState.STABLE) { // mid-rebalance, partition owners are unknown
             return Optional.of(FlotillaError.notApplied(
                             ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
                             "classic group " + group.name() + " is rebalancing; retry")
@@ -52,7 +52,7 @@ record ClassicUpgrade(Group group, GroupContext context) {
         return context.groups().usage().admitMember(group.name(), bytes, 0);
     }
 
-    /** The generation's tombstone comes last, and completes the conversion. */
+    /** Writes the conversion's records. The last one, the classic generation's tombstone, marks it as complete. */
     void run(DecisionBuilder builder, EventTime now) {
         Generation generation = classic().current();
         SortedMap<String, StoredMember> members = members().orElseThrow();
@@ -73,7 +73,7 @@ record ClassicUpgrade(Group group, GroupContext context) {
         context.sessions().targetsDueAt(group.name(), now.nanos());
     }
 
-    /** Undoes a conversion of which the log has only a prefix. No client has seen it. */
+    /** Undoes a conversion whose records were only partly written, and which no client has therefore seen. */
     void rollBackIfIncomplete(DecisionBuilder builder) {
         if (group.storedGeneration() != null) {
             List.copyOf(group.members().keySet())
@@ -82,7 +82,7 @@ record ClassicUpgrade(Group group, GroupContext context) {
     }
 
     /**
-     * Empty if the assignor sends data of its own, as that of Kafka Streams does, or gives a partition to two members.
+     * The converted members. Empty if a subscription or assignment is malformed, an assignment has user data (as in Kafka Streams), or two members share a partition.
      */
     private Optional<SortedMap<String, StoredMember>> members() {
         Generation generation = classic().current();

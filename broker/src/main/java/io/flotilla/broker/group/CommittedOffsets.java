@@ -48,7 +48,7 @@ final class CommittedOffsets {
     }
 
     /**
-     * Below KAFKA_PARITY a negative offset deletes the offset: an older coordinator would return it to native clients.
+     * Below feature level KAFKA_PARITY, turns the commit of a negative offset into a deletion, because an older coordinator would return the negative offset to native clients.
      */
     private static OffsetCommit.Entry storable(OffsetCommit.Entry entry, GroupContext context) {
         return entry.offset().orElse(0) < 0 && context.topics().featureLevel() < FeatureRange.KAFKA_PARITY
@@ -118,12 +118,12 @@ final class CommittedOffsets {
         return context.groups().usage().checkOffsets(growthBytes);
     }
 
-    /** All committed offsets of topics that exist. A negative one counts as none. */
+    /** All committed offsets of topics that exist, except negative ones. */
     static List<FetchedOffset> all(@Nullable Group group, GroupContext context) {
         return withoutNegative(stored(group, Optional.empty(), context));
     }
 
-    /** The committed offsets of the requested partitions. A negative one counts as none. */
+    /** The committed offsets of the requested partitions, except negative ones. */
     static List<FetchedOffset> of(@Nullable Group group, List<NamedPartitions> wanted, GroupContext context) {
         return withoutNegative(stored(group, Optional.of(wanted), context));
     }
@@ -201,7 +201,7 @@ final class CommittedOffsets {
                     "topic " + topic.name() + " has " + topic.partitions().size()
                             + " partitions; there is no partition " + entry.partition()));
         }
-        int chars = entry.metadata().length(); // Kafka also counts characters, despite the key's name
+        int chars = entry.metadata().length(); // as in Kafka, offset.metadata.max.bytes counts characters
         int charsMax = context.settings().offsetMetadataBytesMax();
         return chars <= charsMax
                 ? Optional.empty()
@@ -222,8 +222,7 @@ final class CommittedOffsets {
     }
 
     /**
-     * A commit that was in flight while its partition was revoked must not overwrite the next owner's offset. Kafka
-     * skips this check in the member's current epoch, because its applications may commit every offset they have seen.
+     * A commit that was in flight while its partition was revoked must not overwrite the next owner's offset. A Kafka commit with the member's current epoch is exempt: Kafka applications may commit partitions they do not own.
      */
     private static Optional<FlotillaError> ownedByAnother(
             OffsetCommit.Entry entry, OffsetCommit commit, @Nullable Group group, GroupContext context) {

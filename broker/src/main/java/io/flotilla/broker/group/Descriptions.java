@@ -83,7 +83,7 @@ final class Descriptions {
                 .orElse(List.of());
     }
 
-    /** A consumer names the same topics for each of its assignors. */
+    /** Reads only the first protocol, because a consumer subscribes to the same topics in all of them. */
     private static Optional<SortedSet<String>> subscription(ClassicMember member) {
         return ConsumerProtocol.topics(member.protocols().get(0).metadata());
     }
@@ -101,7 +101,7 @@ final class Descriptions {
                 new Generation(classic == null ? "" : classic.protocolType(), 0, "", "", List.of(), 0)));
     }
 
-    /** The topics that members subscribe to; empty if a member does not use the consumer protocol. */
+    /** The topics that members subscribe to; absent if a member does not use the consumer protocol. */
     static Optional<SortedSet<TopicId>> subscribedTopics(Group group, GroupContext context) {
         List<Subscription> subscriptions = new ArrayList<>(group.subscriptions());
         ClassicGroup classic = group.classic();

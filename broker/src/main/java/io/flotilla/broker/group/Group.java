@@ -23,7 +23,7 @@ final class Group {
     /** Set for a classic group, which has no {@link #members}. */
     private @Nullable Generation storedGeneration;
 
-    /** Runs ahead of the stored generation during a rebalance; null until the group is loaded. */
+    /** The live state of a classic group, newer than the stored generation during a rebalance. Null in replay. */
     private @Nullable ClassicGroup classic;
 
     private final SortedMap<String, StoredMember> members = new TreeMap<>();
@@ -80,7 +80,7 @@ final class Group {
         classic = running;
     }
 
-    /** Whether clients of either protocol use the group. */
+    /** Whether the group has members of any protocol, or classic clients that are about to join. */
     boolean isActive() {
         return hasMembers() || (classic != null && classic.isActive());
     }
@@ -89,7 +89,7 @@ final class Group {
         return members.size() + (classic == null ? 0 : classic.memberCount());
     }
 
-    /** When the last member of either protocol left; Long.MIN_VALUE if it never had one. */
+    /** When the last member of any protocol left; Long.MIN_VALUE if it never had one. */
     long emptySinceMs() {
         return Math.max(
                 header == null ? Long.MIN_VALUE : header.emptySinceMs(),

@@ -43,7 +43,7 @@ import java.util.concurrent.TimeUnit;
  * from the log. Every prefix of the records is a valid state.
  *
  * <p>Target assignments are computed in {@link #tick}, so that one computation covers many inputs. Call it at
- * {@link #nextDeadlineNanos}. After a group changes that is immediately, preferably after a batch of inputs.
+ * {@link #nextDeadlineNanos}. A group change usually makes it due at once; prefer to batch inputs first.
  *
  * <p>One thread. Call {@link #release} before discarding it.
  */
@@ -197,8 +197,7 @@ public final class GroupCore {
     }
 
     /**
-     * Kafka's JoinGroup. Without a result the request is parked, and a later decision has a
-     * {@link MemberNotification.Responded} for it.
+     * Kafka's JoinGroup. An empty result means that the request is parked; a later decision then carries the response as a {@link MemberNotification.Responded}.
      *
      * @param requestId unique among requests and member streams; at least 1
      */
@@ -234,7 +233,7 @@ public final class GroupCore {
         return mixed(group, now).map(mixed -> mixed.leave(members)).orElseGet(() -> classic.leave(group, members, now));
     }
 
-    /** The group, if it has members that the coordinator assigns. */
+    /** The group, if it has members and uses server-side assignment. */
     private Optional<MixedGroup> mixed(String group, EventTime now) {
         return Optional.ofNullable(context.groups().named(group))
                 .filter(Group::hasMembers)
@@ -412,7 +411,7 @@ public final class GroupCore {
                 .toList();
     }
 
-    /** Returns this core's share of the quota; it takes no input afterwards. */
+    /** Releases this core's share of the quota. The core must not be used afterwards. */
     public void release() {
         usage().release();
     }

@@ -46,7 +46,7 @@ final class GroupRefresh {
         }
     }
 
-    /** Targets are incomplete in the middle of a rebalance; the committed offsets then show what the group had. */
+    /** The partitions to charge to the quota. Also counts offsets, since targets are incomplete mid-rebalance. */
     private static int partitionsInUse(Group group, GroupContext context) {
         int targeted = group.targets().values().stream()
                 .mapToInt(target -> target.all().size())

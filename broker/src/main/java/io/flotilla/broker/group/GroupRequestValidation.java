@@ -19,10 +19,10 @@ import java.util.stream.Collectors;
 
 /** The request checks that do not depend on group state. Each returns the violation, if any. Stateless. */
 public final class GroupRequestValidation {
-    /** The group id is repeated in the record and the lag metrics of every offset. */
+    /** Kept short because the group id is repeated in every offset record and lag metric. */
     static final int GROUP_BYTES_MAX = 1_024;
 
-    /** The longest string of Kafka's protocol. The quota counts long ids. */
+    /** The longest string in Kafka's protocol. Long ids are charged to the group quota. */
     private static final int ID_BYTES_MAX = Short.MAX_VALUE;
 
     /** A member, with its subscription, must fit in one record. */
@@ -36,7 +36,7 @@ public final class GroupRequestValidation {
         return group(group, false);
     }
 
-    /** Kafka stores offsets under the empty group id, which was the default of its older clients. */
+    /** @param mayBeEmpty accepts the empty group id, under which older Kafka clients commit offsets by default */
     public static Optional<FlotillaError> group(String group, boolean mayBeEmpty) {
         return length("the group id", group, mayBeEmpty ? 0 : 1, GROUP_BYTES_MAX)
                 .map(defect -> error(INVALID_GROUP_ID, defect));

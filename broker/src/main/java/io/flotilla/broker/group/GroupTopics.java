@@ -44,7 +44,7 @@ public final class GroupTopics {
         return changes == other.changes;
     }
 
-    /** Decides which records the coordinator may write. */
+    /** The cluster's feature level, which determines the record types that the coordinator may write. */
     int featureLevel() {
         return image.featureLevel();
     }

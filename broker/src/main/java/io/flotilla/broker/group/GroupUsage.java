@@ -23,7 +23,7 @@ final class GroupUsage {
     /** The member, its target and its session may each hold a copy of the member id. */
     private static final int MEMBER_ID_COPIES = 3;
 
-    /** A subscribed partition: its entries in the target, the assignment, the owned set and the holder index. */
+    /** A subscribed partition: its entries in the target, the assignment, the owned set and the owner index. */
     static final int PARTITION_BYTES = 384;
 
     /** An offset with up to {@link #FREE_METADATA_CHARS} of metadata. */
@@ -36,7 +36,7 @@ final class GroupUsage {
 
     private final GroupQuota quota;
 
-    /** Subscribed partitions by group. Held while the group has members, so that a rebalance is never growth. */
+    /** Subscribed partitions by group. Kept while the group has members, so a rebalance needs no new quota. */
     private final Map<String, Integer> reserved = new TreeMap<>();
 
     private final Map<String, Allowance> allowances = new TreeMap<>();
@@ -46,18 +46,17 @@ final class GroupUsage {
     private long memberBytes;
     private long offsetBytes;
 
-    /** The heap of a classic group, and of its average member. */
+    /** The heap bytes used by a classic group, and by its average member. */
     private record ClassicUse(long bytes, long memberBytes) {
         static final ClassicUse NONE = new ClassicUse(0, 0);
 
-        /** A rebalance holds the stored generation besides the next one. */
+        /** During a rebalance, both the stored generation and the next one are in memory. */
         static final int COPIES = 2;
     }
 
     /**
      * The memory that a group may use regardless of the limit. A failover can put a broker over its limit, and
-     * consumers must still be able to restart: a group may return to its size at that time, plus one member that
-     * overlaps the one it replaces. Only loading raises an allowance, so clients cannot accumulate them.
+     * consumers must still be able to restart: a group may grow back to its size at the failover, plus one member for a rolling restart. Only loading a group raises allowances, so clients cannot inflate them.
      */
     private final class Allowance {
         private final Group group;
@@ -184,7 +183,7 @@ final class GroupUsage {
             String id = member.memberId();
             add(0, bytes(group.name(), id, member.value()) - bytes(group.name(), id, group.member(id)), 0);
         } else if (change instanceof StateChange.Classic tombstone && tombstone.value() == null) {
-            add(0, -classicUse(group.name()).bytes(), 0); // member ids that never joined
+            add(0, -classicUse(group.name()).bytes(), 0); // only pending member ids can still be charged
             classic.remove(group.name());
         } else if (change instanceof StateChange.Offset offset) {
             StoredOffset value = offset.value();
@@ -196,7 +195,7 @@ final class GroupUsage {
         add(count - groups, 0, 0);
     }
 
-    /** Returns everything to the quota. */
+    /** Releases all of this partition's usage from the quota. */
     void release() {
         add(-groups, -memberBytes, -offsetBytes);
         reserved.clear();

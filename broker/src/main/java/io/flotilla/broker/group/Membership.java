@@ -72,7 +72,7 @@ final class Membership {
         context.sessions().schedule(session);
     }
 
-    /** A polling member's heartbeat is also its only chance to move towards its target. */
+    /** Handles a KIP-848 heartbeat, which is the only time at which such a member can be reconciled. */
     void poll(Heartbeat heartbeat, Session session) {
         heartbeat(heartbeat, session);
         if (!group(session).isReconciled(session.memberId())) {

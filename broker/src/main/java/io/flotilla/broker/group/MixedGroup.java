@@ -109,7 +109,7 @@ record MixedGroup(Group group, GroupContext context, EventTime now) {
                 ConsumerProtocol.TYPE, sync.protocol().orElse(""), ConsumerProtocol.assignment(assigned))));
     }
 
-    /** Asks the member to rejoin only if that would change its partitions: an eager member stops consuming to do so. */
+    /** Requests a rejoin only if the member's partitions change, since an eager rebalance interrupts consumption. */
     Decision<Nothing> heartbeat(MemberIdentity sender, int generation) {
         Optional<FlotillaError> error = validate(sender, generation);
         if (error.isPresent()) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * then groups without offsets. Scans all groups once per check interval; a scan may span several ticks. One thread.
  */
 final class OffsetExpiry {
-    /** Bounds the records that renewals write for one offset, however often clients ask. */
+    /** How often one offset is rewritten per retention period at most, however often clients renew it. */
     private static final int RENEWALS_PER_RETENTION_MAX = 10;
 
     private long nextNanos = Session.NEVER;
@@ -44,7 +44,7 @@ final class OffsetExpiry {
         start(context.settings(), now.nanos());
     }
 
-    /** Rewrites offsets with the current time as their commit time, unless that is recent. */
+    /** Sets the offsets' commit time to now, except where it is less than a tenth of the retention period ago. */
     static void renew(
             Group group, PartitionSet partitions, GroupSettings settings, DecisionBuilder builder, EventTime now) {
         long dueMs = now.wallMs() - settings.offsetsRetentionMs() / RENEWALS_PER_RETENTION_MAX;

@@ -9,8 +9,7 @@ import java.util.Deque;
  */
 final class PatternSize {
     /**
-     * RE2/J recurses through the instructions that consume no input, and about 5,000 in a row overflow the stack. So
-     * operators, anchors and groups count as several parts.
+     * Operators, anchors and groups weigh more than literals: RE2/J recurses through instructions that consume no input, and about 5,000 in a row overflow the stack.
      */
     private static final int OPERATOR_PARTS = 5;
 
@@ -30,7 +29,7 @@ final class PatternSize {
         this.regex = regex;
     }
 
-    /** Whether the expanded pattern has more than {@code limit} parts. */
+    /** Whether the estimated size exceeds {@code limit}, where a literal character counts as 1. */
     static boolean exceeds(String regex, long limit) {
         PatternSize pattern = new PatternSize(regex);
         while (pattern.at < regex.length()) {

@@ -20,7 +20,7 @@ import java.util.TreeSet;
  * Created per decision.
  */
 record PollingMembers(GroupContext context, EventTime now) {
-    /** The heartbeat interval of a member that waits for partitions, which no stream can push to it. */
+    /** The heartbeat interval during a rebalance; short, because assignments cannot be pushed to these members. */
     private static final int REBALANCING_INTERVAL_MS = 200;
 
     private static final Subscription NO_TOPICS = new Subscription(new TreeSet<>(), Optional.empty());

@@ -3,7 +3,7 @@ package io.flotilla.broker.group;
 import io.flotilla.broker.group.request.JoinParams;
 import org.jspecify.annotations.Nullable;
 
-/** The soft state of a member: its connection, deadlines and last reported partitions. Never logged. One thread. */
+/** The soft state of a member: its connection, deadlines and last reported partitions. Not persisted. One thread. */
 final class Session {
     static final long NEVER = Long.MAX_VALUE;
 
@@ -56,13 +56,13 @@ final class Session {
         return connection != NO_CONNECTION;
     }
 
-    /** Whether the member has a stream, or polls and has not left. */
+    /** Whether the member has an open stream, or is a Kafka member that has made contact and not left. */
     boolean isLive() {
         return isConnected() || polls;
     }
 
     /**
-     * Unlike a join, a heartbeat may race with an assignment, so the first poll assumes that the member owns all of it.
+     * Connects a KIP-848 member for one heartbeat. On its first one, assumes that it owns all its stored partitions, because the heartbeat may have been sent before it received them.
      */
     void beginPoll(String peerHost, StoredMember member) {
         if (!polls) {
@@ -74,7 +74,7 @@ final class Session {
         onAssignmentSent(member, false);
     }
 
-    /** Records a request from a classic member that cannot change its assignment. */
+    /** Records contact from a classic member without connecting it, so that its assignment stays unchanged. */
     void onPolled(String peerHost) {
         host = peerHost;
         contacted = true;

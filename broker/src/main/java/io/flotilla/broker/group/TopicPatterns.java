@@ -21,7 +21,7 @@ final class TopicPatterns {
     private static final int PATTERN_OVERHEAD_BYTES = 160;
     private static final int MATCH_BYTES = 40;
 
-    /** The limit on a pattern's {@link PatternSize}. Each compiled part takes a few hundred bytes. */
+    /** The limit on a pattern's {@link PatternSize}. Each unit takes a few hundred bytes once compiled. */
     private static final int SIZE_MAX = 10_000;
 
     private static final SortedSet<String> INTERNAL =

@@ -7,7 +7,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The result of comparing a committed offset range across replicas that each pass their own checks (R19). Committed
+ * The result of comparing digests of a committed offset range across replicas whose checksums are valid (R19). Committed
  * records never differ (LogMatching), so a mismatch is corruption, and only a majority of all replicas can tell which
  * replica is corrupt.
  *

@@ -8,7 +8,7 @@ final class FollowerProgress {
     /** A replica is slow when its lag exceeds the maximum divided by this. */
     private static final int SLOW_LAG_DIVISOR = 4;
 
-    /** How long a replica stays slow, in multiples of the maximum lag. */
+    /** How long a replica still counts as slow after it recovers, in multiples of the maximum lag. */
     private static final int SLOW_FOR_LAGS = 5;
 
     private final int brokerId;
@@ -86,7 +86,7 @@ final class FollowerProgress {
         return lagCheck.exceedsMaxLag(lagCheck.caughtUpAtNanos(reportedOffset, caughtUpAtNanos));
     }
 
-    /** Whether its recent lag has stayed far below the maximum, so that it would do better than a slow leader. */
+    /** Whether its recent lag has stayed far below the maximum, which qualifies it to replace a slow leader. */
     boolean isFast(LagCheck lagCheck) {
         return lagCheck.nowNanos() - slowUntilNanos >= 0 && !isSlow(lagCheck);
     }

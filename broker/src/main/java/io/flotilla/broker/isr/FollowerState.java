@@ -64,7 +64,7 @@ public final class FollowerState {
         boolean common = leaders.epoch() != EpochEnd.NO_EPOCH && ours.epoch() != EpochEnd.NO_EPOCH;
         boolean reaches = leaderLogStart <= log.logStart() && log.logStart() <= leaders.endOffset();
         if (leaders.epoch() != EpochEnd.NO_EPOCH && ours.epoch() == EpochEnd.NO_EPOCH && reaches) {
-            // The whole local log has later epochs. Empty it, and fetch from its start, which the leader has.
+            // All local batches have later epochs. Remove them and refetch from our log start, which the leader has.
             return new FollowerStep.TruncateTo(log.logStart(), log.logStart() < highWatermark);
         }
         if (!common || target < log.logStart()) {
@@ -80,7 +80,7 @@ public final class FollowerState {
         highWatermark = Math.max(now.logStart(), Math.min(highWatermark, now.logEnd()));
     }
 
-    /** The empty log restarted at the batch that contains the leader's log start offset. Keeps the session. */
+    /** The empty log moved back to the start of the batch that spans the leader's log start. Keeps the session. */
     public void onStartedWithin(FollowerLog now) {
         log = now;
     }

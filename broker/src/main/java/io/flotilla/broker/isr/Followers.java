@@ -44,7 +44,7 @@ final class Followers {
         maximal = members;
     }
 
-    /** The largest offset up to which every member of the maximal ISR reported in this epoch. */
+    /** The smallest offset reported in this epoch by the maximal ISR, leader included; -1 if one has not reported. */
     long minOffsetInMaximalIsr(long ownReported) {
         long minOffset = ownReported;
         for (FollowerProgress follower : maximal) {

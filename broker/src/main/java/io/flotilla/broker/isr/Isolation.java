@@ -1,27 +1,23 @@
 package io.flotilla.broker.isr;
 
-/** The part of R13 that a leader and its broker's metadata responses must agree on. */
+/** The rules for detecting an isolated leader (R13), shared by partition leaders and metadata responses. */
 public final class Isolation {
-    /** Covers a controller election, this broker's session timeout at the new controller, and clients' backoff. */
+    /** End of the failover window, in session timeouts: covers a controller election, fencing and client backoff. */
     private static final int FAILOVER_SESSIONS = 6;
 
     private Isolation() {}
 
     /**
-     * Whether the controller has been silent for long enough to have replaced this broker, but clients may not have
-     * moved yet. A broker cannot tell a cut from the death of its peers, so only in this window does it turn away
-     * clients that it could serve.
+     * Whether the controller has been silent for long enough to have elected other leaders, but not so long that all clients must have found them. A broker cannot tell a network partition from the failure of all its peers, so the stricter isolation checks, which cost availability, apply only in this window.
      */
     public static boolean isFailoverWindow(long controllerSilentNanos, long sessionNanos) {
         return controllerSilentNanos >= sessionNanos && controllerSilentNanos < FAILOVER_SESSIONS * sessionNanos;
     }
 
     /**
-     * Whether a leader without a controller hears too few followers to keep serving. In the failover window it needs
-     * one even with min ISR 1, if the ISR has any: it cannot shrink the ISR alone, so it commits nothing, and a
-     * follower may have replaced it.
+     * Whether a leader that has lost the controller is in contact with too few followers to keep serving. In the failover window, a leader whose ISR has followers needs one of them even with min ISR 1: it can neither commit nor shrink the ISR alone, and a follower may have replaced it.
      *
-     * @param heard the followers in the committed ISR that were heard within a session timeout
+     * @param heard the followers in the committed ISR that made contact within a session timeout
      * @param minIsr min.insync.replicas, capped at the replication factor
      */
     public static boolean hearsTooFewFollowers(long heard, int isrSize, int minIsr, boolean failoverWindow) {

@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param maxBatchEpoch the largest epoch among the returned batches, or -1 without batches
  * @param highWatermark the leader's high watermark
  * @param logStart the leader's log start offset
- * @param round the leader's confirmation round, which the follower echoes
+ * @param round a counter that the follower echoes to confirm the leadership (R15)
  * @param diverging where the follower's last epoch ends on the leader, if the logs diverge
  */
 public record LeaderResponse(

@@ -202,7 +202,7 @@ public final class LeaderState {
     }
 
     /**
-     * Whether no later epoch can have had a leader when this round started. Below min ISR, confirmation by the ISR
+     * Whether the ISR has confirmed that this broker was still the leader when the round started. Below min ISR, confirmation by the ISR
      * proves nothing, because an ELR member can be elected without it (R6).
      */
     public boolean isReadRoundConfirmed(long queryRound) {
@@ -212,7 +212,7 @@ public final class LeaderState {
                 && followers.maximalIsrSawRound(queryRound);
     }
 
-    /** Whether {@link #decide} must follow this follower's report: it may join the ISR, or this leader may resign. */
+    /** Whether to call {@link #decide} after this follower reports: it may join the ISR, or the leader may resign. */
     public boolean mayProposeAfterReport(int brokerId) {
         return guard.drains() || !committed.isr().contains(brokerId);
     }

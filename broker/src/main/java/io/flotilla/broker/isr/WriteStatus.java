@@ -5,7 +5,7 @@ public enum WriteStatus {
     WRITABLE,
     /** A newer leader epoch exists. */
     DEPOSED,
-    /** Neither the controller nor enough replicas were heard for a session timeout: a newer leader may exist. */
+    /** No contact with the controller or with enough replicas for a session timeout: a newer leader may exist. */
     ISOLATED,
     /** The leadership is about to move. */
     DRAINING

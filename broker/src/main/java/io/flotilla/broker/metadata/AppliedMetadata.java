@@ -42,8 +42,7 @@ public final class AppliedMetadata {
     }
 
     /**
-     * Completes on the loop with an image of at least this revision, at once when it is applied. Cancel it to stop
-     * waiting.
+     * Completes with an image of at least this revision: immediately if it is already applied, and otherwise on the loop. Cancel the future to stop waiting.
      */
     public CompletableFuture<MetadataImage> reached(long revision) {
         CompletableFuture<MetadataImage> future = new CompletableFuture<>();

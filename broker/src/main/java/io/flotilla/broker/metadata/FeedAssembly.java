@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Assembles the parts of one feed stream into whole snapshots and revisions; the image never moves back. Confined to
+ * Assembles the parts of one feed stream into whole snapshots and revisions; the revision never decreases. Confined to
  * the follower's loop, and discarded with its stream.
  */
 final class FeedAssembly {

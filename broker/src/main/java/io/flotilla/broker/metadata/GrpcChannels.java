@@ -13,7 +13,7 @@ import java.util.function.Function;
 
 /**
  * Caches one channel per internal listener. A channel that failed to connect is replaced, because gRPC would delay its
- * next attempt by a second or more. Thread-safe; the wiring closes it.
+ * next attempt by a second or more. Thread-safe; its creator closes it.
  */
 public final class GrpcChannels implements AutoCloseable {
     private final Function<Endpoint, ManagedChannel> factory;

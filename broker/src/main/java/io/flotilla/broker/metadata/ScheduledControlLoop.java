@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A control loop on a single-threaded executor, which the wiring owns. Tasks submitted after shutdown are dropped. */
+/** A control loop on a single-threaded executor, which the caller owns. Tasks submitted after shutdown are dropped. */
 public final class ScheduledControlLoop implements ControlLoop {
     private static final Logger LOG = LoggerFactory.getLogger(ScheduledControlLoop.class);
 

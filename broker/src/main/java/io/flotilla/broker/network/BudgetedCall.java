@@ -23,7 +23,7 @@ import java.io.UncheckedIOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A call, seen as serialized messages, that reads through a {@link RequestReader} and may write in chunks. */
+/** A gRPC call whose unparsed requests and (optionally chunked) responses count against the memory budget. */
 final class BudgetedCall extends ForwardingServerCall.SimpleForwardingServerCall<InputStream, InputStream>
         implements CallControl {
     private static final int ARRAY_OVERHEAD_BYTES = 24;

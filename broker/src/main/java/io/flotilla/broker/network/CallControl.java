@@ -5,13 +5,13 @@ import io.flotilla.model.error.ErrorCode;
 import io.grpc.Attributes;
 import io.netty.channel.Channel;
 
-/** The transport of a call on the client listener. Call its methods on the channel's event loop. */
+/** Gives a service access to the transport of a client call. Event loop only, unless a method says otherwise. */
 public interface CallControl {
     Attributes.Key<CallControl> ATTRIBUTE = Attributes.Key.create("flotilla-call-control");
 
     Channel channel();
 
-    /** Whether {@link FileBackedBytes} of this size are sent without being read. Any thread. */
+    /** Whether {@link FileBackedBytes} of this size would be sent with sendfile. Any thread. */
     boolean prefersFileRegion(int bytes);
 
     /**

@@ -136,7 +136,7 @@ final class ClientConnection extends Http2FrameListenerDecorator {
     }
 
     /**
-     * Shrinks the windows of streams that began with HTTP/2's default, possibly to nothing; Netty does not refill them.
+     * Refills stream windows, which the acknowledged settings may have shrunk to zero. Netty does not do that.
      */
     @Override
     public void onSettingsAckRead(ChannelHandlerContext ctx) throws Http2Exception {
@@ -242,15 +242,15 @@ final class ClientConnection extends Http2FrameListenerDecorator {
     private final class FramedResponses extends ChannelOutboundHandlerAdapter {
         private final MemoryBudget.Account account = memory.openAccount();
 
-        /** Of the responses between {@link #chargeWhileQueued} and {@link #dequeue}. */
+        /** Bytes of the responses that are between {@link #chargeWhileQueued} and {@link #dequeue}. */
         private final AtomicLong queuedBytes = new AtomicLong();
 
-        /** The part of {@link #queuedBytes} whose charge has passed to frames; at most {@code queuedBytes}. */
+        /** The part of {@link #queuedBytes} that is already framed, and is released when the frames are sent. */
         private long framedBytes;
 
         private int unsentFrames;
 
-        /** Releases what no frame has taken over, as for a cancelled call. */
+        /** Releases the bytes of a queued response that were not framed, for example after a cancellation. */
         void dequeue(int bytes) {
             long framed = Math.min(framedBytes, bytes);
             framedBytes -= framed;

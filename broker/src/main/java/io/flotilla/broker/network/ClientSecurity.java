@@ -27,7 +27,7 @@ public record ClientSecurity(Authenticator authenticator, Authorizer authorizer,
     private static final AttributeKey<AtomicReference<Optional<QuotaKey>>> COUNTED =
             AttributeKey.valueOf(ClientSecurity.class, "counted");
 
-    /** Kept per connection only: a shared cache would confirm guesses without the limit on failures. */
+    /** Cached per connection only: a shared cache would let password guesses bypass the limit on failed logins. */
     private record Login(String header, CompletableFuture<Identity> identity) {}
 
     /** Accepts everyone as anonymous, without quotas. */

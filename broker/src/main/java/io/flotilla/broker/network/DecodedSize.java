@@ -38,7 +38,7 @@ final class DecodedSize {
         this.input = CodedInputStream.newInstance(message);
     }
 
-    /** Excludes the contents of strings and byte arrays. Leaves the stream, which must support marks, where it was. */
+    /** Excludes the contents of strings and byte arrays. Restores the stream's position, using mark and reset. */
     static long estimate(InputStream message, Descriptor type) throws IOException {
         int length = message.available();
         if (length < SCAN_BYTES_MIN) {

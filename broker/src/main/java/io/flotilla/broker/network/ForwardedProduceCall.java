@@ -97,7 +97,7 @@ public final class ForwardedProduceCall<Q, R> extends ForwardingServerCall.Simpl
         }
     }
 
-    /** The forwarding broker charges its client for the state of each request. */
+    /** Does nothing: the forwarding broker already charges its own client for per-request state. */
     @Override
     public void charge(long bytes) {}
 

@@ -18,14 +18,13 @@ import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes DATA frames to one HTTP/2 connection, past gRPC's framer. Confined to the event loop unless stated. */
+/** Writes DATA frames to one HTTP/2 connection, bypassing gRPC's framer. Event loop only, unless stated. */
 final class Http2Output {
     /** Below this size, a system call for the frame header and one for the region cost more than a copy. */
     static final int REGION_BYTES_MIN = 64 << 10;
 
     /**
-     * Set before a channel's first write. Netty counts a region as 0 bytes, so one stream could queue its whole window
-     * ahead of the other streams and of pings.
+     * Counts file regions by their size. Netty's default counts them as 0 bytes, so one stream could queue its whole window ahead of other streams and pings. Must be set before a channel's first write.
      */
     static final MessageSizeEstimator COUNTING_REGIONS = () -> {
         MessageSizeEstimator.Handle others = DefaultMessageSizeEstimator.DEFAULT.newHandle();
@@ -34,7 +33,7 @@ final class Http2Output {
 
     private static final Logger LOG = LoggerFactory.getLogger(Http2Output.class);
 
-    /** The flow controller cuts frames to the room below the high mark, by default 64 KiB. */
+    /** Raised because the flow controller shortens frames to fit below the high water mark, by default 64 KiB. */
     private static final WriteBufferWaterMark REGION_WATER_MARK = new WriteBufferWaterMark(512 << 10, 1_088 << 10);
 
     private final GrpcHttp2ConnectionHandler grpc;

@@ -36,7 +36,7 @@ public final class MemoryBudget {
     /** Replaces the stall timeout once the limit is exceeded and some connection has to be closed. */
     private static final long EXHAUSTED_STALL_NANOS = 1_000_000_000L;
 
-    /** How long responses wait for room if no connection has stalled, as when only some of its streams have. */
+    /** How long responses wait for memory, if no connection is stalled, before the largest connection is evicted. */
     private static final long FULL_NANOS_MAX = 5_000_000_000L;
 
     private final long limitBytes;
@@ -54,7 +54,7 @@ public final class MemoryBudget {
     /** Accounts whose memory only the client can free, least recent progress first. */
     private final Set<Account> awaitingClient = new LinkedHashSet<>();
 
-    /** The one reservation granted outside the pool, in order of arrival, so that no request starves. */
+    /** The one reservation that may exceed the pool. Waiting requests get it oldest first, so that none starves. */
     private @Nullable Reservation overdraft;
 
     /** Excludes the overdraft. */
@@ -62,13 +62,13 @@ public final class MemoryBudget {
 
     private long chargedBytes;
 
-    /** Holds the one large response that may exceed the limit, so that every record is readable under any budget. */
+    /** The account of the one large response that may exceed the limit, so that any record can be fetched. */
     private @Nullable Account largeResponse;
 
-    /** What is left of that response; at most the account's bytes. */
+    /** The unreleased bytes of that response; at most the account's bytes. */
     private long largeResponseBytes;
 
-    /** Held by pools that bound themselves and belong to no connection. */
+    /** Bytes leased from buffer pools, which have their own limits and belong to no connection. */
     private long pooledBytes;
 
     /** Since when {@link #makeRoom} has refused every response; Long.MAX_VALUE if it accepted the last one. */
@@ -127,10 +127,10 @@ public final class MemoryBudget {
 
     /**
      * Returns whether a response that will be buffered whole may be sent now; if not, the caller retries shortly.
-     * Stopping short of the limit gives stalled connections time to show, so that they are evicted and not a busy one.
+     * Pausing at 7/8 of the limit leaves time to detect stalled connections and evict them instead of busy ones.
      */
     public synchronized boolean makeRoom(int responseBytes) {
-        long poolGrowthBytes = Math.max(0, limitBytes / 8 - pooledBytes); // pools fill without calling this
+        long poolGrowthBytes = Math.max(0, limitBytes / 8 - pooledBytes); // headroom, since pools grow unchecked
         while (usedBytes() + poolGrowthBytes + responseBytes > limitBytes / 8 * 7 && chargedBytes > poolBytes) {
             if (!evictOneStalledFor(2 * EXHAUSTED_STALL_NANOS)) {
                 fullSinceNanos = Math.min(fullSinceNanos, clock.nanos());
@@ -180,7 +180,7 @@ public final class MemoryBudget {
     }
 
     /**
-     * @param newestFirst the memory comes from a dead connection, and those that have waited as long may be dead too
+     * @param newestFirst set when a closed connection freed the memory: the oldest waiters may be dead too
      */
     private void grantWaiting(boolean newestFirst) {
         long grantable = Math.max(GUARANTEED_BYTES, (poolBytes - reservedBytes) / 2);
@@ -211,7 +211,7 @@ public final class MemoryBudget {
     final class ReadAhead {
         private int bytes;
 
-        /** Returns the credit to keep up from now on, at most {@code wanted}; the client still has {@code unused}. */
+        /** Returns the new read-ahead, at most {@code wanted}. {@code unused} is credit that the client still has. */
         int resize(long wanted, int unused) {
             synchronized (MemoryBudget.this) {
                 readAheadBytes -= bytes;
@@ -226,7 +226,7 @@ public final class MemoryBudget {
         }
     }
 
-    /** The unit of fairness and of eviction. */
+    /** One client connection's memory. Fair shares and evictions apply per connection. */
     public final class Connection {
         private final Consumer<String> onEvicted;
         private final Set<Account> accounts = new HashSet<>();
@@ -278,7 +278,7 @@ public final class MemoryBudget {
         }
     }
 
-    /** Charges that end together, such as those of one stream. Calls after {@link #close} have no effect. */
+    /** Charges that are released together, like a stream's. Calls after {@link #close} have no effect. */
     public final class Account implements CallMemory {
         private final Connection connection;
         private long bytes;
@@ -360,7 +360,7 @@ public final class MemoryBudget {
             return granted;
         }
 
-        /** A connection may reserve no more than stays free, so large requests always leave room for smaller ones. */
+        /** A connection's total must not exceed what remains free afterwards, which leaves room for smaller ones. */
         private boolean tryGrant() {
             long freeAfter = poolBytes - reservedBytes - bytes;
             if (connection.reserved + bytes <= Math.max(GUARANTEED_BYTES, freeAfter)) {
@@ -376,7 +376,7 @@ public final class MemoryBudget {
             return granted;
         }
 
-        /** Returns what a granted reservation holds beyond {@code newBytes}. */
+        /** Reduces a granted reservation to {@code newBytes}, and frees the rest. */
         public void shrink(long newBytes) {
             synchronized (MemoryBudget.this) {
                 if (!granted || newBytes >= bytes) {

@@ -49,7 +49,7 @@ public final class MessagePool {
         this.slabsMax = slabsMax;
     }
 
-    /** A claim on a message's bytes. They and all views of them are invalid once every claim is closed. */
+    /** A counted reference to a message's bytes. The bytes and their views are invalid once all leases are closed. */
     public final class Lease implements AutoCloseable {
         private final ByteBuffer bytes;
         private final @Nullable Slab slab;
@@ -65,7 +65,7 @@ public final class MessagePool {
             return bytes;
         }
 
-        /** Returns another claim on the same bytes. This one must still be open. */
+        /** Returns another lease on the same bytes. This one must still be open. */
         public Lease share() {
             if (slab != null) {
                 retain(slab);
@@ -93,7 +93,7 @@ public final class MessagePool {
         return lease == null ? unpooled(new byte[bytes]) : lease;
     }
 
-    /** Reads the rest of a message. A transport that loses it ends the call with INTERNAL. */
+    /** Reads the rest of a message. Throws a gRPC INTERNAL error if the read fails. */
     public Lease read(InputStream message) {
         Lease lease = null;
         try {
@@ -162,7 +162,7 @@ public final class MessagePool {
             slabs++;
             return new Slab(slabBytes);
         } catch (OutOfMemoryError noDirectMemory) {
-            slabs = slabsMax; // the JVM waits for a collection before each such failure
+            slabs = slabsMax; // stop trying: each failed allocation first waits for a GC
             return null;
         }
     }

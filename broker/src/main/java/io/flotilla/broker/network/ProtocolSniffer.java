@@ -36,7 +36,7 @@ final class ProtocolSniffer extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** HTTP starts with a letter. As the top byte of a Kafka request's length, that would mean a gigabyte. */
+    /** HTTP starts with a letter. A Kafka request cannot: its length prefix would exceed 1 GiB. */
     static boolean beginsHttp(ByteBuf read) {
         return Character.isLetter(read.getByte(read.readerIndex()));
     }

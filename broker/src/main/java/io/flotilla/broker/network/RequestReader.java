@@ -28,10 +28,10 @@ final class RequestReader implements CallMemory {
     /** The objects that represent a queued request, however small it is on the wire. */
     private static final int REQUEST_OVERHEAD_BYTES = 512;
 
-    /** Receiving less than this per stall timeout is no progress. */
+    /** A client that sends less than this of a message per stall timeout counts as stalled. */
     private static final int PROGRESS_BYTES = 256 << 10;
 
-    /** A stream gets no more read-ahead than it has recently sent, which decays at this rate. */
+    /** The half-life of a stream's count of recently received bytes, which caps its read-ahead. */
     private static final long HALF_LIFE_NANOS = 250_000_000L;
 
     private final ClientConnection connection;
@@ -86,7 +86,7 @@ final class RequestReader implements CallMemory {
         }
         demand += messages;
         if (!reading && !prefix.isWritable()) {
-            // Not inline: within another callback of the call, gRPC would defer onMessage past the reservation.
+            // Resume later: inside another callback, gRPC would defer onMessage until the reservation is released.
             resume();
         }
     }
@@ -98,7 +98,7 @@ final class RequestReader implements CallMemory {
         });
     }
 
-    /** Takes a DATA frame, which remains the caller's. */
+    /** Handles a DATA frame. The caller keeps ownership of the buffer. */
     void onData(ByteBuf data, boolean endOfStream) {
         endOfStreamPending |= endOfStream;
         reading = true;
@@ -170,7 +170,7 @@ final class RequestReader implements CallMemory {
         }
         if (reservation == null) {
             requestBytes = (int) length + REQUEST_OVERHEAD_BYTES;
-            // A request that is guaranteed admission keeps that guarantee; the service charges its overhead.
+            // A small request reserves no overhead, so that it stays within GUARANTEED_BYTES. The service charges it.
             reservedOverheadBytes =
                     requestBytes <= MemoryBudget.GUARANTEED_BYTES ? 0 : overheadForLength.applyAsLong(length);
             reservation =

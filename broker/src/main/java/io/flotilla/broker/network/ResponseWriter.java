@@ -26,7 +26,7 @@ final class ResponseWriter {
     private static final Logger LOG = LoggerFactory.getLogger(ResponseWriter.class);
     private static final int CHUNK_BYTES_MAX = 256 << 10;
 
-    /** Regions take no memory, so a stream may queue as many as a client's window holds. */
+    /** File regions use no buffer memory, so a stream may queue a typical client's whole flow-control window. */
     private static final int UNSENT_REGION_BYTES_MAX = 8 << 20;
 
     private final ResponseWriters writers;
@@ -60,7 +60,7 @@ final class ResponseWriter {
     private boolean resetAsStalled;
     private @Nullable Runnable sendTrailers;
 
-    /** @param tail the last bytes of the content, which are not read; the message holds one reference */
+    /** @param tail the end of the content, if it is sent as a file region; the message holds one reference */
     private record Message(SplicedMessage content, @Nullable SliceFileRegion tail) {
         int tailBytes() {
             return tail == null ? 0 : (int) tail.count();
@@ -119,7 +119,7 @@ final class ResponseWriter {
         pump();
     }
 
-    /** Runs the action on the event loop once all messages are queued there. */
+    /** Runs the action on the event loop after all messages have been handed to it. */
     synchronized void finish(Runnable action) {
         sendTrailers = action;
         if (!pumping) {
@@ -137,7 +137,7 @@ final class ResponseWriter {
         unregisterIfDone();
     }
 
-    /** Regions outlive the stream once they are in the channel's queue. */
+    /** Stays registered while regions are unsent: those in the channel's queue outlive the stream. */
     private void unregisterIfDone() {
         if (stopped && unsentRegionBytes == 0) {
             writers.remove(this);

@@ -258,7 +258,7 @@ public final class BrokerLifecycle {
         }
     }
 
-    /** An unavailable quorum is retried, and an invalid request is fatal. A duplicate is retried for a while. */
+    /** An invalid request is fatal, and so is a duplicate broker id that persists. Other errors are retried. */
     private boolean isFatal(FlotillaError error) {
         if (error.code() == ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
             long now = ports.clock().nanos();

@@ -77,7 +77,7 @@ public interface ControllerClient {
      */
     record Registered(long brokerEpoch, long revision) {}
 
-    /** Producer ids from {@code first} on, {@code count} of them. */
+    /** A block of {@code count} consecutive producer ids that starts at {@code first}. */
     record ProducerIdBlock(long first, int count) {}
 
     /** A heartbeat request. */

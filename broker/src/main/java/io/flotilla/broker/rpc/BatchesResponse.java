@@ -37,7 +37,7 @@ public record BatchesResponse(MessageLite fields, RegionBytes batches) {
             return this;
         }
         MessageLite.Builder allFields = fields.toBuilder();
-        List<RegionBytes> allBatches = new ArrayList<>(List.of(batches)); // an empty slice may hold its log, too
+        List<RegionBytes> allBatches = new ArrayList<>(List.of(batches)); // even an empty slice must be closed
         while (allBatches.size() < responsesMax && fits(waiting.peek(), bytes, withBatches)) {
             BatchesResponse next = waiting.remove();
             bytes += next.sizeBytes();

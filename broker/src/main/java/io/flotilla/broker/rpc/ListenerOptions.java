@@ -25,12 +25,12 @@ public final class ListenerOptions {
     private static final int RESETS_MAX = 512;
     private static final int RESETS_WINDOW_SECONDS = 30;
 
-    /** HTTP/2 fills a socket write only up to the high mark, by default 64 KiB. */
+    /** Raised because Netty's HTTP/2 encoder writes only up to the high water mark at a time, by default 64 KiB. */
     private static final WriteBufferWaterMark PEER_WATER_MARK = new WriteBufferWaterMark(256 << 10, 512 << 10);
 
     private ListenerOptions() {}
 
-    /** A peer's gateway opens and cancels the streams of all its clients on one connection, and limits them itself. */
+    /** Like {@link #configure}, without stream and reset limits: a peer's gateway multiplexes all its clients. */
     public static NettyServerBuilder configureInternal(
             NettyServerBuilder builder, List<ServerServiceDefinition> services) {
         return configure(builder, services)

@@ -143,7 +143,7 @@ public final class ResponseQueue<A> {
         resume();
     }
 
-    /** The call was cancelled. */
+    /** Drops the queued responses without sending a status. Call it when the call is cancelled. */
     public void stop() {
         ending = new Ending(Status.CANCELLED, new Metadata(), false);
         resume();

@@ -53,7 +53,7 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
         return (ServerCall.Listener<Q>) pending;
     }
 
-    /** No message arrives before the service has started and asked for one. */
+    /** Starts the service after authentication. Buffers no messages: none arrives until the service requests it. */
     private static final class PendingCall extends ForwardingServerCallListener<InputStream> {
         private final ServerCall<InputStream, InputStream> call;
         private final Metadata headers;

@@ -55,7 +55,7 @@ public final class ServiceBuilder {
                 method,
                 caller -> ServerCalls.asyncUnaryCall((request, observer) -> respond(observer, () -> {
                     CompletableFuture<R> response = handler.apply(request, caller);
-                    // The handler lives until the client has read the response, and must not keep it on the heap.
+                    // gRPC keeps the cancel handler until the call ends, so the handler must not retain the response.
                     AtomicReference<Runnable> cancel = new AtomicReference<>(() -> response.cancel(false));
                     ((ServerCallStreamObserver<R>) observer)
                             .setOnCancelHandler(

@@ -19,14 +19,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * An authenticated call. Over its produce quota it reads no further request, and over its consume quota it is not ready
- * for responses. Thread-safe.
+ * Applies byte-rate quotas to an authenticated call: it stops reading requests while over the produce quota, and reports that it is not ready for responses while over the consume quota. Thread-safe.
  */
 final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCall<InputStream, InputStream> {
     private static final Set<String> PRODUCING = Set.of("Produce", "Publish", "PublishStream");
     private static final Set<String> CONSUMING = Set.of("Fetch", "Read", "Consume");
 
-    /** So that a changed quota takes effect soon. */
+    /** The longest pause before the quota is checked again, so that a changed quota takes effect soon. */
     private static final long PAUSE_NANOS_MAX = 1_000_000_000L;
 
     private final CallContext caller;

@@ -77,7 +77,7 @@ public final class AuditLog {
                     .emittingSingleLine(true)
                     .printToString(request)
                     .strip();
-            // Every grant must be on record, and only administrators get this far with such a request.
+            // Security changes are never truncated: each grant must be logged, and only admins can send them.
             boolean security = request.getDescriptorForType()
                     .getFile()
                     .equals(AclBinding.getDescriptor().getFile());

@@ -35,7 +35,7 @@ public final class Authenticator {
     public static final String PLAIN = "PLAIN";
     public static final String OAUTHBEARER = "OAUTHBEARER";
 
-    /** An address may fail this often at once, and then once per second. */
+    /** An address may fail this many logins in a burst, and then one per second. */
     static final int FAILURES_BURST = 20;
 
     /** Successful logins cost as much as failed ones, so one address must not fill the workers' queue. */
@@ -196,7 +196,7 @@ public final class Authenticator {
         }
     }
 
-    /** Blocks; only within {@link #attempt}. An unknown user takes as long as a wrong password. */
+    /** Blocks, so call it within {@link #attempt}. An unknown user takes as long to reject as a wrong password. */
     public Identity ofPassword(String user, String password) {
         ScramMechanism mechanism = Collections.min(
                 decoys().mechanisms(user),
@@ -213,11 +213,10 @@ public final class Authenticator {
     }
 
     /**
-     * The user's credential, or else a decoy that no password matches and that every broker derives alike. Only within
-     * {@link #attempt}.
+     * The user's credential, or else a decoy that no password matches and that is the same on every broker. Call it within {@link #attempt}.
      */
     public ScramCredential credentialOrDecoy(String user, ScramMechanism mechanism) {
-        ScramCredential decoy = decoys().credential(user, mechanism); // for a known user too, to take as long
+        ScramCredential decoy = decoys().credential(user, mechanism); // always computed, to keep the timing equal
         return credential(user, mechanism).orElse(decoy);
     }
 
@@ -245,7 +244,7 @@ public final class Authenticator {
         return new Identity(Acl.USER + user, () -> credential(user, mechanism).equals(Optional.of(proved)));
     }
 
-    /** Blocks; only within {@link #attempt}. */
+    /** Blocks, so call it within {@link #attempt}. */
     public Identity ofToken(String token) {
         TokenVerifier.Claims claims = tokens.filter(any -> mechanisms().contains(OAUTHBEARER))
                 .orElseThrow(() -> failed("this listener accepts no tokens; see sasl.oauthbearer.jwks.endpoint.url"))
@@ -254,7 +253,7 @@ public final class Authenticator {
                 Acl.USER + claims.subject(), () -> clock.wallMs() < claims.expiresAtMs(), claims.expiresAtMs());
     }
 
-    /** Does not name the user, in whose place people type passwords. */
+    /** Omits the user name, because people sometimes type their password into that field. */
     public static FlotillaException wrongPassword() {
         return failed("the user is unknown or the password is wrong");
     }

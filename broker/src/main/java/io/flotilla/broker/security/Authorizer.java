@@ -21,7 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Decides on ACLs as Kafka's StandardAuthorizer does. The classes of {@code broker.api} call it for every request.
+ * Evaluates ACLs as Kafka's StandardAuthorizer does. The classes of {@code broker.api} call it for every request.
  * Thread-safe.
  */
 public final class Authorizer {
@@ -29,14 +29,14 @@ public final class Authorizer {
     public static final Authorizer DISABLED = new Authorizer(
             new Settings(false, Set.of(), false), Optional::empty, new AuditLog(line -> {}, new SystemClock()));
 
-    /** Older metadata could lack a new user or hold a revoked ACL. */
+    /** The error until this node's metadata has caught up: stale metadata could lack a user or hold a revoked ACL. */
     static final FlotillaError NOT_READY = FlotillaError.notApplied(
                     ErrorCode.LEADER_NOT_AVAILABLE, "this node has not loaded the cluster's users and ACLs yet; retry")
             .withRetryAfterMs(200);
 
     private static final int NAME_CHARS_MAX = 255;
 
-    /** Extends a prefix to a name that no longer ACL covers. */
+    /** Appended to an ACL's prefix to form a topic name that no more specific ACL matches. */
     private static final String ANY_SUFFIX = "\0";
 
     private final Settings settings;
@@ -46,7 +46,7 @@ public final class Authorizer {
     /** @param allowsWithoutAcls whether everyone may use a resource that no ACL covers */
     public record Settings(boolean enabled, Set<String> superUsers, boolean allowsWithoutAcls) {}
 
-    /** @param metadata empty until it is at least as new as this process */
+    /** @param metadata empty until this node has caught up with the metadata as of its start */
     public Authorizer(Settings settings, Supplier<Optional<MetadataImage>> metadata, AuditLog audit) {
         this.settings = settings;
         this.metadata = metadata;
@@ -77,7 +77,7 @@ public final class Authorizer {
         }
     }
 
-    /** The ACLs that decide this principal's requests. A decision holds while this returns the same instance. */
+    /** The ACLs that decide this principal's requests. Cached results stay valid while it is the same instance. */
     public AclsImage aclsFor(String principal) {
         return isUnrestricted(principal)
                 ? AclsImage.EMPTY
@@ -112,7 +112,7 @@ public final class Authorizer {
         return allowed;
     }
 
-    /** A forwarded publish has no host, since it merges clients. The broker that received it has checked each host. */
+    /** A forwarded publish merges clients, so it has no host; the forwarding broker has already checked each one. */
     private static boolean coversHost(Acl acl, CallContext caller) {
         return acl.host().equals(Acl.ANY_HOST)
                 || acl.host().equals(caller.host())

@@ -32,7 +32,7 @@ public final class ClientQuotas {
     private final Multiset<QuotaKey> connections = HashMultiset.create();
     private final LongAdder throttled = new LongAdder();
 
-    /** @param key names the clients that share the limit, without {@link QuotaKey#DEFAULT} */
+    /** @param key the user and client id that share the limit, with actual names in place of defaults */
     public record Quota(QuotaKey key, long limit) {}
 
     public ClientQuotas(Supplier<Optional<MetadataImage>> metadata, Clock clock) {
@@ -64,7 +64,7 @@ public final class ClientQuotas {
         return Optional.empty();
     }
 
-    /** Counts bytes, and returns how long the client must pause; a second's worth may come at once. */
+    /** Counts bytes, and returns how long the client must pause, in nanoseconds. Allows a one-second burst. */
     public long record(CallContext caller, QuotaKey.Type type, long bytes) {
         Optional<Quota> quota = find(caller, type);
         if (quota.isEmpty()) {

@@ -1,10 +1,10 @@
 package io.flotilla.broker.security;
 
-/** A rate limit that may go into debt. Costs are given as the time that the rate needs to pay for them. Thread-safe. */
+/** A token bucket that may go negative. A cost is the time needed to refill its tokens. Thread-safe. */
 final class TokenBucket {
     private final long burstNanos;
 
-    /** When all that was spent is paid for. Counts as at least {@code now - burstNanos}. */
+    /** The time at which the balance is zero. Values below {@code now - burstNanos} mean a full bucket. */
     private long paidAtNanos;
 
     TokenBucket(long burstNanos, long nowNanos) {
@@ -16,7 +16,7 @@ final class TokenBucket {
         paidAtNanos = nowNanos + Math.max(paidAtNanos - nowNanos, -burstNanos) + costNanos;
     }
 
-    /** 0 without debt. */
+    /** The time until the balance is no longer negative; 0 if it is not. */
     synchronized long delayNanos(long nowNanos) {
         return Math.max(0, paidAtNanos - nowNanos);
     }

@@ -226,7 +226,7 @@ class FollowerThrottleTest {
     }
 
     @Test
-    void reportsAreNotDelayedAndStopDropsADelayedFetch() {
+    void offsetReportIsNotDelayedAndStopDropsADelayedFetch() {
         limit(RATE);
         fetch(1, 0);
         fetch(0, 0);

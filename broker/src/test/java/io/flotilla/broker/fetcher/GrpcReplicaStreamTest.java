@@ -28,7 +28,7 @@ class GrpcReplicaStreamTest {
     @Test
     void concurrentCloseCancelsTheCallAfterTheMessageBeingSent() {
         start();
-        call.whenNextReady = stream::close; // like another thread, between isReady and sendMessage
+        call.whenNextReady = stream::close; // as if another thread closed it between isReady and sendMessage
         sendFetch();
 
         assertThat(call.sent).as("the open message and the fetch").hasSize(2);
@@ -52,7 +52,7 @@ class GrpcReplicaStreamTest {
     }
 
     @Test
-    void nothingIsSentOnceItIsClosed() {
+    void closedStreamSendsNothing() {
         start();
         stream.close();
         sendFetch();

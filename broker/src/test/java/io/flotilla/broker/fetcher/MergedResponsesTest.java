@@ -39,7 +39,7 @@ class MergedResponsesTest {
     }
 
     @Test
-    void batchesOfAReleasedLeaderBelongToTheLastPartition() {
+    void batchesBelongToTheLastPartitionIfAnOlderLeaderSendsNoLengths() {
         receive(2, 0, 0);
         assertThat(batches).extracting(ByteBuffer::remaining).containsExactly(0, 8);
     }

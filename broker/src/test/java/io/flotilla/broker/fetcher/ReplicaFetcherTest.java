@@ -38,7 +38,7 @@ class ReplicaFetcherTest {
             loop));
 
     @Test
-    void firstRequestOpensAStreamWithBothBrokerEpochs() {
+    void firstRequestOpensAStreamWithTheLeaderAndFollowerBrokerEpochs() {
         sendFetch();
         assertThat(transport.last().params.leaderEpoch()).isEqualTo(2);
         assertThat(transport.last().params.followerEpoch()).isEqualTo(1);

@@ -133,7 +133,7 @@ class ClassicGroupsTest {
     }
 
     @Test
-    void theGroupUsesAProtocolThatAllSupport() {
+    void groupSelectsAProtocolThatAllMembersSupport() {
         join("a", "", null, "sticky", "range");
         assertThat(error(join("c", "", null, "other"))).isEqualTo(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
         long b = join("b", "", null, "range");
@@ -156,7 +156,7 @@ class ClassicGroupsTest {
     }
 
     @Test
-    void aGroupWithoutConsumerSubscriptionsChangesProtocolOnlyWhileEmptyAndKeepsItsOffsets() {
+    void unconvertibleClassicGroupAcceptsANativeMemberOnlyOnceEmptyAndKeepsItsOffsets() {
         stable("a");
         group.commits("a", 1, GroupFixture.offset("orders", 0, 5));
         assertThat(GroupFixture.rejection(group.core().join(group.joinParams("n", 0, "orders"), group.now()))
@@ -171,7 +171,7 @@ class ClassicGroupsTest {
     }
 
     @Test
-    void anEmptyGroupExpiresAndReturnsItsQuota() {
+    void emptyGroupExpiresAndReleasesItsQuota() {
         GroupQuota quota = GroupQuota.of(10, 3_000, 1_000);
         group.failOverTo(quota);
         stable("a");

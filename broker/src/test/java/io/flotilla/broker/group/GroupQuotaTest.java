@@ -45,7 +45,7 @@ class GroupQuotaTest {
     }
 
     @Test
-    void storedOffsetsAdvanceWhileNewOnesAreRejected() {
+    void atTheOffsetQuotaExistingOffsetsCanBeUpdatedButNewOnesAreRejected() {
         group.failOverTo(GroupQuota.of(ANY, ANY, OFFSET_BYTES));
         group.commits("", 0, offset("orders", 0, 1));
 
@@ -72,7 +72,7 @@ class GroupQuotaTest {
     }
 
     @Test
-    void membersAndTheirSubscriptionsCountUntilTheyLeave() {
+    void membersAndTheirSubscriptionsCountAgainstTheQuotaUntilTheyLeave() {
         GroupQuota quota = GroupQuota.of(ANY, MEMBER_BYTES + 4 * PARTITION_BYTES, ANY);
         group.failOverTo(quota);
         assertRejected(join("a", "orders", "bills"), "members.max.bytes");

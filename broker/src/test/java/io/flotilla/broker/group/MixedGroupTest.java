@@ -144,7 +144,7 @@ class MixedGroupTest {
     }
 
     @Test
-    void anAssignorWithItsOwnDataPreventsTheUpgrade() {
+    void assignmentWithUserDataPreventsTheUpgrade() {
         ByteString plain = assignment(BOTH);
         classicGroup("a", NONE, plain.substring(0, plain.size() - Integer.BYTES).concat(hex("00000001ff")));
 
@@ -152,7 +152,7 @@ class MixedGroupTest {
     }
 
     @Test
-    void anAssignorThatSharesAPartitionPreventsTheUpgrade() {
+    void partitionAssignedToTwoMembersPreventsTheUpgrade() {
         classicGroup("pod-a", NONE, assignment(BOTH));
         join("", "b", NONE);
         join("b", "", NONE);
@@ -175,7 +175,7 @@ class MixedGroupTest {
     }
 
     @Test
-    void theClassicMemberKeepsItsPartitionsAfterAnyPrefixOfTheUpgrade() {
+    void classicMemberKeepsItsPartitionsIfAFailoverInterruptsTheUpgradeAtAnyRecord() {
         GroupQuota quota = GroupQuota.unlimited();
         classicGroup("a", NONE, assignment(BOTH));
         int before = group.log.size();
@@ -272,7 +272,7 @@ class MixedGroupTest {
         return ConsumerProtocol.assignment(Map.of("bills", partitions));
     }
 
-    /** Version 1, without user data. Owned partitions are encoded as an assignment's are. */
+    /** Version 1, without user data. Owned partitions have the same encoding as in an assignment. */
     private static ByteString subscription(List<Integer> owned) {
         ByteString partitions = assignment(owned);
         return hex("0001" + "00000001" + "0005")

@@ -52,7 +52,7 @@ class PollingMembersTest {
     }
 
     @Test
-    void aLostResponseIsRepeatedAndDoesNotFailACommit() {
+    void memberThatMissedAnEpochBumpCanStillCommitAndGetsTheAssignmentAgain() {
         int epoch = ownsBills("a");
         group.joins("native", "orders");
         group.settle();

@@ -21,16 +21,16 @@ class FollowerStateTest {
     private FollowerState follower = follower(0, 0);
 
     @Test
-    void r1TruncatesToTheSmallerOfTheTwoEndsAndNeverToTheWatermark() {
+    void r1TruncatesToTheSmallerEpochEndOffsetAndNeverToTheHighWatermark() {
         logOf(20, 12).epoch(1, 0).epoch(5, 15);
-        assertThat(diverging(1, 18)).isEqualTo(new TruncateTo(15, false)); // own end of epoch 1
+        assertThat(diverging(1, 18)).isEqualTo(new TruncateTo(15, false)); // the follower's end of epoch 1
         assertThat(diverging(5, 17)).isEqualTo(new TruncateTo(17, false)); // the leader's end of epoch 5
     }
 
     @Test
     void r1TruncatesRepeatedlyUntilTheLogsMatch() {
         logOf(30, 0).epoch(1, 0).epoch(3, 10).epoch(5, 20);
-        assertThat(diverging(4, 25)).isEqualTo(new TruncateTo(20, false)); // epoch 4 is unknown here: own end of 3
+        assertThat(diverging(4, 25)).isEqualTo(new TruncateTo(20, false)); // no local epoch 4, so the end of epoch 3
         truncatedTo(20, 3);
         assertThat(diverging(2, 12)).isEqualTo(new TruncateTo(10, false));
         truncatedTo(10, 1);
@@ -38,7 +38,7 @@ class FollowerStateTest {
     }
 
     @Test
-    void r1WithoutACommonEpochItRestartsAtTheLeadersLogStart() {
+    void r1WithoutACommonEpochTheFollowerRestartsAtTheLeadersLogStart() {
         logOf(30, 0).epoch(5, 0);
         var response = new LeaderResponse(EPOCH, 1, 30, -1, 40, 4, 0, Optional.of(new EpochEnd(EpochEnd.NO_EPOCH, 4)));
         assertThat(follower.onResponse(response, this::endOf)).isEqualTo(new RestartAt(4, false));
@@ -137,7 +137,7 @@ class FollowerStateTest {
     }
 
     @Test
-    void r15LargestRoundSeenIsRemembered() {
+    void r15FollowerKeepsTheHighestConfirmationRoundItReceived() {
         follower.onResponse(new LeaderResponse(EPOCH, 1, 0, -1, 0, 0, 9, Optional.empty()), this::endOf);
         follower.onResponse(new LeaderResponse(EPOCH, 1, 0, -1, 0, 0, 8, Optional.empty()), this::endOf);
         assertThat(follower.seenRound()).isEqualTo(9);

@@ -18,7 +18,7 @@ class IsrChangeTest {
     }
 
     @Test
-    void r4ShrinkCountsOnlyOnceMetadataShowsIt() {
+    void r4IsrShrinkAdvancesTheWatermarkOnlyOnceTheMetadataShowsIt() {
         var leader = leaderWith(isr(1, 2, 3)).appendedUpTo(10).fetchedBy(2, 10).after(LAG_MS_MAX);
         assertThat(leader.outcome(ProposalOutcome.ACCEPTED).highWatermark()).isZero();
         assertThat(leader.metadataShows(isr(1, 2)).highWatermark()).isEqualTo(10);
@@ -57,7 +57,7 @@ class IsrChangeTest {
     }
 
     @Test
-    void r4RejectedSettlementDoesNotEndTheChange() {
+    void r4RejectedProposalAfterAnUnknownOutcomeDoesNotEndTheChange() {
         var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetchedBy(3, 0).outcome(ProposalOutcome.UNKNOWN);
         leader.after(250).outcome(ProposalOutcome.REFUSED);
         assertThat(leader.maximalIsr()).containsExactly(1, 2, 3);
@@ -74,7 +74,7 @@ class IsrChangeTest {
     }
 
     @Test
-    void oneChangeAtATime() {
+    void onlyOneIsrChangeIsInFlightAtATime() {
         var leader = leaderWith(isr(1, 2, 3))
                 .fetchedBy(2, 0)
                 .appendedUpTo(10)

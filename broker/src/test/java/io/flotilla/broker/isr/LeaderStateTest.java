@@ -82,7 +82,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void reportOfAnEarlierSessionIsLate() {
+    void reportOfAnEarlierSessionIsIgnored() {
         var leader = leaderWith(isr(1, 2)).appendedUpTo(10).fetched(new ReplicaReport(2, 102, 42, 5, 6, 0));
         assertThat(leader.state().onReport(new ReplicaReport(2, 102, 42, 4, 9, 0), leader.nowNanos()))
                 .isEqualTo(ReportStatus.LATE);
@@ -90,7 +90,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void reportBeforeTheLogsAgreeDoesNotCount() {
+    void reportBeforeTheFirstMatchingFetchIsIgnored() {
         var leader = leaderWith(isr(1, 2)).appendedUpTo(10);
         assertThat(leader.state().onReport(report(2, 10), leader.nowNanos())).isEqualTo(ReportStatus.LATE);
         assertThat(leader.highWatermark()).isZero();
@@ -148,7 +148,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void r17StalledFollowerOfAnIdlePartitionStaysUntilAnAppend() {
+    void r17StalledFollowerOfAnIdlePartitionStaysInTheIsrUntilAnAppend() {
         var leader = leaderWith(isr(1, 2, 3)).appendedUpTo(10).fetchedBy(2, 10).fetchedBy(3, 10);
         leader.after(60_000);
         assertThat(leader.proposals()).isZero();
@@ -169,7 +169,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void r17LeaderWithASlowFsyncStaysIfItsFollowersAreSlowToo() {
+    void r17LeaderWithASlowFsyncDoesNotResignWhileItsFollowersAreSlowToo() {
         var leader = leaderWith(isr(1, 2, 3))
                 .appendedUnsyncedUpTo(10)
                 .fetchedBy(2, 0)
@@ -183,13 +183,13 @@ class LeaderStateTest {
     }
 
     @Test
-    void r17LeaderWithASlowFsyncStaysIfItIsTheOnlyIsrMember() {
+    void r17LeaderWithASlowFsyncDoesNotResignIfItIsTheOnlyIsrMember() {
         var leader = leaderWith(isr(1), 1, 0).appendedUnsyncedUpTo(10).after(2 * LAG_MS_MAX);
         assertThat(leader.proposals()).isZero();
     }
 
     @Test
-    void deadFollowerLeavesAtOnce() {
+    void deadFollowerLeavesTheIsrImmediately() {
         var leader = leaderWith(isr(1, 2, 3)).appendedUpTo(10).fetchedBy(2, 10).fetchedBy(3, 7);
         assertThat(leader.lost(3).proposedIsr()).containsExactly(1, 2);
         assertThat(leader.controllerAgrees().highWatermark()).isEqualTo(10);
@@ -202,7 +202,7 @@ class LeaderStateTest {
     }
 
     @Test
-    void r3FollowerJoinsAtTheWatermarkAndTheEpochStart() {
+    void r3FollowerJoinsTheIsrOnceItReachesTheWatermarkAndTheEpochStartOffset() {
         var leader = leaderWith(isr(1, 2), 2, 20).fetchedBy(2, 20).appendedUpTo(30);
         assertThat(leader.fetchedBy(3, 19).proposals()).isZero(); // below the epoch's start
         assertThat(leader.fetchedBy(3, 20).proposedIsr()).containsExactly(1, 2, 3);
@@ -251,12 +251,12 @@ class LeaderStateTest {
                 .appendedUpTo(10)
                 .after(LAG_MS_MAX)
                 .controllerAgrees();
-        assertThat(leader.highWatermark()).isZero(); // one member, two needed
+        assertThat(leader.highWatermark()).isZero(); // the ISR is below min ISR
         assertThat(leader.after(60_000).proposals()).isEqualTo(1);
         assertThat(leader.fetchedBy(2, 10).proposedIsr()).containsExactly(1, 2);
     }
 
-    /** Reports about its lost log must not admit the replacement to the ISR. */
+    /** Progress reported for a lost log must not get the new, empty log into the ISR. */
     @Test
     void r19NewLogRevisionResetsAReplicasProgress() {
         var leader = leaderWith(isr(1, 2)).ineligible(3).fetchedBy(2, 0).fetchedBy(3, 0);

@@ -36,14 +36,14 @@ class LeadershipTest {
     }
 
     @Test
-    void r13LeaderThatHearsNoFollowerIsIsolatedEvenWithMinIsrOne() {
+    void r13LeaderWithoutFollowerContactIsIsolatedEvenWithMinIsrOne() {
         var leader = leaderWith(isr(1, 2, 3), 1, 0).fetchedBy(2, 0).fetchedBy(3, 0);
         assertThat(leader.after(SESSION_MS).mayWrite()).isEqualTo(WriteStatus.ISOLATED);
         assertThat(leader.fetchedBy(2, 0).mayWrite()).isEqualTo(WriteStatus.WRITABLE);
     }
 
     @Test
-    void r13OnlyMinIsrOneResumesWritesAfterTheFailoverWindow() {
+    void r13IsolatedLeaderResumesWritesAfterTheFailoverWindowOnlyWithMinIsrOne() {
         var leader = leaderWith(isr(1, 2), 1, 0).fetchedBy(2, 0);
         assertThat(leader.after(6 * SESSION_MS - 250).mayWrite()).isEqualTo(WriteStatus.ISOLATED);
         assertThat(leader.after(250).mayWrite()).isEqualTo(WriteStatus.WRITABLE);
@@ -53,7 +53,7 @@ class LeadershipTest {
     }
 
     @Test
-    void r13OnlyIsrMemberWithMinIsrOneIsNeverIsolated() {
+    void r13SoleIsrMemberWithMinIsrOneIsNeverIsolated() {
         assertThat(leaderWith(isr(1), 1, 0).after(SESSION_MS).mayWrite()).isEqualTo(WriteStatus.WRITABLE);
     }
 
@@ -127,7 +127,7 @@ class LeadershipTest {
     }
 
     @Test
-    void r15EndOfTheLogWaitsForTheWatermarkToReachTheEpochStart() {
+    void r15EndOffsetIsNotConfirmedUntilTheWatermarkReachesTheEpochStart() {
         var leader = leaderWith(isr(1, 2), 2, 10);
         long round = leader.queryEndOffset();
         assertThat(leader.sawRound(2, 9, round).state().isReadRoundConfirmed(round))
@@ -148,7 +148,7 @@ class LeadershipTest {
     void r15EndOffsetIsNotConfirmedBelowMinIsr() {
         var leader = leaderWith(isr(1), 2, 0);
         long round = leader.queryEndOffset();
-        assertThat(leader.state().isReadRoundConfirmed(round)).isFalse(); // an eligible replica may lead by now
+        assertThat(leader.state().isReadRoundConfirmed(round)).isFalse(); // an ELR member may be the leader by now
     }
 
     @Test

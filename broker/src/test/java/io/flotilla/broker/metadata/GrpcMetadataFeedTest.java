@@ -106,7 +106,7 @@ class GrpcMetadataFeedTest {
     }
 
     @Test
-    void aSlowFollowerGetsNoMoreThanItsWindow() throws InterruptedException {
+    void slowFollowerReceivesAtMost16UnprocessedMessages() throws InterruptedException {
         MetadataFeed.Stream stream = feed.open(node(1), new ResumePoint("", 0), sink());
         StreamObserver<FollowResponse> observers = service.observers.poll(WAIT_S_MAX, TimeUnit.SECONDS);
         for (int revision = 1; revision <= 40; revision++) {

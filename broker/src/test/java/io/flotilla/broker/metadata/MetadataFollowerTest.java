@@ -172,7 +172,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void aGapDropsTheStreamAndResumes() {
+    void revisionGapClosesTheStreamAndResumesFromTheAppliedRevision() {
         followFrom(threeBrokers());
 
         feed.latest().sends(new DeltaPart(4, 5, List.of(new BrokerSet(broker(4, 5))), true));
@@ -199,7 +199,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void refusedConnectionsRotateThroughTheNodesFasterThanASecond() {
+    void failedConnectionIsRetriedAtTheNextNodeWithin200Ms() {
         follow();
 
         for (int attempt = 0; attempt < 6; attempt++) {
@@ -265,7 +265,7 @@ class MetadataFollowerTest {
     }
 
     @Test
-    void aVoterWithoutALeaderIsLeftOnlyOnceTheControllerIsAhead() {
+    void followerSwitchesFromALeaderlessVoterOnlyOnceTheControllerIsAheadOfIt() {
         followFrom(threeBrokers());
         controllerRevision = 3;
         leaderlessProgress(10);

@@ -179,7 +179,7 @@ class ClientTransportTest {
     }
 
     @Test
-    void responsesThatWaitForTheEventLoopAreCountedOnce() {
+    void responsesQueuedForTheEventLoopAreChargedToTheBudgetOnlyOnce() {
         var responses = ClientCalls.blockingServerStreamingCall(
                 channel, BURST, CallOptions.DEFAULT, request(new byte[1_000_000]));
 

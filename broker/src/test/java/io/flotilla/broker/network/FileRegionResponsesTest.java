@@ -163,7 +163,7 @@ class FileRegionResponsesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {SMALL_WINDOW_BYTES, LARGE_WINDOW_BYTES})
-    void interleavedRegionsArriveWholeBeforeTheTrailersAndAreNeverRead(int windowBytes) throws Exception {
+    void interleavedRegionsArriveWholeBeforeTheTrailersWithoutBeingCopied(int windowBytes) throws Exception {
         connect(windowBytes, LARGE_FRAME_BYTES);
         var calls = List.of(fetch(0, 1, 0, 1, 0), fetch(1, 0, 1));
         calls.forEach(BlockingClientCall::halfClose);
@@ -176,7 +176,7 @@ class FileRegionResponsesTest {
     }
 
     @Test
-    void aClientWithDefaultFramesGetsCopies() throws Exception {
+    void fileRegionsAreNotUsedWithTheDefaultFrameSize() throws Exception {
         connect(LARGE_WINDOW_BYTES, DEFAULT_FRAME_BYTES);
 
         assertReads(fetch(0), 0);
@@ -185,7 +185,7 @@ class FileRegionResponsesTest {
 
     @Test
     @SuppressWarnings("deprecation") // its replacement needs another Netty module
-    void aClientWithTlsGetsCopies() throws Exception {
+    void fileRegionsAreNotUsedWithTls() throws Exception {
         var certificate = new SelfSignedCertificate();
         serverTls = SslContextBuilder.forServer(certificate.key(), certificate.cert())
                 .build();
@@ -225,7 +225,7 @@ class FileRegionResponsesTest {
     }
 
     @Test
-    void aDeletedSegmentStillArrivesWhole() throws Exception {
+    void responseArrivesWholeIfItsSegmentIsDeletedWhileItIsSent() throws Exception {
         connect(SMALL_WINDOW_BYTES, LARGE_FRAME_BYTES);
         var expected = FetchResponse.parseFrom(stored(0)).getBatchesList();
         var call = stalledOn(0);

@@ -53,7 +53,7 @@ class ForwardedProduceCallTest {
     }
 
     @Test
-    void aSlowLeaderStopsReadingWithinTheBudget() {
+    void slowLeaderStopsReadingRequestsBeforeItExceedsTheBudget() {
         send(40);
 
         assertThat(held).hasSizeBetween(2, 6);

@@ -104,7 +104,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void overTheLimitStalledConnectionsGoFirstAndThenTheLargest() {
+    void overTheLimitStalledConnectionsAreEvictedFirstAndThenTheLargest() {
         unread("stalled", 10 * MIB);
         nowMs += 1_000;
         unread("largest", 100 * MIB);
@@ -140,7 +140,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void readAheadStaysBoundedWhenStreamsSlowDownWithoutUsingIt() {
+    void totalReadAheadStaysBoundedWhenStreamsDoNotUseTheirCredit() {
         long total = 0;
         for (int i = 0; i < 1_000; i++) {
             MemoryBudget.ReadAhead stream = budget.newReadAhead();

@@ -31,7 +31,7 @@ class MessagePoolTest {
     }
 
     @Test
-    void closingTwiceDoesNotReleaseAnotherClaim() {
+    void closingALeaseTwiceDoesNotReleaseASharedLease() {
         Lease first = read(10, 1);
         Lease shared = first.share();
         first.close();

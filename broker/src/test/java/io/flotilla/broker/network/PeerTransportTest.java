@@ -134,7 +134,7 @@ class PeerTransportTest {
 
         peer.cancel("the follower stops", null);
 
-        assertThatThrownBy(peer::read).hasMessageContaining("CANCELLED"); // a blocking call acts only while it is used
+        assertThatThrownBy(peer::read).hasMessageContaining("CANCELLED"); // a blocking call runs only when polled
         last.closed.await();
     }
 

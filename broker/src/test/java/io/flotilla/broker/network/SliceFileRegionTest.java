@@ -44,7 +44,7 @@ class SliceFileRegionTest {
     }
 
     @Test
-    void aPartOutlivesItsParentAndLeavesTheFileOpen() throws IOException {
+    void retainedSliceOutlivesItsParentRegionAndLeavesTheFileOpen() throws IOException {
         byte[] stored = copy(0);
         var whole = open(0);
         var part = whole.retainedSlice(100, 50);
@@ -83,7 +83,7 @@ class SliceFileRegionTest {
     }
 
     @Test
-    void aRegionSurvivesTheLogAndThenClosesTheFile() throws IOException {
+    void regionKeepsTheFileOfARemovedSegmentOpenUntilItIsReleased() throws IOException {
         byte[] stored = copy(0);
         var region = open(0);
         FileChannel file;

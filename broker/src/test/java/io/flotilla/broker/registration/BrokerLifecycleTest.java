@@ -150,7 +150,7 @@ class BrokerLifecycleTest {
     }
 
     @Test
-    void aRunningDuplicateIsFatalAtOnce() {
+    void duplicateRegistrationWithoutARetryDelayIsFatalImmediately() {
         FlotillaError duplicate = FlotillaError.notApplied(ErrorCode.DUPLICATE_BROKER_REGISTRATION, "run 1 is alive");
         lifecycle.start();
         loop.run();

@@ -235,7 +235,7 @@ class GrpcControllerClientTest {
     }
 
     @Test
-    void theWrongNodesHintLeadsToTheActiveOne() throws Exception {
+    void notControllerHintRedirectsTheNextCallToTheActiveController() throws Exception {
         quorum.activate(3);
 
         FlotillaError refusal = failure(client.propose(4, List.of()));
@@ -259,7 +259,7 @@ class GrpcControllerClientTest {
     }
 
     @Test
-    void aDeadNodeIsLeftAtItsFirstRefusedConnection() throws Exception {
+    void refusedConnectionSendsTheNextCallToAnotherNode() throws Exception {
         quorum.kill(1);
         quorum.activate(2);
 
@@ -310,7 +310,7 @@ class GrpcControllerClientTest {
     }
 
     @Test
-    void aStreamToTheWrongNodeEndsWithItsHint() throws Exception {
+    void heartbeatStreamToAnInactiveControllerEndsAndTheNextFollowsTheHint() throws Exception {
         quorum.activate(3);
 
         client.openHeartbeats(sink());

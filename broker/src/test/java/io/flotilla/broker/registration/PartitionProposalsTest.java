@@ -41,7 +41,7 @@ class PartitionProposalsTest {
     private final Map<PartitionId, List<ProposalOutcome>> outcomes = new TreeMap<>();
 
     @Test
-    void proposalsOfOneEventShareARequest() {
+    void proposalsQueuedTogetherShareARequest() {
         propose(0, 1);
         propose(1, 1);
         propose(2, 1);

@@ -37,7 +37,7 @@ class BatchesResponseTest {
     }
 
     @Test
-    void batchesAreNotMergedForAReleasedFollower() {
+    void batchesAreNotMergedForAnOlderFollowerThatCannotSplitThem() {
         var waiting = new ArrayDeque<>(List.of(withoutBatches(2)));
         BatchesResponse first = withBatches(1);
         assertThat(first.coalesce(waiting, MANY, false)).isSameAs(first);

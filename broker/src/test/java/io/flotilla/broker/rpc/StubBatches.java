@@ -38,7 +38,7 @@ public final class StubBatches {
                 .build();
     }
 
-    /** A batch with all fifteen fields, its checksum over what the stub serialises of fields 6 to 15. */
+    /** A batch with all fifteen fields set, including the CRC of the serialized fields 6 to 15. */
     public static RecordBatch complete(String... values) {
         RecordBatch sparse = of(values);
         CRC32C crc = new CRC32C();

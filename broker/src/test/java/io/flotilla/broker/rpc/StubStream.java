@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A bidirectional stream of a generated stub, from a test's thread. */
+/** Lets a test use a generated stub's bidirectional stream with blocking calls. */
 public final class StubStream<Q, A> {
     private static final int PATIENCE_SECONDS = 30;
 

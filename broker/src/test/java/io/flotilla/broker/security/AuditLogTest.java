@@ -41,7 +41,7 @@ class AuditLogTest {
     }
 
     @Test
-    void denialsOverTheRateAreCountedInTheNextLine() {
+    void denialsOverTheRateLimitAreSuppressedAndCountedInTheNextLine() {
         for (int denial = 0; denial < AuditLog.DENIALS_PER_SECOND_MAX + 5; denial++) {
             node.audit.denied(ALICE, READ, Resource.CLUSTER);
         }

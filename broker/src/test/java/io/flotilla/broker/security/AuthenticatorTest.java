@@ -43,7 +43,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void anUnknownUsersPasswordTakesAsMuchWorkAsAKnownOnes() {
+    void unknownUserGetsADecoyWithTheMechanismAndIterationsOfARealUser() {
         ScramMechanism slow = ScramMechanism.SCRAM_SHA_512;
         node.apply(new ScramCredentialSet(USER, Optional.empty()));
         node.apply(new ScramCredentialSet(
@@ -83,7 +83,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void thePasswordOfTheEnabledMechanismApplies() {
+    void passwordIsCheckedAgainstTheCredentialOfTheEnabledMechanism() {
         setPassword(ScramMechanism.SCRAM_SHA_512, "new");
         authenticator = create(ScramMechanism.SCRAM_SHA_512, Runnable::run);
 
@@ -92,7 +92,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void anAddressCannotFillTheQueue() {
+    void pendingLoginsAreLimitedPerAddress() {
         List<Runnable> queue = new ArrayList<>();
         authenticator = create(MECHANISM, queue::add);
         for (int attempt = 0; attempt < Authenticator.PENDING_PER_ADDRESS_MAX; attempt++) {
@@ -106,7 +106,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void plaintextDoesNotPassForAuthenticated() {
+    void plaintextConnectionIsNotExemptFromLoginWhenTlsIsRequired() {
         assertThat(authenticator.needsNoLogin(null)).isFalse();
     }
 

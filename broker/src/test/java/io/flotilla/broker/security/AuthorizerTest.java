@@ -84,7 +84,7 @@ class AuthorizerTest {
     }
 
     @Test
-    void allowingWithoutAclsEndsWithTheFirstAclOfAResource() {
+    void allowEveryoneIfNoAclFoundStopsApplyingOnceTheResourceHasAnAcl() {
         assertThat(node.authorizer(true).allows(ALICE, READ, ORDERS)).isTrue();
         add(topic("orders"), "User:bob", "*", WRITE, true);
         assertThat(node.authorizer(true).allows(ALICE, READ, ORDERS)).isFalse();
@@ -104,7 +104,7 @@ class AuthorizerTest {
     }
 
     @Test
-    void aTopicIdIsDecidedByItsNameWithoutRevealingIt() {
+    void topicIdIsAuthorizedByTopicNameAndADenialDoesNotRevealTheName() {
         var id = new TopicId(new UUID(1, 2));
         node.apply(new TopicCreated("orders", id));
         add(topic("orders"), "User:alice", "*", READ, true);

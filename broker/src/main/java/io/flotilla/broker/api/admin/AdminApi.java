@@ -255,7 +255,7 @@ public final class AdminApi {
                         .build());
     }
 
-    /** All configs of a topic with these overrides, which need not exist; none if the caller may not read them. */
+    /** The configs that a new topic with these overrides would have; empty if the caller lacks DESCRIBE_CONFIGS. */
     public List<ConfigEntry> describeNewTopic(
             String topic, Map<String, String> overrides, MetadataImage image, CallContext caller) {
         return authorizer.allows(caller, DESCRIBE_CONFIGS, Resource.topic(topic))

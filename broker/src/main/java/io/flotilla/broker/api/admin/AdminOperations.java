@@ -67,8 +67,7 @@ import java.util.function.Supplier;
 
 /**
  * Runs authorized administrative requests. Metadata changes go to the active controller, replica operations to the
- * brokers that host the replicas. A change completes once this broker has applied it, so that clients read their own
- * writes, or after 2 s with the revision to wait for. Thread-safe; never blocks.
+ * brokers that host the replicas. The response to a metadata change waits up to 2 s for this broker to apply the change, so that clients read their own writes. Thread-safe; never blocks.
  */
 final class AdminOperations {
     private final ControllerForwarder controller;
@@ -254,7 +253,7 @@ final class AdminOperations {
         return revisions.awaitBestEffort(revision, caller).thenApply(image -> response);
     }
 
-    /** Forwarding retries, so it needs a request id even if the client sent none. */
+    /** Forwarded requests are retried, so each needs an id for deduplication, even if the client sent none. */
     private static ByteString orRandomId(ByteString requestId) {
         return requestId.isEmpty() ? Ids.bytes(new TopicId(UUID.randomUUID())) : requestId;
     }

@@ -17,8 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Rejects contradictory topic configs before they become a controller command, because stored commands must replay
- * unchanged. Two concurrent alterations may both pass; min.compaction.lag.ms then wins. Stateless.
+ * Rejects a min.compaction.lag.ms above max.compaction.lag.ms. Checked on the broker, because a new controller check would change how old commands replay. If concurrent requests still cause a conflict, the minimum wins.
  */
 final class ConfigConflicts {
     private static final Set<String> KEYS =

@@ -7,8 +7,7 @@ import io.flotilla.proto.v1.CreateTopicsRequest;
 import java.util.Optional;
 
 /**
- * Limits the length of config keys and values; a number padded with zeros is valid at any length. Checked before a
- * request becomes a command, so that it stays out of the Raft log and stored commands replay unchanged. Stateless.
+ * Limits the length of config keys and values, since even a valid number can have any number of leading zeros. Checked on the broker, so that oversized requests stay out of the Raft log and old commands replay unchanged.
  */
 public final class ConfigLengths {
     public static final int CHARS_MAX = 256;

@@ -10,8 +10,7 @@ import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.NewTopic;
 
 /**
- * Rewrites config values as Kafka parses them, before a request becomes a command. Voters of every version therefore
- * see only one spelling of each value. Stateless.
+ * Rewrites config values in canonical form, accepting the spellings that Kafka accepts. Runs on the broker, so that controllers of different versions all parse the same text. Stateless.
  */
 final class ConfigNormalizer {
     private ConfigNormalizer() {}
@@ -36,7 +35,7 @@ final class ConfigNormalizer {
         return normalized.build();
     }
 
-    /** A key that both topics and brokers have has the same type in both. */
+    /** The resource type is not needed: a key that is both a topic and a broker config has one value type. */
     private static String normalize(String key, String value) {
         return TopicConfigKey.named(key)
                 .map(TopicConfigKey::validValues)

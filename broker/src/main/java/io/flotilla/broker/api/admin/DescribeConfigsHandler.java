@@ -149,7 +149,7 @@ final class DescribeConfigsHandler {
         return DescribeConfigsResult.newBuilder().addAllEntries(entries.values());
     }
 
-    /** Tools create topics with the described value, so 0 is replaced with the replication factor that it selects. */
+    /** Replaces 0 (automatic) with the effective replication factor, because tools pass the value to CreateTopics. */
     private static ConfigEntry resolveReplicationFactor(ConfigEntry entry, MetadataImage image) {
         int automatic = Math.max(1, image.defaultReplicationFactor());
         return entry.getValue().equals("0")

@@ -17,7 +17,7 @@ public record StaticBrokerConfig(int brokerId, List<Setting> settings, List<Sett
     /**
      * One key and its value.
      *
-     * @param given whether the file or the environment sets it; else the value is the default
+     * @param given whether the file or the environment sets it; if not, the value is the default
      */
     public record Setting(String key, String value, boolean given) {}
 }

@@ -22,7 +22,7 @@ final class CanonicalBatches {
     /**
      * Returns the batches in canonical form; the same buffer if they already are.
      *
-     * @param region entries of field 1, framed with their shortest length
+     * @param region the batches as repeated protobuf field 1, with minimal length varints
      * @throws FlotillaException CORRUPT_MESSAGE or MESSAGE_TOO_LARGE, NOT_APPLIED, if an entry is not a valid batch
      */
     static ByteBuffer of(ByteBuffer region) {

@@ -40,8 +40,7 @@ public record DataPath(
     }
 
     /**
-     * Throws if the operation is denied. A topic id that this broker has not seen yet is checked once the lookup has
-     * found it, by the returned callback.
+     * Throws if the operation is denied, and otherwise returns the callback for the partition lookup. If the topic id is still unknown, that callback repeats the ACL check after the lookup.
      */
     ResultCallback<Partition> authorize(
             CallContext caller, AclOperation operation, TopicReference topic, ResultCallback<Partition> reply) {
@@ -59,7 +58,7 @@ public record DataPath(
                 reply::onFailure);
     }
 
-    /** A lookup for the requests of one call. */
+    /** Creates the lookup that the requests of one stream, connection or unary call share. */
     PartitionLookup newLookup() {
         return new PartitionLookup(partitions, clock, lookups);
     }

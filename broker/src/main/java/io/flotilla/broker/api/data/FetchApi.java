@@ -37,13 +37,13 @@ public final class FetchApi {
 
     /** Receives the result of one fetch, and must close its records. */
     public interface Callback extends ResultCallback<FetchResult> {
-        /** The partition has the fetch. May be called after the result. */
+        /** The fetch was submitted to the partition and can now be cancelled. May be called after the result. */
         void onSubmitted(Cancellation cancellation);
     }
 
     /** Receives one call for each poll, and must close the records. */
     public interface PollCallback extends ResultCallback<FetchResult> {
-        /** The partition has records, which the caller gets from {@link CommittedLog#read} where it may block. */
+        /** Records are available. Read them with {@link CommittedLog#read}, on a thread that may block. */
         void onReadable(CommittedLog log, FetchParams params);
     }
 
@@ -83,8 +83,7 @@ public final class FetchApi {
     }
 
     /**
-     * Fetches from one partition without waiting, and starts the watch for its next change. Unless the fetch fails or
-     * the partition is still being created, the callback runs before this returns and bypasses the partition loop.
+     * Fetches from one partition without waiting, and starts the watch for its next change. Usually bypasses the partition loop and runs the callback before returning, but the callback may also run later.
      */
     public void poll(PollParams poll, CallContext caller, long nowNanos, PartitionWatch watch, PollCallback callback) {
         int maxBytes = Math.min(poll.maxBytes(), settings.fetchBytesMax());
@@ -117,7 +116,7 @@ public final class FetchApi {
         }
     }
 
-    /** A loop that a stalled disk blocks does not withdraw its log when another broker becomes the leader. */
+    /** Checks the metadata, because a partition loop that hangs on its disk keeps publishing a deposed leader's log. */
     private boolean isLatestEpoch(Partition partition, CommittedLog log) {
         return path.partitions()
                 .image()
@@ -158,7 +157,7 @@ public final class FetchApi {
                 request.getAcceptKafkaEncoding() ? batchBytesMax(request) : Integer.MAX_VALUE);
     }
 
-    /** The most bytes of batches in the response to a request, unless it has one batch. */
+    /** The size limit for the batches in the response. A single batch may exceed it. */
     public int bytesMax(FetchRequest request) {
         return Math.min(
                 orDefault(request.getMaxBytes(), MAX_BYTES_DEFAULT),

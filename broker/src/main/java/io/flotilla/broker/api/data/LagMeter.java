@@ -30,7 +30,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
 /**
- * Measures the lag of offsets in partitions that this broker leads. Each query costs an end offset lookup, plus one
+ * Measures the consumer lag of given offsets in partitions that this broker leads. Each query costs an end offset lookup, plus one
  * batch header read if it lags, and fails independently. Thread-safe.
  */
 public final class LagMeter {

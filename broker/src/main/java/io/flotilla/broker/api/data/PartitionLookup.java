@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the partitions for the requests of one call, and holds back requests for a partition that was only just
+ * Finds the partitions for the requests of one stream or call, and delays requests for a partition that was only just
  * created: CreateTopics and CreatePartitions return before the leader has applied the change and created the log.
  * Nothing waits for an election, so clients fail over at once.
  *
@@ -39,7 +39,7 @@ public final class PartitionLookup {
     private final Ports ports;
     private final Queue<Lookup> waiting = new ConcurrentLinkedQueue<>();
 
-    /** Queued lookups whose reply has not returned. A retry is scheduled or running while this is positive. */
+    /** Queued lookups whose callback has not finished. A retry is scheduled or running while this is positive. */
     private final AtomicInteger unfinished = new AtomicInteger();
 
     /**
@@ -82,7 +82,7 @@ public final class PartitionLookup {
         }
     }
 
-    /** Resolves newest first: a partition that appears during the pass is then found by all earlier requests too. */
+    /** Resolves newest first, so that if a partition appears midway, no request overtakes an earlier one. */
     private void retry() {
         List<Lookup> snapshot = List.copyOf(waiting);
         Deque<Lookup> resolved = new ArrayDeque<>();
@@ -119,7 +119,7 @@ public final class PartitionLookup {
             this.write = write;
             this.reply = reply;
             long nowNanos = clock.nanos();
-            // The last tenth is left for the error to reach the client, which then knows that nothing was applied.
+            // Give up after 90% of the timeout, so that the client gets a NOT_APPLIED error instead of timing out.
             this.untilNanos = nowNanos + Math.min((deadlineNanos - nowNanos) / 10 * 9, WAIT_NANOS_MAX);
         }
 
@@ -136,7 +136,7 @@ public final class PartitionLookup {
         }
 
         private boolean mayAppear() {
-            // Read first, so that UNKNOWN comes from this revision or a later one.
+            // Read the revision first, so that the availability below is based on metadata at least as new.
             long appliedRevision = partitions.image().revision();
             Availability availability = partitions.availability(topic, partition);
             if (availability != Availability.UNKNOWN) {

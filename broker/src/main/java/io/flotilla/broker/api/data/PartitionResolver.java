@@ -24,7 +24,7 @@ public interface PartitionResolver {
     Partition findToWrite(TopicReference topic, int partition);
 
     /**
-     * The partition that another broker names.
+     * The local replica for an inter-broker request.
      *
      * @throws FlotillaException NOT_APPLIED: UNKNOWN_TOPIC_ID, or NOT_LEADER_OR_FOLLOWER if there is no local replica
      */

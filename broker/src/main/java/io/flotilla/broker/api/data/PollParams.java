@@ -8,7 +8,7 @@ import io.flotilla.broker.api.TopicReference;
  * @param leaderEpoch the leader epoch known to the client; -1 skips the check
  * @param offset the fetch offset, at least 0
  * @param maxBytes size limit of the result; the first batch is returned even if it is larger
- * @param onLoop whether the partition's loop must serve it. Only the loop detects an isolated leader (R13)
+ * @param onLoop whether to run the fetch on the partition's loop, which alone detects an isolated leader (R13)
  */
 public record PollParams(
         TopicReference topic, int partition, int leaderEpoch, long offset, int maxBytes, boolean onLoop) {}

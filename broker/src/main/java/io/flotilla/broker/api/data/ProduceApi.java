@@ -113,7 +113,7 @@ public final class ProduceApi {
         callback.onFailed(error);
     }
 
-    /** A stub that fills the producer fields with zeros would have all batches but its first dropped as duplicates. */
+    /** Rejects producer id 0, protobuf's default: every batch after the first would be dropped as a duplicate. */
     private void checkProducerIds(AppendRequest append) {
         for (BatchView batch : BatchRegion.of(append.batches())) {
             if (batch.producerId() == 0 && !partitions.image().mayUseProducerIdZero()) {

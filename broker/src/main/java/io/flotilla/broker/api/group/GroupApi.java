@@ -231,7 +231,7 @@ public final class GroupApi {
                         DescribeGroupsResponse.newBuilder().addAllGroups(all).build());
     }
 
-    /** Kafka's describe requests. As in Kafka, a group that is not classic also needs DESCRIBE on its topics. */
+    /** Kafka's describe requests. As in Kafka, describing a non-classic group also needs DESCRIBE on its topics. */
     public CompletableFuture<GroupDescription> describeLocalGroup(String group, CallContext caller) {
         return describe(
                         List.of(group),

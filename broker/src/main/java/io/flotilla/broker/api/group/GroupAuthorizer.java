@@ -47,7 +47,7 @@ record GroupAuthorizer(Authorizer acls) {
                         .findFirst());
     }
 
-    /** The groups that the caller may describe. DESCRIBE on the cluster lists every group. */
+    /** The groups that the caller may describe, or all groups if it has DESCRIBE on the cluster. */
     <G> List<G> listable(List<G> groups, Function<G, String> name, CallContext caller) {
         boolean all = acls.allows(caller, DESCRIBE, Resource.CLUSTER);
         return groups.stream()
@@ -55,7 +55,7 @@ record GroupAuthorizer(Authorizer acls) {
                 .toList();
     }
 
-    /** Withholds the topics that a regular expression matched and the member may not see. */
+    /** Removes the topics that the member may not describe, which a regex subscription can match. */
     Assignment visible(Assignment assignment, CallContext caller) {
         return new Assignment(
                 assignment.memberEpoch(),

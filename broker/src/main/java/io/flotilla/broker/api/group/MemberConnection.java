@@ -21,7 +21,7 @@ public final class MemberConnection {
     private final JoinParams.Peer peer;
     private final GroupAuthorizer authorizer;
 
-    /** Set once the coordinator knows that the connection has ended. */
+    /** Set once the coordinator has ended the stream or has been told of the disconnect. */
     private final AtomicBoolean ended = new AtomicBoolean();
 
     /** Set by the first request. */

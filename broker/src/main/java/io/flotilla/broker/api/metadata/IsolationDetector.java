@@ -10,13 +10,13 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.time.Clock;
 
 /**
- * Tells where this broker's metadata may be stale because it has lost contact with the cluster (R13). Thread-safe; does
+ * Detects that this broker has lost contact with the cluster and may no longer lead its partitions (R13). Thread-safe; does
  * not wait for the partition loops.
  *
  * @param sessionNanos broker.session.timeout.ms
  */
 public record IsolationDetector(int brokerId, long sessionNanos, LastContactTimes contacts, Clock clock) {
-    /** While this is false, so are the other checks. */
+    /** Whether the controller has been silent for a session timeout. If not, all other checks return false. */
     public boolean isControllerSilent() {
         return isOlder(contacts.controllerHeardAtNanos(), sessionNanos);
     }
@@ -42,7 +42,7 @@ public record IsolationDetector(int brokerId, long sessionNanos, LastContactTime
                 isFailoverWindow());
     }
 
-    /** The same for the partition of __consumer_offsets that holds the group, in the failover window. */
+    /** {@link #isIsolatedLeader} for the group's __consumer_offsets partition; false outside the failover window. */
     public boolean isIsolatedCoordinator(MetadataImage image, String group) {
         return isFailoverWindow()
                 && image.topics()
@@ -56,7 +56,7 @@ public record IsolationDetector(int brokerId, long sessionNanos, LastContactTime
     }
 
     /**
-     * Whether, in the failover window, no broker replicates from this one and the controller has missed two sessions.
+     * In the failover window, whether all followers are silent, and the controller too for two session timeouts.
      */
     public boolean hearsNoNode(MetadataImage image) {
         return isFailoverWindow()

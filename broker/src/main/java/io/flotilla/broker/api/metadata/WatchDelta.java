@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** What one revision changed, as watchers see it. Immutable; the images it holds share what did not change. */
+/** The brokers and topics that one metadata revision changed, for sending to watchers. Immutable. */
 final class WatchDelta {
     private final MetadataImage after;
     private final long previousRevision;
@@ -72,7 +72,7 @@ final class WatchDelta {
         return previousRevision;
     }
 
-    /** Whether it may show or hide any topic, which takes a snapshot. */
+    /** An ACL change can show or hide any topic, so watchers get a snapshot instead of this delta. */
     boolean changesAcls() {
         return changesAcls;
     }

@@ -42,7 +42,7 @@ public final class GroupCoordinatorService implements MetadataListener {
 
     private final CoordinatorRuntime<GroupStateMachine> runtime;
 
-    /** Shared by the shards, because each image costs a comparison of all topics. Loop thread only. */
+    /** Shared by the shards, because updating it for a new image compares all topics. Loop thread only. */
     private GroupTopics topics = GroupTopics.NONE;
 
     /** @param assignors one or more with different names; the first is the default */

@@ -53,7 +53,7 @@ final class MemberRequests {
 
     static void heartbeat(CoordinatorShard<GroupStateMachine> shard, Heartbeat heartbeat, MemberStream stream) {
         shard.ifLoaded(groups -> {
-            // Heartbeats write nothing, so they would keep succeeding while a new coordinator expires the member.
+            // Heartbeats write nothing, so an isolated coordinator would accept them while a new one evicts the member.
             shard.ifIsolated(error -> {
                 if (groups.streams.remove(heartbeat.stream().connection())) {
                     stream.end(error);

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 final class ParkedRequests {
     private final Map<Long, ResultCallback<ClassicResponse>> parked = new TreeMap<>();
 
-    /** Parks a request, and returns the callback for the decision on it. */
+    /** Parks a request. The returned callback completes it, unless the result is empty: then it stays parked. */
     ResultCallback<Optional<ClassicResponse>> park(long requestId, ResultCallback<ClassicResponse> callback) {
         parked.put(requestId, callback);
         return new ResultCallback<>() {

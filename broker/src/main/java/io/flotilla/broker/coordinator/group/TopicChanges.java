@@ -11,7 +11,7 @@ import io.flotilla.model.id.PartitionId;
 final class TopicChanges {
     private TopicChanges() {}
 
-    /** Whether the feature level changed, or a topic was created, deleted or extended. Reads only the delta. */
+    /** Whether the feature level changed, or a topic was created, deleted or given more partitions. */
     static boolean affectGroups(MetadataChange change) {
         return change.before().featureLevel() != change.after().featureLevel()
                 || change.delta()

@@ -143,7 +143,7 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
                                 request, () -> onRejected.accept(ports.locator().notCoordinator(key))));
     }
 
-    /** Like {@link #withShard}, for an internal event: never rejected, but dropped if the shard is elsewhere. */
+    /** Like {@link #withShard}, for an internal event: ignores the queue limit; dropped without a local shard. */
     public void notifyShard(String key, Consumer<CoordinatorShard<S>> event) {
         ports.loop().execute(() -> find(key).ifPresent(event));
     }

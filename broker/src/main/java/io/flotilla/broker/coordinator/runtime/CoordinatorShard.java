@@ -227,7 +227,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     /** The state machine has applied records that the log may not have, so it cannot be used any longer. */
     private void onAppendFailed(FlotillaError cause) {
         long nowNanos = clock.nanos();
-        // A lasting failure, such as a full disk, keeps its backoff although each load succeeds.
+        // A successful load does not reset the backoff, because appends may keep failing, as on a full disk.
         if (nowNanos - lastFailedAppendNanos > BACKOFF_RESET_NANOS) {
             backoffNanos = BACKOFF_NANOS_MIN;
         }

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 /**
  * The topic in which one kind of coordinator stores its state.
  *
- * @param keyType what a coordinator key names, such as "group"; for messages
+ * @param keyType the kind of coordinator key, such as "group"; used in log and error messages
  */
 public record InternalTopic(String name, String keyType) {
     /** The maximum batch size. The records of one operation should fit in one batch. */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * none of them, unless they alone exceed the size limit. Not thread-safe.
  */
 final class RecordBatches {
-    /** Half of the topic's limit, which leaves room for the record that crosses it. */
+    /** Half of max.message.bytes, because a batch is closed only after a record takes it past this size. */
     private static final int SPLIT_BYTES = InternalTopic.BATCH_BYTES_MAX / 2;
 
     private static final int INITIAL_BUFFER_BYTES = 1 << 10;

@@ -107,7 +107,7 @@ final class LoadBalancing {
     }
 
     /**
-     * No chain leaves the visited cohorts, and none of their members has two fewer than the source, so they are final.
+     * Marks the visited cohorts as final: no chain leads out of them, or to a member with two fewer partitions.
      */
     private void settle(Cohort source, boolean[] reached) {
         settled[source.number()] = true;

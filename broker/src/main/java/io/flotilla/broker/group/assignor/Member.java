@@ -56,8 +56,7 @@ final class Member {
     }
 
     /**
-     * The topics of which it can give up a partition. Those where it has gained partitions come first, because giving
-     * up a gain causes no extra move.
+     * The topics of which the member has a partition. Topics in which it has gained partitions come first, because reassigning a partition that moves anyway costs nothing.
      */
     List<Integer> topicsToGive() {
         List<Integer> gained = new ArrayList<>();

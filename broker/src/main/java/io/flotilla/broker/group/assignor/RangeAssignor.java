@@ -92,7 +92,7 @@ public final class RangeAssignor implements Assignor {
     /** The partition numbers that each member gets in all of the topics. Members without partitions are omitted. */
     private static Map<String, SortedSet<Integer>> distribute(
             List<Subscriber> ordered, CopartitionKey key, Collection<TopicSpec> topics) {
-        // Each member's index is its id here, which preserves the order.
+        // Use each member's position as its id, so that AssignmentIndex keeps this order.
         SortedMap<String, MemberSpec> members = new TreeMap<>(Comparator.comparingInt(Integer::parseInt));
         SortedSet<TopicId> subscribed = new TreeSet<>(List.of(COPARTITIONED));
         for (int position : key.subscribers()) {

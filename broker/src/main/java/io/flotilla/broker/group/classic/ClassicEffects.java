@@ -10,7 +10,7 @@ public interface ClassicEffects {
     /** Milliseconds since the Unix epoch. */
     long wallMs();
 
-    /** No later response may be sent before this record is committed (R18). */
+    /** Writes the generation to the log. Later responses must wait until the record is committed (R18). */
     void store(Generation generation);
 
     /** Completes a JoinGroup or SyncGroup request. */

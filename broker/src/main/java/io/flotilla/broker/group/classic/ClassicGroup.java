@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One group of Kafka's classic protocol, with the transitions of Kafka's {@code ClassicGroup}. A generation is stored
  * only once it has an assignment or no members. A failover returns to the last stored one, and members of a later
- * generation then rejoin. It is rewritten when one of its static members gets a new id. One thread.
+ * generation then rejoin. The stored generation is rewritten when one of its static members gets a new id. One thread.
  */
 public final class ClassicGroup {
     private static final long NEVER = Long.MAX_VALUE;
@@ -36,7 +36,7 @@ public final class ClassicGroup {
     private String leader;
     private long emptySinceMs;
 
-    /** While preparing, the end of the wait for JoinGroup; afterwards, for SyncGroup. */
+    /** The deadline for the members' JoinGroup requests in PREPARING_REBALANCE, and for their SyncGroup after it. */
     private long deadlineNanos = NEVER;
 
     /** The latest end of an empty group's initial rebalance delay; NEVER outside that delay. */
@@ -162,7 +162,7 @@ public final class ClassicGroup {
         return effects.checkGrowth(bytes);
     }
 
-    /** A follower that repeats its request has only missed the response. A leader rejoins to force a rebalance. */
+    /** After the join phase, an unchanged JoinGroup starts no rebalance, unless a stable group's leader sends it. */
     private void rejoin(MemberSession session, ClassicMember sent, long requestId, ClassicEffects effects) {
         boolean unchanged = sent.protocols().equals(session.member.protocols());
         boolean leads = session.id().equals(leader);
@@ -202,7 +202,7 @@ public final class ClassicGroup {
             return;
         }
         store(current(), effects);
-        // An older client must not learn that it leads: it would compute an assignment that the others never get.
+        // A leader without KIP-814 is told the old leader id, or it would compute an assignment that is never sent.
         boolean skip = leads && join.canSkipAssignment();
         session.completeJoin(new Joined(session.id(), generation(skip ? leader : oldLeader, skip), skip), effects);
     }
@@ -266,8 +266,7 @@ public final class ClassicGroup {
     }
 
     /**
-     * A restarted static member is about to learn its new id. With the old id still stored, the next coordinator would
-     * reject it with FENCED_INSTANCE_ID, which clients treat as fatal.
+     * Stores the new ids of restarted static members before they learn them. Otherwise the next coordinator would load the old id and reject the member with FENCED_INSTANCE_ID, which clients treat as fatal.
      */
     private void storeStaticMemberIds(ClassicEffects effects) {
         List<ClassicMember> renamed = new ArrayList<>();

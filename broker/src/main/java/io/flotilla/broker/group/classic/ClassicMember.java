@@ -18,7 +18,7 @@ public record ClassicMember(
         int rebalanceTimeoutMs,
         List<Protocol> protocols,
         ByteString assignment) {
-    /** Objects and map entries, besides the bytes that the client sent. */
+    /** Estimated heap use of a member's objects and map entries, excluding the data that the client sent. */
     static final int OVERHEAD_BYTES = 768;
 
     private static final int PROTOCOL_OVERHEAD_BYTES = 128;
@@ -47,7 +47,7 @@ public record ClassicMember(
                 newId, instanceId, client, sessionTimeoutMs, rebalanceTimeoutMs, protocols, newAssignment);
     }
 
-    /** At least its size in a record, and about its size on the heap. */
+    /** An estimate of the member's heap use, and an upper bound on its serialized size. */
     long sizeBytes() {
         long bytes = OVERHEAD_BYTES + sizeOf(id) + sizeOf(instanceId.orElse("")) + sizeOf(client.id());
         for (Protocol protocol : protocols) {

@@ -19,7 +19,7 @@ public final class ConsumerProtocol {
     /** The protocol type of consumers and of Kafka Streams. */
     public static final String TYPE = "consumer";
 
-    /** The most that Kafka stores for one member by default. */
+    /** About the size of the largest group record that Kafka stores by default. */
     public static final int SUBSCRIPTION_BYTES_MAX = 1 << 20;
 
     private static final int NULL_LENGTH = -1;
@@ -61,7 +61,7 @@ public final class ConsumerProtocol {
     }
 
     /**
-     * As {@link #partitions}, but also empty if the assignor added user data. Zero bytes are a valid, empty assignment.
+     * As {@link #partitions}, but absent if there is user data. Zero-length input means no partitions.
      */
     public static Optional<SortedMap<String, List<Integer>>> plainPartitions(ByteString assignment) {
         if (assignment.isEmpty()) {

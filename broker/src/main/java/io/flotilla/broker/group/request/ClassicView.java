@@ -4,8 +4,8 @@ import io.flotilla.broker.group.classic.ClassicState;
 import io.flotilla.broker.group.classic.Generation;
 
 /**
- * A group as Kafka's classic admin APIs see it. A group that has only offsets is an empty one without a protocol type.
+ * A group as Kafka's classic admin APIs see it. A group with only offsets is EMPTY and has no protocol type.
  *
- * @param generation without members in a listing
+ * @param generation its member list is empty in ListGroups results
  */
 public record ClassicView(ClassicState state, Generation generation) {}

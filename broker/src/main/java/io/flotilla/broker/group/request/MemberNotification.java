@@ -11,7 +11,7 @@ public sealed interface MemberNotification {
     /** The member's new assignment. */
     record Assigned(long connection, Assignment assignment) implements MemberNotification {}
 
-    /** The response to a parked request of a classic group, whose id takes the place of the connection. */
+    /** The response to a parked JoinGroup or SyncGroup request; {@code connection} holds the request id. */
     record Responded(long connection, ClassicResponse response) implements MemberNotification {}
 
     /** Ends the stream, because the member was removed or has opened a newer stream. */

@@ -63,7 +63,7 @@ public final class AdminService {
                 .build();
     }
 
-    /** ACLs that only Kafka uses have no effect, and released clients fail on their resource type or operation. */
+    /** Omits Kafka-only ACLs: they have no effect, and older gRPC clients reject their resource type or operation. */
     private static List<AclBinding> effective(List<AclBinding> acls) {
         return acls.stream()
                 .filter(acl -> !SecurityMessages.filter(acl).isKafkaOnly())

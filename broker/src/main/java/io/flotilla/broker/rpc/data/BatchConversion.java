@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.xerial.snappy.SnappyError;
 
 /**
- * Converts the batches of one fetch to the protobuf encoding, for a client that reads no other. Blocks: not on a loop.
+ * Converts the batches of one fetch to the protobuf encoding, for a client that cannot read Kafka's. May block.
  *
  * @param offset the fetch offset
  * @param bytesMax limits the converted size of the result, unless it has one batch
@@ -85,7 +85,7 @@ record BatchConversion(long offset, int bytesMax, int batchBytesMax) {
         if (firstBytes > stored.limit()) {
             stored = read(slice, firstBytes);
         }
-        // R19: conversion computes a new CRC, so the CRC is checked on the very bytes that it reads.
+        // R19: conversion computes a new CRC, which would hide corruption, so check the old CRC on this same copy.
         check(slice, BatchCheck.stored(stored, 0, stored.limit()));
         return stored;
     }

@@ -125,7 +125,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
         }
     }
 
-    /** The client repeats a fetch that fails its checks without client_checks_crcs, and that fetch is verified. */
+    /** Safe to skip: a client that finds a bad CRC refetches without client_checks_crcs, which always verifies. */
     private FileBackedBytes verifyUnlessRecent(FileBackedBytes file) {
         LogSlice slice = file.slice();
         long nowNanos = path.clock().nanos();

@@ -27,7 +27,7 @@ final class ProtobufOnlyRegion implements RegionBytes {
     }
 
     /**
-     * Verifies the batches, and converts them if any is Kafka-encoded. Blocks: not on a loop. Throws what
+     * Verifies the batches, and converts them if any is Kafka-encoded. Blocks, so it must not run on an event loop. Throws what
      * {@link VerifiedSlice#of} and {@link BatchConversion#convert} throw.
      */
     void prepare(RequestEvents events) {

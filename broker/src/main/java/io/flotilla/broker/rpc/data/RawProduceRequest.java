@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  * A produce request with its batches unparsed. Owned by its stream's listener, then by the partition.
  *
  * @param fields the request without its batches
- * @param batches entries of field 1, framed canonically but unchecked
+ * @param batches the encoded batches (protobuf field 1), with minimal length varints; not yet validated
  * @param message holds the batches; the owner closes it
  * @param defect the parse error, or empty
  */

@@ -16,7 +16,7 @@ public final class ProbeService extends ProbeServiceGrpc.ProbeServiceImplBase {
     private final WhoAreYouResponse identity;
     private final Clock clock;
 
-    /** @param clock the system clock; an estimate taken from peers would confirm itself */
+    /** @param clock the raw system clock; a clock corrected from peers would only echo their time back */
     public ProbeService(int brokerId, IncarnationId incarnation, Clock clock) {
         this.clock = clock;
         this.identity = WhoAreYouResponse.newBuilder()

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 
 /**
  * Decides from the applied metadata which followers may open a replica stream (R5). Both brokers must know each other's
- * current epoch, so that ISR proposals carry only epochs that the members presented. Thread-safe.
+ * current epoch, so that ISR proposals can use the broker epoch of a follower's stream. Thread-safe.
  */
 public final class ReplicaAdmission {
     private static final long RETRY_AFTER_MS = 50;

@@ -41,7 +41,7 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
 
     private static final int RESPONSES_PER_MESSAGE_MAX = 1_024;
 
-    /** Up to this much is read on the partition loop, which saves a wake-up. Above it, parallel readers matter more. */
+    /** Up to this many queued bytes are sent from the partition loop, saving a thread hop; more go to the readers. */
     private static final int ON_LOOP_BYTES_MAX = 256 << 10;
 
     private final ServerCall<FetchReplicaRequest, BatchesResponse> call;

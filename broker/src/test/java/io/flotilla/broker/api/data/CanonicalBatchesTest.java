@@ -36,7 +36,7 @@ class CanonicalBatchesTest {
     }
 
     @Test
-    void anEmptyRegionIsLeftToThePartition() {
+    void emptyInputIsPassedThrough() {
         assertThat(CanonicalBatches.of(ByteBuffer.allocate(0)).hasRemaining()).isFalse();
     }
 

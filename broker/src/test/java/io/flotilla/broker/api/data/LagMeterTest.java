@@ -97,7 +97,7 @@ class LagMeterTest {
     }
 
     @Test
-    void ageIsThatOfTheOldestUnreadRecord() {
+    void lagAgeIsTheAgeOfTheOldestUnreadRecord() {
         assertAppended(0, nowMs - 3 * HOUR_MS);
         assertAppended(1, nowMs - 3 * HOUR_MS);
         assertAppended(2, nowMs - 2 * HOUR_MS);

@@ -64,7 +64,7 @@ class OffsetsApiTest {
     }
 
     @Test
-    void offsetsAreFoundByPositionAndByTime() {
+    void listOffsetsFindsEarliestLatestAndTimestampOffsets() {
         List<ListOffsetsResult> found = stub.listOffsets(ListOffsetsRequest.newBuilder()
                         .addQueries(query(OffsetSpec.OFFSET_SPEC_EARLIEST))
                         .addQueries(query(OffsetSpec.OFFSET_SPEC_LATEST))
@@ -96,7 +96,7 @@ class OffsetsApiTest {
     }
 
     @Test
-    void anEpochEndsWhereTheNextOneBegins() {
+    void currentEpochEndsAtTheLogEndAndAnEpochBeforeTheLogIsUndefined() {
         List<EpochResult> found = stub.offsetsForLeaderEpoch(OffsetsForLeaderEpochRequest.newBuilder()
                         .addQueries(epochQuery(5))
                         .addQueries(epochQuery(4))
@@ -123,7 +123,7 @@ class OffsetsApiTest {
     }
 
     @Test
-    void withoutAControllerThereIsNoProducerId() {
+    void initProducerFailsWithoutAController() {
         cluster.node(1).controllerIsAway = true;
         FlotillaError error = StatusErrors.ofFailure(
                 catchThrowable(() -> stub.initProducer(InitProducerRequest.getDefaultInstance())));

@@ -85,7 +85,7 @@ class PartitionLookupTest {
     }
 
     @Test
-    void aMissingTopicBlocksNoOtherAndFailsOnceTheControllerResponds() {
+    void missingTopicDoesNotBlockOtherLookupsAndFailsOnceTheControllerResponds() {
         image = cluster.image();
         hasLog = () -> true;
         find("a", MISSING);
@@ -97,7 +97,7 @@ class PartitionLookupTest {
     }
 
     @Test
-    void laterRequestsShareOneFreshControllerRequest() {
+    void lookupsThatArriveDuringAControllerRequestShareTheNextOne() {
         List.of("a", "b", "c").forEach(name -> find(name, MISSING));
         loop.pass(5);
         controllerRequests.get(0).complete(image.revision());
@@ -121,7 +121,7 @@ class PartitionLookupTest {
     }
 
     @Test
-    void theWaitIsBoundedInCountAndTime() {
+    void waitingLookupsAreLimitedInNumberAndTimeOut() {
         image = cluster.image();
         for (int i = 0; i <= PartitionLookup.WAITING_MAX; i++) {
             find("a", BY_NAME);

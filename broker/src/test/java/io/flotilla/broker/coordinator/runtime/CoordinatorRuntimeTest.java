@@ -247,7 +247,7 @@ class CoordinatorRuntimeTest {
     }
 
     @Test
-    void appendInFlightWhenTheEpochEndsGetsTheLogsResult() {
+    void appendInFlightWhenLeadershipIsLostCompletesWithTheResultFromTheLog() {
         log.holdCommits();
         var write = increment();
         broker.elect(2);

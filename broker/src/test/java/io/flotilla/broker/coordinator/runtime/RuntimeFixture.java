@@ -13,7 +13,7 @@ import io.flotilla.model.image.PartitionState;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** Broker 1's side of an internal topic with one partition. The cluster also has topic orders, with two. */
+/** Broker 1 in a cluster with a one-partition internal topic and a two-partition topic named orders. */
 public final class RuntimeFixture {
     private static final TopicId TOPIC_ID = new TopicId(new UUID(7, 7));
 

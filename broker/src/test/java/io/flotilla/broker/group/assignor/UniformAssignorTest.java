@@ -128,7 +128,7 @@ class UniformAssignorTest {
 
     @Test
     @Timeout(20)
-    void partitionsOfOneMemberAreSpreadEvenlyOverAThousand() {
+    void partitionsOfOneMemberAreSpreadEvenlyOverAThousandMembers() {
         topic(ORDERS, 10_000);
         hold("a", Map.of(ORDERS, sorted(IntStream.range(0, 10_000).toArray())), ORDERS);
         IntStream.range(1, 1_000).forEach(member -> join("member-" + member, ORDERS));
@@ -139,7 +139,7 @@ class UniformAssignorTest {
 
     @Test
     @Timeout(20)
-    void aThousandSubscriptionsShareTenThousandPartitions() {
+    void tenThousandPartitionsAreAssignedToAThousandMembersWithMixedSubscriptions() {
         IntStream.range(0, 100).forEach(topic -> topic(topicId(topic), inThreeRacks(100)));
         IntStream.range(0, 1_000)
                 .forEach(member -> join(

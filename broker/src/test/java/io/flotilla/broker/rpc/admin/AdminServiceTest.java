@@ -278,7 +278,7 @@ public class AdminServiceTest {
     }
 
     @Test
-    void timeoutIsNotAppliedIfEveryAttemptWasRejected() {
+    void timeoutHasOutcomeNotAppliedIfEveryAttemptWasRejected() {
         quorum.withoutHints();
         quorum.activate(0);
         ListenableFuture<CreateTopicsResponse> future =

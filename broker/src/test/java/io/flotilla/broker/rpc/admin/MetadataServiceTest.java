@@ -238,7 +238,7 @@ class MetadataServiceTest {
     }
 
     @Test
-    void aClientAheadOfThisBrokerWaitsForIt() {
+    void watchAheadOfThisBrokerWaitsUntilTheBrokerCatchesUp() {
         MetadataImage at40 = threeBrokers().withRevision(40);
         stage.show(at40);
         WatchingClient client = watchingFrom("h1", 41);
@@ -262,7 +262,7 @@ class MetadataServiceTest {
     }
 
     @Test
-    void onlyTheNamedTopicsAreFollowed() {
+    void watchReportsOnlyTheRequestedTopics() {
         MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
         stage.show(created);
         WatchingClient client = watching("payments");

@@ -76,7 +76,7 @@ class HostileInputTest {
     }
 
     @Test
-    void fieldsInAnyOrderAndUnknownOnesAreRead() {
+    void requestWithReorderedAndUnknownFieldsIsAccepted() {
         byte[] batches = RecordBatches.newBuilder()
                 .addBatches(StubBatches.complete("a"))
                 .build()

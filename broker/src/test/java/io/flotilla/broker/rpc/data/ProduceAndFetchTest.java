@@ -172,7 +172,7 @@ class ProduceAndFetchTest {
     }
 
     @Test
-    void topicsAreFoundByNameOrByIdOrByBothThatAgree() {
+    void topicIsFoundByNameOrIdAndBothMustMatchIfGiven() {
         ByteString id = ByteString.copyFrom(TwoBrokers.PARTITION.topic().bytes());
         ByteString otherId = ByteString.copyFrom(new byte[16]);
         assertThat(refusal(to(TopicRef.newBuilder().setName("nothing")))).isEqualTo("UNKNOWN_TOPIC_OR_PARTITION");
@@ -287,7 +287,7 @@ class ProduceAndFetchTest {
     }
 
     @Test
-    void aFetchStopsBeforeACorruptBatchAndFailsInBand() throws Exception {
+    void fetchReturnsTheBatchesBeforeACorruptOneAndAnErrorAtIt() throws Exception {
         for (String value : List.of("a", "b")) {
             produce.send(request(1, StubBatches.of(value)));
             produce.next();

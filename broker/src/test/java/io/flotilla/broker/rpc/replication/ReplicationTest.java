@@ -65,7 +65,7 @@ class ReplicationTest {
 
     @ParameterizedTest
     @EnumSource(Durability.class)
-    void aRestartedFollowerCatchesUpAndJoinsAgain(Durability durability) throws Exception {
+    void restartedFollowerCatchesUpAndRejoinsTheIsr(Durability durability) throws Exception {
         start(durability);
         produce(1, 0, 20);
         cluster.stop(2);
