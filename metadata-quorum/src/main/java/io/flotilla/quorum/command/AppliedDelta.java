@@ -6,7 +6,7 @@ import io.flotilla.quorum.command.decision.RiskyElection;
 import java.util.List;
 
 /**
- * A revision that was just applied.
+ * A metadata change that was just applied.
  *
  * @param delta what changed
  * @param image the metadata after it

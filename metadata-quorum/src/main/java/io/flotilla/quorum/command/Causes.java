@@ -5,7 +5,7 @@ import io.flotilla.proto.internal.v1.BrokerToFence;
 import io.flotilla.proto.internal.v1.Command;
 import java.util.stream.Collectors;
 
-/** Describes a command in words, for the decision history of the partitions that it changed. */
+/** Describes a command for operators, as the cause shown in the history of each partition that it changed. */
 final class Causes {
     private Causes() {}
 

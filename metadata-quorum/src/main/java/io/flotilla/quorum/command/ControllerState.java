@@ -74,7 +74,7 @@ public final class ControllerState implements ReplicatedCore {
         listener.loaded(image);
     }
 
-    /** Starts a new history from the current image, after the loss of a majority. Must not run during an apply. */
+    /** Applies {@link NewHistory} to the image, in a recovery from a lost majority. Must not run during an apply. */
     public void beginHistory(String historyId) {
         image = NewHistory.of(image, historyId);
         comparison.replacedBy(image);

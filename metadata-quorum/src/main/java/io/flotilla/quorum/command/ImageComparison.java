@@ -8,7 +8,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps this voter's image at the last checked revision and compares its digest with the leader's. A mismatch does not
+ * Retains this voter's image at every 1,000th revision and compares its digest with the leader's. A mismatch does not
  * stop the node, because the leader may be the one that diverged. Owned by the apply thread.
  */
 final class ImageComparison {
@@ -41,7 +41,7 @@ final class ImageComparison {
     /**
      * Returns a message for operators if the digests differ; empty if they match or this voter lacks that revision.
      *
-     * @param term of the log entry that carries the comparison, {@code index} its index
+     * @param term with {@code index}, the position of the log entry that carries the comparison
      */
     Optional<String> difference(CompareImagesCommand theirs, long term, long index) {
         MetadataImage ours = retained;

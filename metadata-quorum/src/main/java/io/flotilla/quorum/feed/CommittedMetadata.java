@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Publishes the metadata that this node has applied to any thread. The apply thread writes it and notifies the
+ * Makes this node's latest applied metadata readable from any thread. The apply thread writes it and notifies the
  * listeners in registration order. Nothing to close.
  */
 public final class CommittedMetadata implements DeltaListener {

@@ -115,7 +115,6 @@ public final class DecisionLog implements DeltaListener {
         }
     }
 
-    /** Forgets the oldest entry of a partition. */
     private void evictOldest(PartitionId id) {
         Deque<Numbered> known = Objects.requireNonNull(entries.get(id));
         oldestFirst.remove(known.removeFirst().number());

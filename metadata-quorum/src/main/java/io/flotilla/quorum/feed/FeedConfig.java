@@ -3,8 +3,8 @@ package io.flotilla.quorum.feed;
 /**
  * Limits of the metadata feed.
  *
- * @param deltasMax deltas that the ring keeps
- * @param bytesMax encoded bytes that the ring keeps; the newest delta always stays
+ * @param deltasMax most deltas retained for lagging subscribers
+ * @param bytesMax most encoded bytes of retained deltas; the newest delta is always retained
  * @param chunkRecordsMax records in one message
  * @param chunkBytesMax a message ends once its records reach this size; a single record may be larger
  */

@@ -5,7 +5,7 @@ import io.flotilla.proto.internal.v1.FollowResponse;
 
 /** The outbound stream of one subscriber. Called only on the feed's executor. */
 public interface FeedSink {
-    /** Whether flow control allows another message. The owner pumps the subscription when this becomes true. */
+    /** Whether flow control allows another message. When this becomes true, call {@code Subscription.pump}. */
     boolean ready();
 
     void send(FollowResponse message);

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams metadata to subscribers: deltas from a ring, or a snapshot if a new or slow subscriber's revision is not in
- * the ring. A subscriber that is ahead of this node waits; its revision never goes back.
+ * Streams metadata to subscribers: deltas from a ring buffer, or a snapshot if the buffer lacks the next delta of a new
+ * or slow subscriber. A subscriber that is ahead of this node waits; its revision never goes back.
  *
  * <p>Thread-safe: the work runs on the given executor, which must be serial. Call {@link #tick} about twice a second.
  * Nothing to close except the subscribers' streams.
@@ -42,7 +42,7 @@ public final class MetadataFeed implements DeltaListener {
 
     /** The handle of one subscriber's stream. */
     public interface Subscription {
-        /** The sink is ready again. */
+        /** Resumes sending; call it when the sink becomes ready again. */
         void pump();
 
         /** The subscriber has disconnected. */
@@ -178,7 +178,7 @@ public final class MetadataFeed implements DeltaListener {
         return true;
     }
 
-    /** Sent only to a subscriber that is up to date, because the message asserts that it has this revision. */
+    /** Sends a progress message, but only to an up-to-date subscriber, since it confirms the subscriber's revision. */
     private void progress(Subscriber subscriber) {
         boolean complete = !subscriber.pending.hasNext()
                 && subscriber.revision == image.revision()

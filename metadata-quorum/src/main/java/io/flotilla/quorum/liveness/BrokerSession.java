@@ -29,7 +29,7 @@ final class BrokerSession {
     /** The first of the two probes showed that the process is dead. */
     boolean firstProbeFailed;
 
-    /** Whether this broker already counts toward the limit on fencing by probe, which retries must not use up. */
+    /** Whether this broker was already counted toward the limit on probe-based fencing, so a retry is not recounted. */
     boolean countedAsProbed;
 
     long probeAtNanos;

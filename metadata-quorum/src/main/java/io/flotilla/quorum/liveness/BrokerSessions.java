@@ -15,8 +15,9 @@ import java.util.TreeMap;
 
 /**
  * The sessions of all registered brokers during one controller term. It takes events and the time, and {@link #due}
- * returns the probes and fencings to carry out. A false suspicion causes a leader change, never data loss. Probes fence
- * at most a minority of brokers per session timeout, so that a controller with a faulty network cannot fence them all.
+ * returns the probes and fencings to carry out. A false suspicion causes a leader change, never data loss. Failed
+ * probes can fence only a minority of brokers per session timeout, so a controller with a faulty network cannot fence
+ * them all.
  *
  * <p>Owned by the active controller's loop. Nothing to close.
  */

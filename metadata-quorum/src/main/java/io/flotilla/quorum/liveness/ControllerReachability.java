@@ -9,10 +9,10 @@ import java.util.function.Predicate;
 
 /**
  * Detects that brokers cannot reach the active controller: those that answer its probes but send no heartbeats
- * outnumber those that send heartbeats. It then resigns instead of fencing them.
+ * outnumber those that send heartbeats. The controller then resigns instead of fencing them.
  *
- * <p>The fault may be the brokers' own, so a node that resigned does not do so again for ten sessions, unless most
- * brokers reach it meanwhile. One instance therefore spans all terms of a node. Owned by the controller's loop.
+ * <p>The fault may be the brokers' own, so a node that resigned does not do so again for ten session timeouts, unless
+ * most brokers reach it meanwhile. One instance therefore spans all terms of a node. Owned by the controller's loop.
  */
 public final class ControllerReachability {
     private static final int RETRY_SESSIONS = 10;
@@ -50,13 +50,13 @@ public final class ControllerReachability {
         this.sessionNanos = config.sessionNanos();
     }
 
-    /** Forgets all silence at the start of a term. */
+    /** Restarts every broker's heartbeat timer at the start of a term. */
     public void reset(long nowNanos) {
         contacts.replaceAll((id, contact) -> new Contact(nowNanos));
         resigning = false;
     }
 
-    /** Discounts a pause of this process, during which heartbeats were not read. */
+    /** Extends the timers by the length of a pause of this process, during which heartbeats were not read. */
     public void discountPause(long nanos, long nowNanos) {
         for (Contact contact : contacts.values()) {
             contact.lastHeartbeatNanos += Math.min(nanos, nowNanos - contact.lastHeartbeatNanos);
@@ -103,7 +103,7 @@ public final class ControllerReachability {
         }
     }
 
-    /** After {@code RESIGN} the caller reports {@link #resignationStarted} if there is a successor. */
+    /** After {@code RESIGN}, call {@link #resignationStarted} if another voter can take over. */
     public Verdict decide(long nowNanos) {
         if (2 * count(contact -> contact.heartbeatInTerm && !isSilent(contact, nowNanos)) > contacts.size()) {
             attempted = false;
@@ -125,7 +125,7 @@ public final class ControllerReachability {
         return Verdict.RESIGN;
     }
 
-    /** Suspends fencing for one session. */
+    /** Suspends fencing for one session timeout. */
     public void resignationStarted() {
         resigning = true;
     }

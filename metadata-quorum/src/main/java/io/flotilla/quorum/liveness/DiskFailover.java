@@ -3,11 +3,11 @@ package io.flotilla.quorum.liveness;
 import java.util.List;
 
 /**
- * Decides when a Raft leader with a stalled disk resigns: only if the other voters would do better. The leader
- * replicates entries before its own fsync, so it measures their disks with no-ops. Not thread-safe.
+ * Decides when a Raft leader with a stalled disk resigns: only if the other voters' disks are much faster. It measures
+ * them by timing no-op entries, which the leader replicates without waiting for its own fsync. Not thread-safe.
  */
 public final class DiskFailover {
-    /** Two no-ops in a row must take at most this fraction of the local stall. */
+    /** The leader resigns only if its stall is at least this many times as long as each of the last two no-ops. */
     private static final int SPEEDUP_MIN = 3;
 
     private static final long NONE = -1;
@@ -24,7 +24,7 @@ public final class DiskFailover {
      *
      * @param ready whether it has applied the first entry of its term, and so accepts no-ops
      * @param lastIndex end of its log, fsynced or not
-     * @param matchIndexes what each of the other voters has fsynced
+     * @param matchIndexes the last index that each of the other voters has fsynced
      */
     public record Leader(long term, boolean ready, long lastIndex, List<Long> matchIndexes) {
         boolean majorityWithoutLeaderHas(long index) {

@@ -15,12 +15,12 @@ public final class DiskStall {
     private static final long LIMIT_NANOS_MAX = 30_000 * MS;
     private static final long HISTORY_NANOS = 60_000 * MS;
 
-    /** The rest of a longer gap between ticks is a pause of the process, not disk latency. */
+    /** Time between two ticks beyond this limit counts as a process pause, not as disk latency. */
     private static final long TICK_NANOS_MAX = 500 * MS;
 
     private record Sample(long atNanos, long latencyNanos) {}
 
-    /** Recent probes that were slow enough to raise the limit, oldest first. */
+    /** Recent probes that were slow enough to raise the stall threshold, oldest first. */
     private final Deque<Sample> slow = new ArrayDeque<>();
 
     private long tickedAtNanos;
@@ -65,7 +65,7 @@ public final class DiskStall {
         return pendingNanos >= limitNanos();
     }
 
-    /** Twice the second-longest recent latency, so that one past hang does not delay detecting the next. */
+    /** The stall threshold, 2 to 30 s: twice the second-longest recent latency, so that one hang does not raise it. */
     long limitNanos() {
         return slow.stream()
                 .map(sample -> Math.min(2 * sample.latencyNanos(), LIMIT_NANOS_MAX))

@@ -1,16 +1,16 @@
 package io.flotilla.quorum.liveness;
 
 /**
- * Doubles the upper bound of the election timeout while elections fail, and halves it while a leader lasts. Durations
- * are multiples of the configured bound. Not thread-safe.
+ * Doubles the upper bound of the election timeout while elections fail, and halves it while the leader is stable. The
+ * {@code _TIMEOUTS} constants are multiples of the configured bound. Not thread-safe.
  */
 public final class ElectionBackoff {
     public static final int FACTOR_MAX = 16;
 
-    /** Unanswered pre-votes may also mean a partition, after which a long timeout would only delay recovery. */
+    /** A lower cap for unanswered pre-votes: after a network partition, a long timeout would only delay recovery. */
     private static final int PRE_VOTE_FACTOR_MAX = 4;
 
-    /** A normal failover may split a vote. */
+    /** A normal failover may take two terms, if the first vote is split. */
     private static final int TERMS_WITHOUT_BACKOFF = 2;
 
     private static final int STABLE_TIMEOUTS = 3;

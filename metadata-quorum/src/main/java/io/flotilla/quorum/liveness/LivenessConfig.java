@@ -19,7 +19,7 @@ public record LivenessConfig(
         }
     }
 
-    /** Defaults as in docs/design/controller.md, "Failure detection"; the session in milliseconds. */
+    /** The given session timeout, with the other defaults from docs/design/controller.md, "Failure detection". */
     public static LivenessConfig ofSessionMs(long sessionMs) {
         return new LivenessConfig(sessionMs * MS, 100 * MS, 50 * MS, 200 * MS, 500 * MS);
     }

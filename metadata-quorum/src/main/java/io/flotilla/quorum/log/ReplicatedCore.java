@@ -19,7 +19,7 @@ public interface ReplicatedCore {
      * @param command the bytes as submitted, never empty
      * @param term the term of the entry; a command issued in another term must be rejected
      * @param index the position of the entry in the log; strictly increasing, with gaps
-     * @return builds the reply; called only on the submitting node, before any other method
+     * @return builds the reply; called only on the submitting node, before the next call to this object
      */
     Supplier<byte[]> apply(byte[] command, long term, long index);
 

@@ -46,7 +46,7 @@ public final class ReplicaPlacement {
      * Chooses {@code count} of the candidates to join the present brokers, preferring racks that are not used yet.
      *
      * @param candidates at least {@code count}, none of them present
-     * @param rotation consecutive values spread the choice over equally good candidates
+     * @param rotation breaks ties; consecutive values pick different ones among equally good candidates
      */
     public static List<BrokerRegistration> extend(
             List<BrokerRegistration> present, List<BrokerRegistration> candidates, int count, long rotation) {

@@ -35,8 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adapts the core to Ratis's state machine interface. It shields Ratis from exceptions, failed futures and slow
- * snapshots; a failure of the core stops the process.
+ * Adapts the {@link ReplicatedCore} to Ratis's state machine interface. It shields Ratis from exceptions, failed
+ * futures and slow snapshots; a failure of the core stops the process.
  *
  * <p>Apply, snapshot and reload run on Ratis's updater thread; startTransaction runs in parallel on client threads;
  * preAppendTransaction runs in log order under the Raft lock.
@@ -55,7 +55,7 @@ final class CoreStateMachine extends BaseStateMachine {
     /** Runs once Ratis has formatted or opened its storage, before it listens or votes. A failure aborts the start. */
     private final CheckedRunnable<IOException> storageOpened;
 
-    /** Returned after a fatal error and left incomplete, so that Ratis does not count a half-applied entry as done. */
+    /** Returned after a fatal error. Incomplete until shutdown, so that Ratis counts no half-applied entry as done. */
     private final CompletableFuture<Message> halted = new CompletableFuture<>();
 
     private volatile boolean broken;
@@ -129,8 +129,8 @@ final class CoreStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Never throws, because a retry with the same call id would then hang forever. Accepts only commands from this
-     * process, because Ratis's client port has no authorization.
+     * Never throws, because Ratis would then hang forever on a retry with the same call id. Accepts only commands from
+     * this process, because Ratis's client port has no authorization.
      */
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) {
@@ -146,7 +146,7 @@ final class CoreStateMachine extends BaseStateMachine {
         return transaction;
     }
 
-    /** After this a command can no longer be cancelled. The exception does not make the leader step down. */
+    /** Rejects a cancelled command, without making the leader step down. After this, it is too late to cancel. */
     @Override
     public TransactionContext preAppendTransaction(TransactionContext transaction) throws StateMachineException {
         if (!(transaction.getStateMachineContext() instanceof Submission submission)
@@ -219,7 +219,7 @@ final class CoreStateMachine extends BaseStateMachine {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Runs before a new leader sends a request, which relies on its own vote, and before a follower responds to it. */
+    /** Makes the term and vote durable before a new leader sends its first request, or a follower responds to it. */
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
         fsync(storageSync::syncRenames);
@@ -260,10 +260,10 @@ final class CoreStateMachine extends BaseStateMachine {
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {
         configurationTerm = term;
-        fsync(storageSync::syncRenames); // before a snapshot lets Ratis purge the entry
+        fsync(storageSync::syncRenames); // makes the voter list durable before Ratis can purge its log entry
     }
 
-    /** Comes right after the term's own configuration entry was applied, on the same thread. */
+    /** Ratis calls this right after it applies the configuration entry that starts the term, on the same thread. */
     @Override
     public void notifyLeaderReady() {
         if (!broken) {
@@ -276,7 +276,7 @@ final class CoreStateMachine extends BaseStateMachine {
         leadership.lost();
     }
 
-    /** Ratis closes the division of a candidate that is out of the configuration, or whose election went wrong. */
+    /** Ratis calls this when it shuts down a candidate that is no longer a voter, or whose election hit an error. */
     @Override
     public void notifyServerShutdown(RoleInfoProto role, boolean everyGroup) {
         notInConfiguration = !everyGroup;

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Probes the metadata disk and carries out what {@link DiskFailover} decides. The timer ticks it, and neither touches
- * the disk nor takes a Ratis lock. Any thread may read the result.
+ * Probes the metadata disk and carries out what {@link DiskFailover} decides. {@link #tick} runs on the timer thread,
+ * and neither touches the disk nor takes a Ratis lock. Any thread may call {@link #stalledMs}.
  */
 final class DiskMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(DiskMonitor.class);

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies {@link ElectionBackoff} to a Ratis division. The upper bound limits how long a candidate waits for votes and
- * a leader for its majority. The lower bound stays fixed, because it sets the heartbeat interval.
+ * Applies {@link ElectionBackoff} to a Ratis division, the local member of the Raft group. Only the upper bound of the
+ * election timeout changes: it limits how long a candidate waits for votes and a leader for its majority. The lower
+ * bound stays fixed, because it sets the heartbeat interval.
  */
 final class ElectionTimeouts implements DivisionProperties {
     private static final Logger LOG = LoggerFactory.getLogger(ElectionTimeouts.class);
@@ -55,7 +56,7 @@ final class ElectionTimeouts implements DivisionProperties {
         int before = factor;
         factor = backoff.tick(info.getCurrentTerm(), state, nowNanos);
         if (factor != before) {
-            // Ratis reads this one instead until its first election ends.
+            // Until its first election ends, Ratis uses this setting instead of maxRpcTimeout().
             RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
                     division.getRaftServer().getProperties(), maxRpcTimeout());
             LOG.info(

@@ -20,7 +20,7 @@ final class FreeSpace {
     private static final long MIB = 1 << 20;
     private static final long ENOUGH = -1;
 
-    /** An early snapshot needs at least this much log, and at least this fraction of the snapshot's size. */
+    /** An early snapshot needs this much new log, and at least the last snapshot's size divided by the divisor. */
     private static final long WORTHWHILE_BYTES = MIB;
 
     private static final int WORTHWHILE_DIVISOR = 8;
@@ -31,7 +31,6 @@ final class FreeSpace {
     /** Free bytes at the last check if they were below the minimum, otherwise ENOUGH. */
     private volatile long shortBytes = ENOUGH;
 
-    /** Whether the last check failed. */
     private boolean checkFailed;
 
     /** Looked up once, because the lookup needs a file descriptor to read the mount table. */
@@ -88,10 +87,10 @@ final class FreeSpace {
     }
 
     /**
-     * Whether a snapshot now would free space. It is written before an older one is deleted, so it must fit, with a
-     * factor of two for growth. The log must be large enough too: snapshots do not help if other files fill the disk.
+     * Whether space is low and an early snapshot would help. Twice the last snapshot's size must be free, since the new
+     * one is written before an old one is deleted. There must also be enough log to purge.
      *
-     * @param logBytes of log since the last snapshot
+     * @param logBytes bytes of log since the last snapshot
      * @param snapshotBytes size of the last snapshot, 0 where there is none
      */
     boolean isSavedBy(long logBytes, long snapshotBytes) {

@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 /** Turns Raft's notifications, which may race and repeat, into an alternating sequence of ready and lost. */
 final class LeadershipEvents {
 
-    /** In place of a term: this node is not the leader. */
+    /** The term value that means that this node is not the leader. */
     static final long NONE = -1;
 
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipEvents.class);

@@ -13,7 +13,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 
-/** Collects the members of a division and their replication progress from Ratis. */
+/** Collects the members of the Raft group and their replication progress from Ratis. */
 final class Members {
 
     private static final long UNKNOWN = -1;

@@ -155,7 +155,7 @@ final class Membership {
         return current().stream().anyMatch(peer -> peer.getId().equals(Peers.id(nodeId)));
     }
 
-    /** The INTERNAL listener of a voter that was added; empty for an initial voter. */
+    /** The INTERNAL listener of a voter that joined the running quorum; empty for an initial voter. */
     Optional<String> internalEndpoint(int nodeId) {
         return current().stream()
                 .filter(peer -> peer.getId().equals(Peers.id(nodeId)))

@@ -108,7 +108,6 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
         return node.id();
     }
 
-    /** The quorum as seen from here. */
     public QuorumStatus status() {
         return node.status();
     }
@@ -124,8 +123,8 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
     }
 
     /**
-     * Whether a leader is known, the group is running, and the applied index is close to the commit index. With a
-     * stalled disk, any lag counts.
+     * Whether a leader is known, the group is running, and the applied index is close to the commit index. While the
+     * disk is stalled, any lag makes this false.
      */
     public boolean isReady() {
         return node.isReady() && !(disk.stalledMs() > 0 && node.isBehind());
@@ -200,7 +199,7 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
         return CompletableFuture.supplyAsync(() -> node.addVoter(voter, internalEndpoint), runtime.pool());
     }
 
-    /** The INTERNAL listener of a voter that was added; empty for an initial voter. */
+    /** The INTERNAL listener of a voter that joined the running quorum; empty for an initial voter. */
     public Optional<String> internalEndpoint(int nodeId) {
         return node.internalEndpoint(nodeId);
     }

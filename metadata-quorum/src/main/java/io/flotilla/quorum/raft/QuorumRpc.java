@@ -43,8 +43,8 @@ public final class QuorumRpc implements RpcType {
         return new GrpcFactory(parameters) {
             @Override
             public GrpcServices newRaftServerRpc(RaftServer server) {
-                // A vote request must outlast the longest election timeout. The transport reads its deadline here, from
-                // the setting that appenders read later.
+                // A vote request must outlast the longest election timeout. The transport reads its deadline now, from
+                // a setting that log appenders also read later, so raise it only while the transport is created.
                 RaftProperties properties = server.getProperties();
                 TimeDuration appendTimeout = Rpc.requestTimeout(properties);
                 TimeDuration voteTimeout = Rpc.timeoutMax(properties).multiply(ElectionBackoff.FACTOR_MAX);
@@ -84,9 +84,10 @@ public final class QuorumRpc implements RpcType {
         }
 
         /**
-         * Resumes at the index that the follower reports when it rejects a heartbeat. Ratis goes back past the match
-         * index only when entries are rejected, but sends none while it is idle or while its retry backoff exceeds the
-         * heartbeat interval, so a follower that lacks acknowledged entries would never catch up. Runs on gRPC threads.
+         * Resumes at the index that the follower reports when it rejects a heartbeat. Stock Ratis rewinds below the
+         * match index only if entries are rejected, and sends none while it is idle or its retry backoff exceeds the
+         * heartbeat interval. A follower that lost acknowledged entries would then never catch up. Runs on gRPC
+         * threads.
          */
         @Override
         protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {

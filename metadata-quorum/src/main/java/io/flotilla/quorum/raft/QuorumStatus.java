@@ -9,7 +9,7 @@ import java.util.OptionalInt;
  *
  * @param leader the current leader's node id, where known
  * @param term the current term
- * @param commitIndex everything up to here is committed, as far as this node knows
+ * @param commitIndex the highest index that this node knows to be committed
  * @param appliedIndex everything up to here is in this node's state; at most {@code commitIndex}
  * @param members voters and observers; only the leader knows their replication progress
  */

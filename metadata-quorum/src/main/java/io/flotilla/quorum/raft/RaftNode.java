@@ -58,7 +58,7 @@ final class RaftNode {
     private final Submissions submissions;
     private final RaftRuntime runtime;
 
-    /** Ids of administrative requests; they share no client id with commands. */
+    /** The Ratis client id for administrative requests, separate from the one for commands. */
     private final ClientId adminClient = ClientId.randomId();
 
     private final AtomicLong adminCalls = new AtomicLong();
@@ -159,7 +159,7 @@ final class RaftNode {
         }
     }
 
-    /** Requests a snapshot if purging the log would free more space than the snapshot needs. */
+    /** Requests a snapshot if space is low and purging the log would help; see {@link FreeSpace#isSavedBy}. */
     void requestSnapshotToFreeSpace(FreeSpace space) {
         if (snapshots.wouldSave(space)) {
             requestSnapshot();
@@ -208,7 +208,7 @@ final class RaftNode {
         return true;
     }
 
-    /** Leaves the successor to an election. Unlike a transfer, this works before the leader is ready. */
+    /** Steps down without naming a successor. Unlike a transfer, this works before the leader is ready. */
     private void stepDown() {
         try {
             server.transferLeadership(new TransferLeadershipRequest(
@@ -240,7 +240,7 @@ final class RaftNode {
                 matches));
     }
 
-    /** Lets callers retry elsewhere, when the local log cannot tell them the outcome. */
+    /** Fails all pending commands so that callers can retry elsewhere; for when the local log makes no progress. */
     void abandonSubmissions(String why) {
         submissions.abandonAll(Reason.NOT_LEADER, why);
     }
@@ -286,7 +286,7 @@ final class RaftNode {
                         + " ms; the current leader remains, try again");
     }
 
-    /** See {@link MetadataRaft#startElection}. Sends this node the request that a leader sends in a transfer. */
+    /** See {@link MetadataRaft#startElection}. Sends itself the request that a leader sends to transfer leadership. */
     boolean startElection(int failedLeader) {
         if (!leader().equals(OptionalInt.of(failedLeader))) {
             return false;
@@ -360,8 +360,8 @@ final class RaftNode {
     }
 
     /**
-     * Whether the division closed itself because this node was removed. A node that missed the configuration change is
-     * closed in the same way as one whose election hit a disk error, so a test write tells them apart.
+     * Whether Ratis closed the group because this node was removed. If the node missed its own removal, Ratis reports
+     * that just like a disk error during an election, so a test write tells the two apart.
      */
     boolean wasRemoved() {
         return !isVoter() || (machine.isNotInConfiguration() && membership.hasOthers() && isDiskWritable());
@@ -423,7 +423,7 @@ final class RaftNode {
         return new QuorumStatus(leader(), info.getCurrentTerm(), committed, applied, Members.of(division));
     }
 
-    /** The division's state; the server still reports RUNNING after the division has closed. */
+    /** The state of the Raft group on this node. Ratis's server still reports RUNNING after the group has closed. */
     LifeCycle.State lifeCycle() {
         return division.getInfo().getLifeCycleState();
     }

@@ -51,7 +51,7 @@ final class RaftSettings {
     }
 
     private static void log(RaftProperties properties, long preservedEntries) {
-        // A metadata entry after each commit doubles entries and fsyncs, only to know the commit index after a restart.
+        // Ratis would log its commit index after each commit, doubling entries and fsyncs, just for use at restart.
         Log.setLogMetadataEnabled(properties, false);
         // The default waits 1 ms between two appends to the same follower.
         Log.Appender.setWaitTimeMin(properties, TimeDuration.valueOf(0, TimeUnit.MILLISECONDS));
@@ -79,7 +79,7 @@ final class RaftSettings {
         Snapshot.setRetentionFileNum(properties, SNAPSHOTS_KEPT);
         Snapshot.setAutoTriggerEnabled(properties, true);
         Snapshot.setAutoTriggerThreshold(properties, 100_000);
-        // Ratis would call takeSnapshot, which only publishes an already written file; Snapshots takes the final one.
+        // takeSnapshot only publishes a file that is already written, so RaftNode.close takes the final snapshot.
         Snapshot.setTriggerWhenStopEnabled(properties, false);
     }
 

@@ -18,8 +18,8 @@ final class Replies {
     private Replies() {}
 
     /**
-     * A reply completes a submission only if it was never appended. Otherwise the log decides the outcome: apply
-     * reports a success, and an error reply is ambiguous.
+     * An error reply completes a submission only if its command was never appended. Otherwise the log decides the
+     * outcome: apply reports a success, and an error reply is ambiguous.
      */
     static void completeIfNotAppended(
             Submission submission, @Nullable RaftClientReply reply, @Nullable Throwable failure) {

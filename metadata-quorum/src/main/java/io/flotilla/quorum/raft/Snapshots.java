@@ -33,7 +33,7 @@ final class Snapshots {
 
     private static final Logger LOG = LoggerFactory.getLogger(Snapshots.class);
 
-    /** The policy that Ratis applies to the snapshots that it triggers. */
+    /** For the final snapshot; the same retention that Ratis applies after the snapshots that it triggers. */
     private static final SnapshotRetentionPolicy RETENTION = new SnapshotRetentionPolicy() {
         @Override
         public int getNumSnapshotsRetained() {
@@ -75,7 +75,7 @@ final class Snapshots {
         return storage;
     }
 
-    /** The newest snapshot on disk, also one that a leader has just installed. */
+    /** The newest snapshot on disk, including one that was just received from the leader. */
     @Nullable
     SingleFileSnapshotInfo latest() {
         return storage.loadLatestSnapshot();
@@ -120,7 +120,7 @@ final class Snapshots {
         return entriesSince.get() > 0;
     }
 
-    /** Whether a snapshot now would free more space than it needs. */
+    /** See {@link FreeSpace#isSavedBy}. */
     boolean wouldSave(FreeSpace space) {
         SingleFileSnapshotInfo newest = storage.getLatestSnapshot();
         return space.isSavedBy(

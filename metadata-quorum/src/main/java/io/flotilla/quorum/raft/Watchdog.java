@@ -33,7 +33,7 @@ final class Watchdog implements AutoCloseable {
     /** While space is low, an early snapshot is considered once in this many checks. */
     private static final int SAVING_CHECKS = 20;
 
-    /** Silent voters are probed once in so many checks. */
+    /** Silent voters are probed once in this many checks. */
     private static final int RECONNECT_CHECKS = 4;
 
     private final RaftNode node;
@@ -52,10 +52,10 @@ final class Watchdog implements AutoCloseable {
     /** Whether this node has been a voter since it started. Timer only. */
     private boolean wasVoter;
 
-    /** Checks since the division died. Timer only. */
+    /** Number of checks since Ratis closed the group. Timer only. */
     private int deadChecks;
 
-    /** Checks since space became short. Timer only. */
+    /** Number of checks since disk space became low. Timer only. */
     private int shortChecks;
 
     private int connectionChecks;
@@ -105,7 +105,7 @@ final class Watchdog implements AutoCloseable {
         }
     }
 
-    /** Ratis closes a division on its own (a failed apply, a very long pause) and its server still says RUNNING. */
+    /** Stops the node if Ratis closed the group by itself: after a removal, a failed apply or a very long pause. */
     private void stopIfDivisionDied() {
         LifeCycle.State state = node.lifeCycle();
         if (!state.isClosingOrClosed() && state != LifeCycle.State.EXCEPTION) {
@@ -167,7 +167,7 @@ final class Watchdog implements AutoCloseable {
         }
     }
 
-    /** The request takes Ratis's lock, which a thread that is blocked on the disk may hold. */
+    /** Runs on the pool, and not during a disk stall: the request takes a Ratis lock that a blocked thread may hold. */
     private void requestSnapshot(Runnable request) {
         if (disk.stalledMs() == 0) {
             runtime.pool().execute(request);

@@ -44,7 +44,7 @@ public final class ActiveController implements LeadershipListener, DeltaListener
     private final Ports ports;
     private final ControllerSettings settings;
     private final ControllerReachability reachability;
-    /** As of the last tick. */
+    /** Updated on each tick. */
     private volatile long appliedByAll = Long.MAX_VALUE;
 
     private volatile BiConsumer<Integer, Long> brokerAhead = (brokerId, revision) -> {};

@@ -81,9 +81,7 @@ final class BrokerStreams {
         }
     }
 
-    /**
-     * Rejects a heartbeat with an unregistered epoch: as stale, unless this node's metadata is older than the epoch.
-     */
+    /** Responds with STALE_BROKER_EPOCH, or with NOT_CONTROLLER if the epoch is newer than this node's metadata. */
     void rejectUnknownEpoch(HeartbeatCall call, HeartbeatRequest request) {
         MetadataImage image = metadata.image();
         if (request.getBrokerEpoch() > image.revision()) {

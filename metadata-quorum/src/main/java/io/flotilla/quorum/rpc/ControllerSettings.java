@@ -9,7 +9,7 @@ import java.util.Map;
  * @param clusterId the id for a new cluster; empty to generate one
  * @param liveness the timeouts of broker failure detection
  * @param staticConfigs the cluster-wide keys that its server.properties sets
- * @param balancing the automatic leader rebalance
+ * @param balancing the settings of the automatic leader rebalance
  */
 public record ControllerSettings(
         String clusterId, LivenessConfig liveness, Map<String, String> staticConfigs, LeaderBalancing balancing) {

@@ -203,7 +203,7 @@ final class ControllerTerm {
         }
     }
 
-    /** Decisions read only replicated state, so this controller's file takes effect through the log. */
+    /** Replicates this controller's server.properties defaults, because decisions may read only replicated state. */
     private void publishStaticConfigs(long nowNanos) {
         Map<String, String> published = image().brokerConfigs().of(BrokerConfigsImage.STATIC_CONTROLLER);
         if (image().featureLevel() < FeatureRange.CLUSTER_DEFAULTS

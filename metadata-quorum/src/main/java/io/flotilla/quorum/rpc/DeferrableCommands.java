@@ -48,7 +48,7 @@ final class DeferrableCommands {
                 operation.getAlterConfigs().getAlterationsList().stream()
                         .flatMap(alteration -> alteration.getChangesList().stream())
                         .anyMatch(ConfigChange::hasValue);
-            // A revocation may be a new DENY or a new password.
+            // Even additions may revoke access, as a DENY ACL or a new password does, so security changes cannot wait.
             case ALTER_SECURITY, ELECT_LEADERS, UPDATE_FEATURES, OPERATION_NOT_SET -> false;
         };
     }

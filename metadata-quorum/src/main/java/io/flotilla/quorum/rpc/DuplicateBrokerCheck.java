@@ -34,7 +34,9 @@ final class DuplicateBrokerCheck {
                         result == ProbeResult.ALIVE ? Optional.of(error(registered, request)) : Optional.empty());
     }
 
-    /** The usual restart, of a fenced broker on its own disks, must not wait for a probe. */
+    /**
+     * False for a retried registration, and for a fenced broker that restarts on its own disks: both skip the probe.
+     */
     private static boolean isSuspect(BrokerRegistration registered, RegisterBrokerRequest request) {
         var incarnation = Ids.bytes(registered.incarnation());
         boolean sameDisks = request.getLogDirsList().stream()
@@ -43,8 +45,8 @@ final class DuplicateBrokerCheck {
     }
 
     /**
-     * An error without a retry delay makes the process mark its directories as a duplicate's. A process whose
-     * directories held an earlier registration is spared that: it may be the real broker, replaced while it was down.
+     * An error without a retry delay makes the process stop and mark its log directories as a duplicate's. If they
+     * record an earlier registration, the error has a delay: this may be the real broker, replaced while it was down.
      */
     private static FlotillaError error(BrokerRegistration registered, RegisterBrokerRequest request) {
         String inUse = "node.id " + registered.brokerId() + " is in use by the running broker at "

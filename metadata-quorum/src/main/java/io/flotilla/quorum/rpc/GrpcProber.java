@@ -29,7 +29,7 @@ public final class GrpcProber implements Prober {
 
     private static final int INCARNATION_LENGTH = 16;
 
-    /** A closed port: nothing runs tcpmux any more. */
+    /** Port 1 (tcpmux) is obsolete, so a connection to it is almost certainly refused. */
     private static final Endpoint CLOSED_PORT = new Endpoint("127.0.0.1", 1);
 
     private final Function<Endpoint, ManagedChannel> channels;

@@ -59,9 +59,7 @@ public final class IntroduceHandler {
         return response.build();
     }
 
-    /**
-     * A combined node stays registered as a broker; a controller-only node is known only by its replication progress.
-     */
+    /** Whether the node has run before: it is registered as a broker, or has replicated part of the Raft log. */
     private static boolean hasSeen(int node, QuorumStatus now, MetadataImage image) {
         return image.brokers().broker(node).isPresent()
                 || now.members().stream()

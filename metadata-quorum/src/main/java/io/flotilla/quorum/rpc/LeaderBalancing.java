@@ -9,7 +9,7 @@ import io.flotilla.proto.internal.v1.BalanceLeadersCommand;
  * @param imbalancePercentMax the percentage of a broker's preferred partitions that other brokers may lead
  */
 public record LeaderBalancing(boolean enabled, int intervalSeconds, int imbalancePercentMax) {
-    /** Limits concurrent moves, because a partition accepts no writes while its leader drains. */
+    /** Limits concurrent moves, because a partition accepts no writes while its leadership is being transferred. */
     private static final int MOVES_MAX = 50;
 
     /** Kafka's defaults: every 300 s, above 10 percent. */

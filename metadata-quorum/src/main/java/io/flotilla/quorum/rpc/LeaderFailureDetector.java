@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * brokers: a closed connection, then two refused ones. The voters then start elections, staggered by node id. Safety
  * does not depend on it: a false positive costs one term, and the election timeout covers the other failures.
  *
- * <p>One loop ticks it. Any thread may close it, before the quorum is closed.
+ * <p>A single thread calls {@link #tick}. Any thread may close it, before the quorum is closed.
  */
 public final class LeaderFailureDetector implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderFailureDetector.class);
@@ -28,7 +28,7 @@ public final class LeaderFailureDetector implements AutoCloseable {
     /** An exiting process closes its connections before its listener, so an inconclusive probe is retried. */
     private static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** By then the election timeout has expired. */
+    /** After this many probes, Raft's election timeout has expired anyway. */
     private static final int PROBES_MAX = 10;
 
     /** An election takes tens of milliseconds, and the next candidate must not disrupt it. */
@@ -63,7 +63,7 @@ public final class LeaderFailureDetector implements AutoCloseable {
 
     /**
      * @param locator where the active controller is, as this node knows it
-     * @param channels opens a channel to an endpoint without blocking; the watch shuts it down
+     * @param channels opens a channel to an endpoint without blocking; the detector shuts it down
      */
     public LeaderFailureDetector(
             Clock clock,

@@ -133,7 +133,7 @@ public final class QuorumChanges {
                 .thenApply(outcome -> outcome.map(this::step).orElseGet(() -> inProgress(purpose.text())));
     }
 
-    /** Returns the running change with that purpose, or starts it. */
+    /** Returns the future of the same change if it was already started, and otherwise starts it. */
     private synchronized CompletableFuture<QuorumChange> startOrJoin(
             Purpose purpose, Supplier<CompletionStage<QuorumChange>> change) {
         Running now = running;

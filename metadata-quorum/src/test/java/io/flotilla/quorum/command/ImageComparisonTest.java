@@ -47,7 +47,7 @@ class ImageComparisonTest {
     void divergedFollowerReportsAdviceAndKeepsRunning() throws IOException {
         ControllerState healthy = voterLike(leader);
         ControllerState wrong = voterLike(leader);
-        // The same command, and a placement that came out differently on one voter.
+        // Simulates divergence: a different seed gives one voter a different replica placement.
         Command.Builder creation = TestCluster.create(leader.newTopic("orders").setPartitions(3));
         apply(leader, creation.setSeed(1));
         apply(healthy, creation);
@@ -123,7 +123,7 @@ class ImageComparisonTest {
     }
 
     @Test
-    void aVoterThatNeverHadThatRevisionHasNothingToCompare() throws IOException {
+    void voterThatNeverHadTheComparedRevisionReportsNothing() throws IOException {
         ControllerState early = voterLike(leader);
         advanceToRevision1000(leader);
 
@@ -138,7 +138,7 @@ class ImageComparisonTest {
     }
 
     @Test
-    void aVoterThatLoadedExactlyThatRevisionCompares() throws IOException {
+    void voterThatLoadedASnapshotOfTheComparedRevisionDetectsAMismatch() throws IOException {
         advanceToRevision1000(leader);
         ControllerState voter = voterLike(leader);
         MetadataImage other = leader.image().withNextProducerId(7);

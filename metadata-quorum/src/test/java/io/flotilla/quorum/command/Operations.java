@@ -101,7 +101,7 @@ public final class Operations {
                         .addTopics(NewPartitions.newBuilder().setTopic(topic).setCount(count)));
     }
 
-    /** The same config change as a deletion. */
+    /** Turns a config change into a deletion of the same key. */
     public static AdministrativeOperation.Builder deleting(AdministrativeOperation.Builder config) {
         config.getAlterConfigsBuilder()
                 .getAlterationsBuilder(0)

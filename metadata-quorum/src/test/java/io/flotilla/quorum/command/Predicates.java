@@ -13,7 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The predicates OneLeaderPerEpoch, MonotoneEpochs and ControllerShape, checked after every revision. */
+/** Invariants checked after every revision: one leader per epoch, monotonic epochs, and consistent ISR and ELR. */
 final class Predicates {
     private final Map<LeaderEpoch, Leadership> leaderships = new HashMap<>();
     private MetadataImage before = MetadataImage.EMPTY;

@@ -235,7 +235,7 @@ public final class TestCluster {
         return Command.newBuilder().setSeed(11).setCreateTopics(create);
     }
 
-    /** A topic of one partition with these replicas, all in service. */
+    /** Creates a topic with one partition on these brokers. */
     public TopicId topic(String name, Map<String, String> configs, Integer... replicas) {
         TopicToCreate.Builder topic = newTopic(name).putAllConfigs(configs);
         topic.addAssignmentsBuilder().addAllBrokerIds(List.of(replicas));

@@ -43,7 +43,7 @@ class DecisionLogTest {
     }
 
     @Test
-    void theStepsOfOneDecisionAreOneEntry() {
+    void severalChangesInOneRevisionAreRecordedAsOneEntry() {
         create("created");
         decide("moved", new PartitionSet(ORDERS, 0, led(2)), new PartitionSet(ORDERS, 0, led(3)));
 

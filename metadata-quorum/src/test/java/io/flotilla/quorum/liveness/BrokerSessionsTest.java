@@ -84,7 +84,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void responseFromAnotherIncarnationCountsAsARefusal() {
+    void probeResponseFromAnotherIncarnationCountsLikeARefusedConnection() {
         BrokerSessions sessions = active(3);
 
         assertThat(fencedAfter(sessions, 3, ProbeResult.REFUSED, ProbeResult.ANOTHER_INCARNATION))
@@ -132,7 +132,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void aHeartbeatBetweenTheProbesClearsTheBroker() {
+    void aHeartbeatBetweenTheTwoProbesPreventsFencing() {
         BrokerSessions sessions = active(3);
         sessions.streamClosed(3, 3, true, now);
         sessions.due(now);
@@ -147,7 +147,7 @@ class BrokerSessionsTest {
     }
 
     @Test
-    void byProbeOnlyAMinorityIsFencedPerSession() {
+    void failedProbesFenceOnlyAMinorityOfBrokersPerSessionTimeout() {
         for (int count = 1; count <= 7; count++) {
             BrokerSessions sessions = active(count);
             int fenced = 0;

@@ -42,7 +42,7 @@ class DiskFailoverTest {
     }
 
     @Test
-    void aHungLeaderYieldsToSlowFollowers() {
+    void aHungLeaderResignsEvenIfItsFollowersDisksAreSlow() {
         assertThat(resignsAfterMs(60_000, HUNG, 3_000, 3_000)).isPositive();
     }
 
@@ -53,7 +53,7 @@ class DiskFailoverTest {
     }
 
     @Test
-    void oneOrTwoVotersNeverResign() {
+    void aHungLeaderDoesNotResignInAQuorumOfOneOrTwoVoters() {
         assertThat(resignsAfterMs(60_000, HUNG)).isEqualTo(NEVER);
         assertThat(resignsAfterMs(60_000, HUNG, 5)).isEqualTo(NEVER);
         assertThat(disk.isStalled()).isTrue();

@@ -43,7 +43,7 @@ class ElectionBackoffTest {
     }
 
     @Test
-    void unansweredPreVotesBackOffLess() {
+    void unansweredPreVotesRaiseTheTimeoutAtMostFourfold() {
         assertThat(spend(600, State.CANDIDATE)).isEqualTo(4);
     }
 

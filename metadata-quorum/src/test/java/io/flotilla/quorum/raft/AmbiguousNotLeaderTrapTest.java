@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Trap: Ratis returns NotLeader for a command that is already in its log, and commits it afterwards. */
+/** Ratis pitfall: it returns NotLeader for a command that is already in its log, and commits it afterwards. */
 @Tag("slow")
 class AmbiguousNotLeaderTrapTest {
 
@@ -50,7 +50,7 @@ class AmbiguousNotLeaderTrapTest {
     }
 
     @Test
-    void theSameCommandIsReportedAsApplied() throws Exception {
+    void commandCommittedAfterTheLeaderSteppedDownIsReportedAsApplied() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
                 NetworkFaults network = new NetworkFaults()) {
             Member leader = quorum.leader();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Traps: a callback of the state machine that throws or fails hangs callers, closes the group, or stalls reads. */
+/** Ratis pitfalls: if a state machine callback throws or fails, callers hang, the group closes, or reads stall. */
 @Tag("slow")
 class CallbackTrapsTest {
 
@@ -106,7 +106,7 @@ class CallbackTrapsTest {
     }
 
     @Test
-    void anInvariantBreachInTheCoreStopsTheProcessAndNothingElse() throws Exception {
+    void exceptionInApplyStopsTheProcessAndNoLaterCommandIsApplied() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory)) {
             Member member = quorum.leader();
             member.apply("a");

@@ -17,16 +17,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Trap: after one failed write, Ratis's log rejects appends until the process restarts, even if the disk recovers. The
- * test simulates a full disk with an IOException at the next segment roll: every possible segment name is a dangling
- * link.
+ * Ratis pitfall: after one failed write, the log rejects appends until the process restarts, even if the disk recovers.
+ * The test simulates a full disk with an IOException at the next segment roll: every possible segment name is a
+ * dangling link.
  */
 @Tag("slow")
 class FailedLogTrapTest {
 
     private static final String MEGABYTE = "x".repeat(MetadataRaft.COMMAND_BYTES_MAX);
 
-    /** More than fit into a segment. */
+    /** This many 1 MiB commands do not fit into one log segment. */
     private static final int COMMANDS = 20;
 
     @TempDir

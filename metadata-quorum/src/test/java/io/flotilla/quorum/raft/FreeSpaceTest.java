@@ -22,7 +22,7 @@ class FreeSpaceTest {
 
     private static final long MIB = 1 << 20;
 
-    /** No disk has so much. */
+    /** A free space threshold that no disk can meet. */
     private static final long NEVER_ENOUGH = Long.MAX_VALUE / 4;
 
     @TempDir
@@ -92,7 +92,7 @@ class FreeSpaceTest {
     }
 
     @Test
-    void earlySnapshotMustFitTwiceAndPurgeEnoughLog() {
+    void earlySnapshotNeedsTwiceItsSizeFreeAndEnoughLogToPurge() {
         FreeSpace space = new FreeSpace(directory, 80 * MIB);
         assertThat(space.isSavedBy(100 * MIB, 0)).isFalse(); // there is room
 

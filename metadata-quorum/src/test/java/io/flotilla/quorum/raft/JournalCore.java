@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
-/** A core that remembers every command; {@code boom} breaks an invariant. Replies with the number of commands. */
+/** A state machine that records every command and replies with their count. The command {@code boom} throws. */
 public final class JournalCore implements ReplicatedCore {
 
     static final String BOOM = "boom";

@@ -70,7 +70,7 @@ class LeadershipEventsTest {
     }
 
     @Test
-    void aTermThatIsOverNeverBeginsAgain() {
+    void lateReadyNotificationForALostTermIsIgnored() {
         events.ready(1);
         events.lost();
         events.ready(1);

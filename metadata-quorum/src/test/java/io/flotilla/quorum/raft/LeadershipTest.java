@@ -158,8 +158,8 @@ class LeadershipTest {
     }
 
     /**
-     * Trap: a leader that lost its majority starts no election for a while, even if it alone has the newest entry and
-     * no other node can win. Prints how long that takes.
+     * Ratis pitfall: a leader that lost its majority starts no election for a while, even if it alone has the newest
+     * entry and no other node can win. Prints how long that takes.
      */
     @Test
     void deposedLeaderIsReelectedIfItAloneHasTheNewestEntry() throws Exception {
@@ -188,7 +188,7 @@ class LeadershipTest {
     }
 
     @Test
-    void aDivisionThatClosesItselfStopsTheProcess() throws Exception {
+    void processStopsWhenRatisClosesTheGroupByItself() throws Exception {
         RaftConfig config = Quorum.configOf(1, Quorum.freeVoters(1), directory);
         try (TestRuntime runtime = new TestRuntime()) {
             Submissions submissions = new Submissions(runtime.get().pool());

@@ -28,7 +28,7 @@ class MembershipTest {
     Path directory;
 
     @Test
-    void oneVoterBecomesThreeAndTheyOutliveTheFirst() throws Exception {
+    void quorumGrowsFromOneVoterToThreeAndSurvivesTheLossOfTheFirst() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory, RaftTuning.defaults())) {
             Member initial = quorum.leader();
             initial.apply("a");
@@ -54,7 +54,7 @@ class MembershipTest {
         }
     }
 
-    /** Its static configuration still lists only itself, with which it would elect itself at once. */
+    /** Node 1's static configuration still lists only itself; if it used that, it would elect itself at once. */
     @Test
     void restartedInitialVoterTakesTheVotersFromItsLog() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory, RaftTuning.defaults())) {
@@ -74,7 +74,7 @@ class MembershipTest {
     }
 
     @Test
-    void aRemovedVoterNoLongerCounts() throws Exception {
+    void aStoppedVoterCanBeRemovedAndTheQuorumKeepsCommitting() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
             Member leader = quorum.leader();
             List<Member> followers = quorum.followers();

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Trap: a follower acknowledges, without writing it, a request that starts at the same index as one that it is still
- * writing. The test acts as the leader and holds back the follower's fsync.
+ * Ratis pitfall: a follower acknowledges, without writing it, a request that starts at the same index as one that it is
+ * still writing. The test acts as the leader and holds back the follower's fsync.
  */
 class OverlappingAppendsTrapTest {
 

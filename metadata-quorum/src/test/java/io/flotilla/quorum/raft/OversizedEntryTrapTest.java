@@ -10,7 +10,7 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Trap: an entry above the appender's 4 MiB makes the leader step down, even a leader that is alone. */
+/** Ratis pitfall: an entry above the appender's 4 MiB limit makes the leader step down, even in a quorum of one. */
 class OversizedEntryTrapTest {
 
     @TempDir

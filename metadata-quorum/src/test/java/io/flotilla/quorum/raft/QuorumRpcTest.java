@@ -18,7 +18,7 @@ class QuorumRpcTest {
     }
 
     @Test
-    void firstEntriesOfTheLogCommitNothingBeyondThem() {
+    void requestWithoutAPreviousEntryCommitsAtMostItsOwnEntries() {
         assertThat(QuorumRpc.bounded(request(2).setLeaderCommit(7).build()).getLeaderCommit())
                 .isEqualTo(1);
     }

@@ -28,7 +28,7 @@ class RaftConfigTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "1", "1@", "1@host", "1@host:", "@host:1", "x@host:1", "1@host:x", "1@:9094"})
-    void aMalformedVoterIsQuoted(String text) {
+    void errorForAMalformedVoterQuotesItAndTheExpectedFormat(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Voter.parse(text))
                 .withMessageContaining("'" + text + "'")
@@ -36,7 +36,7 @@ class RaftConfigTest {
     }
 
     @Test
-    void aPortOutOfRangeIsNamed() {
+    void errorForAPortOutOfRangeNamesThePort() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Voter.parse("1@host:70000"))
                 .withMessageContaining("70000");
@@ -74,7 +74,7 @@ class RaftConfigTest {
     }
 
     @Test
-    void aJoiningNodeNamesNoVoters() {
+    void anEmptyVoterListIsAcceptedForAJoiningNode() {
         assertThat(config(9).voters()).isEmpty();
     }
 

@@ -26,7 +26,7 @@ import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** Ratis with our settings but none of our workarounds, to demonstrate each trap. */
+/** A Ratis server with our settings and transport but none of our other workarounds, to demonstrate its pitfalls. */
 public final class RawRatis implements AutoCloseable {
 
     private final RaftServer server;

@@ -123,7 +123,7 @@ class SnapshotsTest {
             leader.apply("afterwards");
             Await.until(
                     "the log", () -> back.core().commands().equals(leader.core().commands()));
-            // Ratis deletes what the snapshot replaced from another thread.
+            // Ratis deletes the log that the snapshot replaced asynchronously.
             Await.until("its own old log is gone", () -> firstLogIndexNow(quorum, back.id()) > 0);
             assertThat(back.stops()).isEmpty();
         }

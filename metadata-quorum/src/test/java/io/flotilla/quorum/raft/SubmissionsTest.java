@@ -114,7 +114,7 @@ class SubmissionsTest {
     }
 
     @Test
-    void onlyOurOwnClientIdIsFound() {
+    void submissionIsFoundOnlyUnderTheClientIdOfThisProcess() {
         assertThat(submissions.find(submissions.clientId(), command.callId())).isSameAs(command);
         assertThat(submissions.find(ClientId.randomId(), command.callId())).isNull();
     }

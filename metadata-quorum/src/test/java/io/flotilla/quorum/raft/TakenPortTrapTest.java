@@ -19,7 +19,7 @@ import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Trap: when Ratis cannot bind its port, it calls System.exit, bypassing every catch and finally. */
+/** Ratis pitfall: when it cannot bind its port, it calls System.exit, bypassing every catch and finally. */
 class TakenPortTrapTest {
 
     private static final int MAIN_SURVIVED = 42;
@@ -29,7 +29,7 @@ class TakenPortTrapTest {
     Path directory;
 
     @Test
-    void ratisAloneExitsTheProcess() throws Exception {
+    void stockRatisExitsTheProcessIfItsPortIsInUse() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Process process = new ProcessBuilder(
                             Path.of(System.getProperty("java.home"), "bin", "java")
@@ -64,7 +64,7 @@ class TakenPortTrapTest {
     }
 
     @Test
-    void theSameNodeStartsOnceThePortIsFree() throws Exception {
+    void nodeThatFailedToBindStartsOnceThePortIsFree() throws Exception {
         List<Voter> voters;
         RaftConfig config;
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Trap: a follower that comes back without its log stays empty for as long as its leader has nothing to append. */
+/** Ratis pitfall: a follower that returns without its log stays empty as long as the leader has nothing to append. */
 @Tag("slow")
 class WipedFollowerTrapTest {
 
@@ -26,7 +26,7 @@ class WipedFollowerTrapTest {
     @TempDir
     Path directory;
 
-    /** A chance leader change appends an entry and hides the trap, so the test then tries again. */
+    /** An incidental leader change appends an entry and hides the problem, so the test then tries again. */
     @Test
     void inRatisAWipedFollowerStaysEmptyUntilTheLeaderAppends() throws Exception {
         boolean stayedEmpty = false;

@@ -46,7 +46,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void aBrokerServesOnceItHasAppliedItsRegistrationAndReportedItsRecovery() {
+    void brokerIsUnfencedOnceItHasAppliedItsRegistrationAndReportedItsLogRecovery() {
         TestBroker broker = new TestBroker(controller, 1, 1).register().connect();
 
         assertThat(broker.send(broker.state().setAppliedRevision(broker.epoch() - 1))
@@ -86,7 +86,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void aBrokerThatAnswersTheProbeOnlyLostItsStream() {
+    void brokerThatLosesItsStreamButAnswersProbesIsNotFenced() {
         List<TestBroker> brokers = serving(3);
         controller.probes.put(3, ProbeResult.ALIVE);
 
@@ -126,7 +126,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void ifResigningFailsItFencesAndTriesAgainLater() {
+    void unreachableControllerThatFailsToResignFencesBrokersAndRetriesLater() {
         List<TestBroker> local = onlyOneOfThreeReaches(ProbeResult.ALIVE);
 
         beatFor(local, 30_000);
@@ -138,7 +138,7 @@ class ActiveControllerTest {
     }
 
     @Test
-    void aNewTermDoesNotResignAgainBeforeBrokersHaveReachedIt() {
+    void reelectedControllerThatIsStillUnreachableFencesInsteadOfResigningAgain() {
         beatFor(onlyOneOfThreeReaches(ProbeResult.ALIVE), 4000);
         controller.deposed();
 

@@ -43,7 +43,7 @@ final class ControllerNode implements AutoCloseable {
     static final int NODE = 1;
 
     final List<Command> submitted = new ArrayList<>();
-    /** The probe result by broker id; NO_ANSWER by default. */
+    /** The probe result by broker id; NO_RESPONSE by default. */
     final Map<Integer, ProbeResult> probes = new TreeMap<>();
 
     /** Whether another voter could take over. */

@@ -51,7 +51,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The controller's state on the real quorum of one voter. */
+/** The controller running on a real Raft quorum of one voter. */
 class ControllerOnRaftTest {
     @TempDir
     Path directory;

@@ -145,7 +145,7 @@ class ControllerServiceTest {
     }
 
     @Test
-    void onlyABrokerOfThisClusterShowsThatTheMetadataIsStale() {
+    void brokerAheadOfTheControllerIsReportedUnlessItBelongsToAnotherCluster() {
         TestBroker broker = TestBroker.serving(controller, 1);
         List<Long> ahead = new ArrayList<>();
         controller.active.whenBrokerIsAhead((id, revision) -> ahead.add(revision));
@@ -204,7 +204,7 @@ class ControllerServiceTest {
     }
 
     @Test
-    void aStaleLeadersProposalsAreRefusedAsAWhole() {
+    void alterPartitionFromAnUnregisteredBrokerFailsWithStaleBrokerEpoch() {
         var response = controller
                 .calls()
                 .alterPartition(AlterPartitionRequest.newBuilder()
@@ -237,7 +237,7 @@ class ControllerServiceTest {
     }
 
     @Test
-    void theFeedIsServedByAnyNode() {
+    void deposedControllerKeepsServingTheFeedAndNamesTheActiveOne() {
         TestBroker.serving(controller, 1);
         List<FollowResponse> received = follow("c1");
         controller.deposed();

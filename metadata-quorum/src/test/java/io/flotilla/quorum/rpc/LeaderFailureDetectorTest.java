@@ -141,7 +141,7 @@ class LeaderFailureDetectorTest implements Clock, LeaderFailureDetector.Candidat
     }
 
     @Test
-    void leaderMonitorsNoConnection() {
+    void nodeThatBecomesLeaderClosesItsMonitoringConnection() {
         pass(10);
         follower = false;
         pass(10);

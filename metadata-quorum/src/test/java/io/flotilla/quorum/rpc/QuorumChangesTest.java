@@ -111,7 +111,7 @@ class QuorumChangesTest {
     }
 
     @Test
-    void nonVoterCannotLeadOrBeRemovedAndTheLastVoterStays() {
+    void transferToANonVoterFailsRemovingItIsANoOpAndRemovingTheLastVoterFails() {
         assertThat(rejection(changes.transfer(7, FIRST)).code()).isEqualTo(ErrorCode.VOTER_NOT_FOUND);
         assertThat(changes.remove(7, FIRST).toCompletableFuture().join().state())
                 .as("a retry cannot tell that the first attempt removed it")

@@ -8,7 +8,7 @@ package io.flotilla.model.call;
  * @param host the caller's IP address; empty if unknown
  * @param listener name of the listener that received the request
  * @param deadlineNanos on the clock of {@link io.flotilla.model.time.Clock#nanos()}; Long.MAX_VALUE for none
- * @param traceId the caller's trace; may be empty
+ * @param traceId the caller's trace id; may be empty
  */
 public record CallContext(
         String principal, String clientId, String host, String listener, long deadlineNanos, String traceId) {
@@ -25,7 +25,7 @@ public record CallContext(
         return deadlineNanos != Long.MAX_VALUE && nowNanos - deadlineNanos >= 0;
     }
 
-    /** The same caller with the earlier of its own deadline and the given one. */
+    /** This context with the earlier of its own deadline and the given one. */
     public CallContext until(long otherDeadlineNanos) {
         return deadlineNanos != Long.MAX_VALUE && deadlineNanos - otherDeadlineNanos < 0
                 ? this

@@ -4,10 +4,10 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.List;
 
 /**
- * One revision: its records apply atomically.
+ * The records that take the metadata from one revision to the next; they apply atomically.
  *
  * @param previousRevision revision of the image that it applies to
- * @param revision revision of the resulting image; previousRevision + 1, except at the start of a new history
+ * @param revision revision of the resulting image; previousRevision + 1, except after a recovery from a lost majority
  */
 public record MetadataDelta(long previousRevision, long revision, List<MetadataRecord> records) {
     public MetadataDelta {

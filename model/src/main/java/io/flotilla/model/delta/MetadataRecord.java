@@ -13,7 +13,7 @@ import java.util.UUID;
 
 /** One decided change to the metadata. An image changes only by applying records in order. */
 public sealed interface MetadataRecord {
-    /** Sets the cluster id at bootstrap, or a new history id after a recovery. */
+    /** Sets the cluster id at bootstrap, or a new history id after a recovery from a lost majority. */
     record ClusterIdSet(String clusterId, String historyId) implements MetadataRecord {}
 
     /** The cluster's feature level changed. */
@@ -28,7 +28,7 @@ public sealed interface MetadataRecord {
     /** A broker is no longer part of the cluster. */
     record BrokerRemoved(int brokerId) implements MetadataRecord {}
 
-    /** A topic exists; its configs and partitions follow. */
+    /** A topic was created; its configs and partitions follow as separate records. */
     record TopicCreated(String name, TopicId id) implements MetadataRecord {}
 
     /** A topic was deleted, with its configs and partitions. */

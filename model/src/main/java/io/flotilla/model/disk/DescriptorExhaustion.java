@@ -9,7 +9,7 @@ public final class DescriptorExhaustion {
     public static final String ADVICE = "The process is out of file descriptors; raise ulimit -n (LimitNOFILE under"
             + " systemd), or fs.file-max if the whole system ran out.";
 
-    /** The JDK exposes no errno, only the text of glibc or musl at the end of the message. */
+    /** The JDK exposes no errno, only glibc's or musl's error text at the end of the exception's message. */
     private static final Pattern MESSAGE =
             Pattern.compile("(Too many open files( in system)?|No file descriptors available)\\)?$");
 

@@ -25,7 +25,7 @@ public interface Disk {
     /** Creates one directory, unless it exists. */
     void createDirectory(String path);
 
-    /** Opens a file that exists, else {@link DiskException.Kind#NOT_FOUND}. The caller closes it. */
+    /** Opens an existing file, or fails with {@link DiskException.Kind#NOT_FOUND}. The caller closes it. */
     DiskFile open(String path);
 
     /**
@@ -36,7 +36,7 @@ public interface Disk {
         return open(path);
     }
 
-    /** Creates an empty file, else {@link DiskException.Kind#ALREADY_EXISTS}. The caller closes it. */
+    /** Creates an empty file, or fails with {@link DiskException.Kind#ALREADY_EXISTS}. The caller closes it. */
     DiskFile create(String path);
 
     /** Atomically renames a file, replacing {@code to}, or a directory to an unused name. */
@@ -66,7 +66,7 @@ public interface Disk {
     /** Bytes that may still be written. */
     long freeBytes();
 
-    /** With more open files than this, some are fsynced and closed while in use. */
+    /** The limit on open file descriptors. Above it, some files are fsynced, closed, and reopened on their next use. */
     default int openFilesMax() {
         return Integer.MAX_VALUE;
     }

@@ -2,7 +2,7 @@ package io.flotilla.model.disk;
 
 import org.jspecify.annotations.Nullable;
 
-/** A storage failure. It takes the log directory offline, and the process keeps running. */
+/** A storage failure. It takes the log directory offline unless the caller handles it, as most do for a full disk. */
 public final class DiskException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -12,7 +12,7 @@ public final class DiskException extends RuntimeException {
         ALREADY_EXISTS,
         /** No space, or a quota is used up. */
         FULL,
-        /** Another process holds the directory. */
+        /** This or another process already holds the lock. */
         LOCKED,
         ACCESS_DENIED,
         /** The file was closed, or the disk lost its power since it was opened. */

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
  * that uses it: that closes the file for all threads.
  */
 public interface DiskFile extends AutoCloseable {
-    /** Whether the next operation has to reopen the file, which may wait for the disk. Does not block. */
+    /** Whether the open-file limit closed the descriptor, so that the next operation must reopen it. Does not block. */
     default boolean isEvicted() {
         return false;
     }

@@ -17,7 +17,7 @@ import java.util.TreeMap;
 /**
  * Error codes with Kafka's names and numbers; numbers from 10001 are Flotilla's own.
  *
- * <p>Source: org.apache.kafka.common.protocol.Errors, which a test compares this with.
+ * <p>A test checks them against org.apache.kafka.common.protocol.Errors.
  */
 public enum ErrorCode {
     UNKNOWN_SERVER_ERROR(-1, INTERNAL, false),

@@ -1,6 +1,6 @@
 package io.flotilla.model.error;
 
-/** Families of errors; each is one gRPC status code at the edge. */
+/** Categories of errors; each maps to the gRPC status code of the same name. */
 public enum ErrorKind {
     NOT_FOUND,
     OUT_OF_RANGE,

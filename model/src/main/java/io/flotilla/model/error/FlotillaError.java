@@ -9,7 +9,7 @@ import java.util.Optional;
  * @param message human-readable: the offending value, the limit, and the remedy
  * @param outcome whether the request may have had an effect
  * @param leader the node to retry on, if known
- * @param retryAfterMs how long to wait before a retry; 0 if waiting does not help
+ * @param retryAfterMs how long to wait before a retry; 0 if no delay is suggested
  */
 public record FlotillaError(
         ErrorCode code, String message, Outcome outcome, Optional<LeaderHint> leader, long retryAfterMs) {
@@ -32,7 +32,7 @@ public record FlotillaError(
         return new FlotillaError(code, message, outcome, leader, ms);
     }
 
-    /** The error as an exception, for callers that can do nothing else with it. */
+    /** Wraps the error in an exception, for code that cannot return it as a value. */
     public FlotillaException exception() {
         return new FlotillaException(this);
     }

@@ -1,13 +1,13 @@
 package io.flotilla.model.error;
 
-/** A rule that the code itself guarantees; a breach is a bug and stops the process. */
+/** Asserts conditions that the code itself guarantees; a violation is a bug and stops the process. */
 public final class Invariant {
     private Invariant() {}
 
     /**
-     * Throws {@link InvariantBroken} unless the rule holds.
+     * Throws {@link InvariantBroken} unless the condition holds.
      *
-     * @param message a format string that names the rule and the values, used only on a breach
+     * @param message a format string that describes the violation; formatted only if the check fails
      */
     public static void check(boolean holds, String message, Object... values) {
         if (!holds) {

@@ -9,7 +9,7 @@ public record DirectoryId(UUID value) implements Comparable<DirectoryId> {
         return UuidBytes.of(value);
     }
 
-    /** The id that {@link #bytes()} gave; throws IllegalArgumentException unless there are exactly 16 bytes. */
+    /** The inverse of {@link #bytes()}; throws IllegalArgumentException unless there are exactly 16 bytes. */
     public static DirectoryId of(byte[] bytes) {
         return new DirectoryId(UuidBytes.uuid(bytes));
     }

@@ -9,7 +9,7 @@ public record IncarnationId(UUID value) implements Comparable<IncarnationId> {
         return UuidBytes.of(value);
     }
 
-    /** The id that {@link #bytes()} gave; throws IllegalArgumentException unless there are exactly 16 bytes. */
+    /** The inverse of {@link #bytes()}; throws IllegalArgumentException unless there are exactly 16 bytes. */
     public static IncarnationId of(byte[] bytes) {
         return new IncarnationId(UuidBytes.uuid(bytes));
     }

@@ -11,12 +11,12 @@ public record TopicId(UUID value) implements Comparable<TopicId> {
         return UuidBytes.of(value);
     }
 
-    /** Puts the same 16 bytes at the buffer's position. */
+    /** Writes the 16 bytes of {@link #bytes()} at the buffer's position. */
     public void writeTo(ByteBuffer buffer) {
         UuidBytes.write(value, buffer);
     }
 
-    /** The id that {@link #bytes()} gave; throws IllegalArgumentException unless there are exactly 16 bytes. */
+    /** The inverse of {@link #bytes()}; throws IllegalArgumentException unless there are exactly 16 bytes. */
     public static TopicId of(byte[] bytes) {
         return new TopicId(UuidBytes.uuid(bytes));
     }

@@ -2,7 +2,7 @@ package io.flotilla.model.id;
 
 import java.util.Optional;
 
-/** The rule for topic names, which is Kafka's. */
+/** Validates topic names by Kafka's rules. */
 public final class TopicName {
     /** Longest legal name in characters; leaves room for a partition's number in a file name. */
     public static final int LENGTH_MAX = 249;

@@ -7,7 +7,7 @@ import java.util.Optional;
 /** The dynamic broker configs, with Kafka's names. */
 @SuppressWarnings("ImmutableEnumChecker") // the predicates of ValidValues are stateless
 public enum BrokerConfigKey {
-    /** Kafka's name and value (KIP-1066); single directories cannot be named yet. */
+    /** As in Kafka (KIP-1066), but only "*" or an empty list is accepted, not individual directories. */
     CORDONED_LOG_DIRS(
             "cordoned.log.dirs",
             "",
@@ -28,7 +28,7 @@ public enum BrokerConfigKey {
     MIN_INSYNC_REPLICAS("min.insync.replicas", "2", Scope.ALL, ValidValues.ints(1, Short.MAX_VALUE)),
     MESSAGE_MAX_BYTES("message.max.bytes", "1048588", Scope.ALL, ValidValues.ints(1024, 16 << 20)),
     UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", "false", Scope.ALL, ValidValues.BOOLEAN),
-    /** Named as in KIP-578. Replayed commands are decided against the default: changing it needs a feature level. */
+    /** From KIP-578. Log replay depends on the default value, so changing that value needs a new feature level. */
     MAX_BROKER_PARTITIONS("max.broker.partitions", "15000", Scope.ALL, ValidValues.ints(1, Integer.MAX_VALUE));
 
     /** The value of {@link #CORDONED_LOG_DIRS} that cordons a broker. */
@@ -72,7 +72,7 @@ public enum BrokerConfigKey {
         return this == MAX_BROKER_PARTITIONS ? FeatureRange.CLUSTER_DEFAULTS : FeatureRange.OPERATIONS;
     }
 
-    /** Whether the key has one default for the whole cluster. */
+    /** Whether the key can be set only for the whole cluster, not per broker. */
     public boolean isClusterWide() {
         return scope == Scope.ALL;
     }
@@ -91,7 +91,7 @@ public enum BrokerConfigKey {
         return Arrays.stream(values()).filter(k -> k.key.equals(key)).findFirst();
     }
 
-    /** Why a key cannot be set or unset for a broker, or for all; empty when it can. */
+    /** Returns why the key cannot be set or deleted for this broker id or the cluster default; empty if it can. */
     public static Optional<String> validateKey(int broker, String key) {
         Optional<BrokerConfigKey> known = named(key);
         if (known.isEmpty()) {

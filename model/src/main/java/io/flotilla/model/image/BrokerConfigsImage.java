@@ -4,7 +4,7 @@ import java.util.Optional;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
-/** Dynamic broker configs by broker id, and the layers that they fall back to under negative ids. */
+/** Dynamic broker configs by broker id. Negative ids hold the fallback layers: cluster defaults and static configs. */
 public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
     /** The layer of cluster-wide dynamic defaults. */
     public static final int ALL = -1;
@@ -54,13 +54,13 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
         return defaults;
     }
 
-    /** Only the {@link #STATIC_LOCAL} layer, which a snapshot from the controller does not replace. */
+    /** A copy with only the {@link #STATIC_LOCAL} layer, which a broker keeps when it loads a metadata snapshot. */
     public BrokerConfigsImage localOnly() {
         PMap<String, String> local = of(STATIC_LOCAL);
         return local.isEmpty() ? EMPTY : new BrokerConfigsImage(TreePMap.singleton(STATIC_LOCAL, local));
     }
 
-    /** Whether the broker gets no new replicas. */
+    /** Whether the broker is cordoned, and so gets no new replicas. */
     public boolean cordons(int broker) {
         return BrokerConfigKey.ALL_DIRECTORIES.equals(value(broker, BrokerConfigKey.CORDONED_LOG_DIRS));
     }

@@ -23,8 +23,8 @@ import java.util.TreeMap;
  *     delayed requests are rejected
  * @param fenced a fenced broker leads nothing and is in no ISR
  * @param shuttingDown the broker is in controlled shutdown: it gets no new leadership and joins no ISR
- * @param directoryMissing a log directory of a previous incarnation is missing, and this one has not served yet; an
- *     assigned replica without a log then counts as lost instead of new
+ * @param directoryMissing a log directory of a previous incarnation is missing, and this incarnation has not been
+ *     unfenced yet; an assigned replica without a log then counts as lost instead of new
  */
 public record BrokerRegistration(
         int brokerId,
@@ -42,7 +42,7 @@ public record BrokerRegistration(
     public static final String CLIENT_LISTENER = "CLIENT";
     /** Name of the listener for brokers and controllers. */
     public static final String INTERNAL_LISTENER = "INTERNAL";
-    /** No request stays in flight across this many restarts. */
+    /** Enough to reject delayed registrations, since no request stays in flight across this many restarts. */
     public static final int PREVIOUS_INCARNATIONS_MAX = 16;
 
     public BrokerRegistration {
@@ -51,7 +51,7 @@ public record BrokerRegistration(
         previousIncarnations = List.copyOf(previousIncarnations);
     }
 
-    /** Whether it may lead and be in an ISR. */
+    /** Whether the broker is in service: it may become a leader or join an ISR. */
     public boolean eligible() {
         return !fenced && !shuttingDown;
     }

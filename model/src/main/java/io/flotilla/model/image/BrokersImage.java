@@ -24,7 +24,7 @@ public record BrokersImage(PMap<Integer, BrokerRegistration> byId) {
         return byId.values();
     }
 
-    /** The brokers that may lead and be in an ISR, in the order of their ids. */
+    /** The brokers that are neither fenced nor shutting down, in the order of their ids. */
     public List<BrokerRegistration> eligible() {
         return byId.values().stream().filter(BrokerRegistration::eligible).toList();
     }

@@ -16,7 +16,7 @@ public record CleanupPolicy(boolean deletes, boolean compacts) {
 
     public static final CleanupPolicy DELETE = new CleanupPolicy(true, false);
 
-    /** Reads a list such as {@code compact,delete}; empty if it is invalid. An empty list keeps all records. */
+    /** Parses a list such as {@code compact,delete}; returns empty if it is invalid. "" means no cleanup at all. */
     public static Optional<CleanupPolicy> ofConfigValue(String value) {
         List<String> parts = value.isEmpty()
                 ? List.of()

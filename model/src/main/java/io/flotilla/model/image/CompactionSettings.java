@@ -10,7 +10,7 @@ import java.util.OptionalLong;
  *
  * @param policy whether the log is deleted by age and size, compacted, or both
  * @param dirtyRatioMin the share of uncompacted bytes, 0 to 1, at which a log is compacted
- * @param lagMsMin how long a record stays uncompacted at least
+ * @param lagMsMin the minimum time that a record stays uncompacted
  * @param lagMsMax after this long, a log is compacted whatever its dirty ratio
  * @param deleteRetentionMs how long a tombstone is retained after compaction
  */

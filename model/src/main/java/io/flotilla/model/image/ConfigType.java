@@ -14,10 +14,7 @@ public enum ConfigType {
     LIST,
     PASSWORD;
 
-    /**
-     * The value as Kafka describes it after parsing: {@code " False"} becomes {@code false}. An invalid value stays
-     * invalid.
-     */
+    /** Normalizes a value as Kafka does: {@code " False"} becomes {@code false}. An invalid value stays invalid. */
     public String normalize(String value) {
         String trimmed = value.trim();
         try {

@@ -34,11 +34,11 @@ public record FeatureRange(int min, int max) {
      *   <li>The names of SCRAM users may contain a colon, and ACLs may have all of Kafka's resource types and
      *       operations.
      *   <li>New partitions may have replicas on brokers that are out of service.
-     *   <li>The default replication factor does not count cordoned brokers, and the offsets topic grows to it. Topics
-     *       created during a cordon gain their replicas when it ends.
-     *   <li>The offsets topic holds negative offsets, and classic members of groups that are not classic.
+     *   <li>The default replication factor does not count cordoned brokers, and the offsets topic can be raised to it.
+     *       Topics created while a broker is cordoned gain their missing replicas when it is uncordoned.
+     *   <li>The offsets topic may hold negative offsets, and classic-protocol members of non-classic groups.
      *   <li>Log directories record the applied metadata revision, and a broker with newer logs than the metadata cannot
-     *       register. Partitions added after a recovery start at a raised epoch.
+     *       register. Partitions added after a lost-majority recovery start above the epochs that it skipped.
      * </ul>
      */
     public static final int KAFKA_PARITY = 8;

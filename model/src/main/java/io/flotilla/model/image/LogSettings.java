@@ -15,7 +15,7 @@ import java.util.OptionalLong;
  * @param compaction the cleanup policy and compaction settings
  * @param appendTimes whether timestamps are LogAppendTime instead of CreateTime
  * @param timestampBeforeMaxMs how far a record's timestamp may lie before the leader's clock
- * @param timestampAfterMaxMs how far it may lie after it
+ * @param timestampAfterMaxMs how far a record's timestamp may lie after the leader's clock
  */
 public record LogSettings(
         OptionalInt segmentBytes,
@@ -27,13 +27,13 @@ public record LogSettings(
         boolean appendTimes,
         OptionalLong timestampBeforeMaxMs,
         OptionalLong timestampAfterMaxMs) {
-    /** Largest segment: 1 GiB, well below what protobuf parsers read. */
+    /** Largest segment: 1 GiB, well below the 2 GiB limit of protobuf parsers. */
     public static final int SEGMENT_BYTES_MAX = 1 << 30;
 
     /** No overrides. */
     public static final LogSettings NONE = of(Map.of());
 
-    /** Reads configs that {@link TopicConfigKey} has checked. Kafka's ranges are wider than what a log supports. */
+    /** Reads configs that {@link TopicConfigKey} has checked, and clamps values to the ranges that a log supports. */
     public static LogSettings of(Map<String, String> configs) {
         OptionalLong bytes = number(configs, TopicConfigKey.SEGMENT_BYTES);
         return new LogSettings(

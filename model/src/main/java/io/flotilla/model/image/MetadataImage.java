@@ -10,8 +10,8 @@ import org.pcollections.TreePMap;
  * @param clusterId identity of the cluster; empty before bootstrap
  * @param historyId identifies the sequence of revisions; changes only on recovery from a lost majority; empty before
  *     bootstrap
- * @param revision dense count of changes, from 0 for the empty image
- * @param featureLevel gates changed behaviour, also on replay; 0 before bootstrap
+ * @param revision 0 for the empty image; rises by 1 with each change, and jumps in a recovery from a lost majority
+ * @param featureLevel selects version-dependent behaviour, also when the log is replayed; 0 before bootstrap
  * @param brokerConfigs the dynamic broker configs
  * @param nextProducerId the first unallocated producer id
  */
@@ -47,7 +47,7 @@ public record MetadataImage(
     /** Leader and partition epochs that a recovery skips; 2,000 recoveries fit into an int. */
     public static final int EPOCHS_PER_RECOVERY = 1 << 20;
 
-    /** The number of recoveries from a lost majority before a revision; -1 for revision -1. */
+    /** How many recoveries from a lost majority preceded this revision; -1 for revision -1. */
     public static long recoveriesBefore(long revision) {
         return Math.floorDiv(revision, REVISIONS_PER_RECOVERY);
     }
@@ -58,8 +58,8 @@ public record MetadataImage(
 
     /**
      * Whether producer id 0 has been allocated or still may be. Ids start at 1 if the first block is allocated at
-     * {@link FeatureRange#CLUSTER_DEFAULTS} or later, and at 0 otherwise. {@code nextProducerId} advances by even steps
-     * from there, so its parity records the start.
+     * {@link FeatureRange#CLUSTER_DEFAULTS} or later, and at 0 otherwise. {@code nextProducerId} only advances by even
+     * amounts, so it is even exactly if ids started at 0.
      */
     public boolean mayUseProducerIdZero() {
         return nextProducerId == 0 ? featureLevel < FeatureRange.CLUSTER_DEFAULTS : nextProducerId % 2 == 0;
@@ -208,7 +208,7 @@ public record MetadataImage(
                 .toList();
     }
 
-    /** The replication factor that a configured value of 0 stands for. */
+    /** The factor used if default.replication.factor is 0: the number of usable brokers, at most 3. */
     public int defaultReplicationFactor() {
         int usable = featureLevel >= FeatureRange.KAFKA_PARITY
                 ? uncordoned().size()

@@ -7,7 +7,8 @@ import java.util.List;
  *
  * @param target the final replicas, in order of preference; empty without a reassignment
  * @param adding the replicas that the current reassignment added, including those since dropped from its target
- * @param nextLeader the broker that leads once the leader has drained (R14), or {@link PartitionState#NO_LEADER}
+ * @param nextLeader the broker that takes over once the leader has finished its pending writes (R14), or
+ *     {@link PartitionState#NO_LEADER}
  */
 public record PartitionPlan(List<Integer> target, List<Integer> adding, int nextLeader) {
     /** Nothing is planned. */

@@ -12,7 +12,8 @@ import java.util.Optional;
  * @param leader broker id, or {@link #NO_LEADER}
  * @param leaderEpoch rises with every new leadership
  * @param partitionEpoch rises with every change
- * @param lastKnownLeader last leader while there is none, or {@link #NO_LEADER} when it must not be used
+ * @param lastKnownLeader the previous leader of a leaderless partition; {@link #NO_LEADER} if there is a leader, or
+ *     that broker lost its log
  * @param plan the pending reassignment and planned leader change
  */
 public record PartitionState(
@@ -37,7 +38,7 @@ public record PartitionState(
     }
 
     public List<Integer> replicaIds() {
-        Integer[] ids = new Integer[replicas.size()]; // without a stream, as below
+        Integer[] ids = new Integer[replicas.size()]; // no stream: this is a hot path
         for (int i = 0; i < ids.length; i++) {
             ids[i] = replicas.get(i).brokerId();
         }
@@ -53,13 +54,13 @@ public record PartitionState(
         return Optional.empty();
     }
 
-    /** The candidates of a clean election once this broker has left the ISR: the rest of it, or else the ELR (R6). */
+    /** The clean election candidates if this broker leaves the ISR: the other ISR members, or if none, the ELR (R6). */
     public List<Integer> cleanSuccessorsOf(int brokerId) {
         List<Integer> rest = isr.stream().filter(id -> id != brokerId).toList();
         return rest.isEmpty() ? elr : rest;
     }
 
-    /** Whether a log of this revision is the broker's current one, so that its loss is not recorded yet (R8, R19). */
+    /** False if the broker has no replica, or it was reassigned or marked lost after {@code logRevision} (R8, R19). */
     public boolean isCurrentLog(int brokerId, long logRevision) {
         return replica(brokerId)
                 .filter(replica -> replica.logRevision() <= logRevision)
@@ -81,8 +82,8 @@ public record PartitionState(
     }
 
     /**
-     * The number of replicas, which during a reassignment is the original number. So min ISR, which it caps, neither
-     * rises nor falls before the reassignment completes.
+     * The number of replicas, not counting those that a reassignment is adding. It caps min ISR, which therefore does
+     * not change until the reassignment completes.
      */
     public int replicationFactor() {
         int counted = 0;

@@ -3,10 +3,10 @@ package io.flotilla.model.image;
 /**
  * One replica of a partition, and the state of its log.
  *
- * @param assignmentRevision revision at which it was assigned; removing and adding again gives another (R8)
- * @param logRevision the revision from which its current log is valid: that of the assignment, or of the last recorded
- *     loss. Reports about an earlier log are ignored
- * @param lost whether its log was lost or it was added to an existing partition, and it has not been in sync since
+ * @param assignmentRevision metadata revision that assigned it; it changes if the replica is removed and re-added (R8)
+ * @param logRevision identifies its current log: the revision of the assignment, or of the last recorded log loss. Loss
+ *     reports with a lower revision are ignored
+ * @param lost set when its log is lost or a reassignment adds it; cleared when it joins the ISR
  */
 public record Replica(int brokerId, long assignmentRevision, long logRevision, boolean lost) {
     /** A replica of a new partition. */

@@ -93,7 +93,7 @@ public enum TopicConfigKey {
         return featureLevel;
     }
 
-    /** False for a key that is only stored and described. */
+    /** False for a key that is stored and returned by DescribeConfigs, but otherwise ignored. */
     public boolean hasEffect() {
         return compareTo(FLUSH_MESSAGES) < 0;
     }
@@ -107,7 +107,7 @@ public enum TopicConfigKey {
         return Arrays.stream(values()).filter(k -> k.key.equals(key)).findFirst();
     }
 
-    /** Why the key cannot be set or deleted at this feature level, where some voters may not know it; else empty. */
+    /** Returns an error message if the key is unknown, or needs a higher feature level to be set or deleted. */
     public static Optional<String> validateKey(int featureLevel, String key) {
         Optional<TopicConfigKey> known = named(key);
         if (known.isEmpty()) {

@@ -8,7 +8,7 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePVector;
 
 /**
- * One topic and its partitions by number, dense from 0.
+ * One topic and its partitions, numbered from 0 without gaps.
  *
  * @param configs the overrides set on this topic
  * @param defaults the cluster defaults that it inherits; maintained by {@link TopicsImage}
@@ -41,7 +41,7 @@ public record TopicImage(
         return defaults.equals(newDefaults) ? this : new TopicImage(name, id, configs, newDefaults, partitions);
     }
 
-    /** Replaces partition {@code number}, or adds it when it is the next one. */
+    /** Replaces partition {@code number}, or appends it if {@code number} equals the partition count. */
     public TopicImage withPartition(int number, PartitionState state) {
         if (number > partitions.size()) {
             throw new IllegalArgumentException(

@@ -5,7 +5,7 @@ import java.util.Map;
 /**
  * A topic's configuration with defaults filled in.
  *
- * @param durability what an acknowledgement survives; fixed at creation
+ * @param durability which failures an acknowledged record survives; fixed at creation
  * @param minInsyncReplicas acks=all needs at least this many in-sync replicas; before capping by the replication factor
  * @param maxMessageBytes largest batch accepted, bytes
  * @param uncleanLeaderElection whether a replica that may lack committed records may be elected

@@ -10,7 +10,7 @@ import org.pcollections.TreePMap;
  * All topics, by name and by id.
  *
  * @param defaults the configs that every topic inherits; derived from the broker configs by {@link MetadataImage}
- * @param partitionCount partitions of all topics
+ * @param partitionCount the total over all topics
  */
 public record TopicsImage(
         PMap<String, TopicImage> byName,

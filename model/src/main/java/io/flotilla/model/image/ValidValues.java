@@ -7,7 +7,7 @@ import java.util.function.Predicate;
 /**
  * The values that a dynamic config accepts, after {@link ConfigType#normalize}.
  *
- * @param description completes "must be"
+ * @param description the text that follows "must be" in the error message
  * @param test may throw NumberFormatException for an invalid value
  */
 public record ValidValues(ConfigType type, String description, Predicate<String> test) {

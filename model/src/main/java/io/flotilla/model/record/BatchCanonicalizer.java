@@ -3,10 +3,10 @@ package io.flotilla.model.record;
 import java.nio.ByteBuffer;
 
 /**
- * Brings any valid protobuf encoding of a batch, such as a stub that leaves out fields 1 to 5 sends, into the canonical
- * form. Unknown, repeated and missing fields are refused; {@code attributes} defaults to 0 and the producer's three
- * fields to -1. An absent {@code crc} is computed, a present one kept for {@link BatchCheck} to compare with the
- * canonical bytes.
+ * Converts any valid protobuf encoding of a batch to the canonical form of {@link BatchLayout}; for example, generated
+ * client code may omit fields 1 to 5. Unknown, repeated and missing required fields are rejected. {@code attributes}
+ * defaults to 0, and the producer id, epoch and sequence to -1. An absent {@code crc} is computed; a present one is
+ * kept for {@link BatchCheck} to verify.
  */
 public final class BatchCanonicalizer {
     private static final int CRC_FIELD = 5;
@@ -28,15 +28,15 @@ public final class BatchCanonicalizer {
         values[12] = BatchLayout.NO_SEQUENCE;
     }
 
-    /** The canonical entry, or why there is none. */
+    /** The batch in canonical form, or the reason for rejecting it. */
     public sealed interface Outcome {
-        /** From position 0 to the limit; still to be checked by {@link BatchCheck#produced}. */
+        /** The entry spans position 0 to the limit, and must still pass {@link BatchCheck#produced}. */
         record Canonical(ByteBuffer entry) implements Outcome {}
 
         record Refused(BatchDefect defect) implements Outcome {}
     }
 
-    /** Re-encodes the message between the two absolute positions, without its tag and length. Never throws. */
+    /** Re-encodes the message body between the two absolute positions, which excludes tag and length. Never throws. */
     public static Outcome canonicalize(ByteBuffer buffer, int bodyPosition, int bodyEnd) {
         if (bodyEnd - bodyPosition > BatchLayout.MAX_ENTRY_BYTES) {
             return new Outcome.Refused(new BatchDefect(

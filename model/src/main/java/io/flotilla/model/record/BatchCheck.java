@@ -11,8 +11,8 @@ public final class BatchCheck {
     private BatchCheck() {}
 
     /**
-     * Checks one entry of a log or of a replica fetch, {@code [position, limit)} holding at least the entry: canonical
-     * form, both checksums, every field.
+     * Checks the canonical form, both checksums and every field of a batch from a log or a replica fetch. The batch
+     * starts at {@code position} and must end at or before {@code limit}.
      */
     public static @Nullable BatchDefect stored(ByteBuffer buffer, int position, int limit) {
         var defect = prefix(buffer, position, limit, limit - position);
@@ -39,8 +39,8 @@ public final class BatchCheck {
     }
 
     /**
-     * Checks one entry that a producer sent: canonical form, {@code crc}, every field that producers own. Fields 1 to 4
-     * may hold anything.
+     * Checks the canonical form, {@code crc} and the producer-set fields of a batch that a producer sent. Fields 1 to
+     * 4, which the broker assigns, may hold anything.
      */
     public static @Nullable BatchDefect produced(ByteBuffer buffer, int position, int limit) {
         var defect = prefix(buffer, position, limit, limit - position);
@@ -100,10 +100,7 @@ public final class BatchCheck {
         return body(buffer, body, (int) Math.min(limit, position + size), Varint.value(length));
     }
 
-    /**
-     * Checks the tags and payload length of a body of {@code length} bytes, of which those before {@code limit} are
-     * read.
-     */
+    /** Checks the tags and payload length of a body of {@code length} bytes, reading only below {@code limit}. */
     private static @Nullable BatchDefect body(ByteBuffer buffer, int body, int limit, int length) {
         if (limit - body < BatchLayout.PAYLOAD_LENGTH + 1) {
             return truncated("the fields of a batch", limit - body);

@@ -2,7 +2,7 @@ package io.flotilla.model.record;
 
 import java.nio.ByteBuffer;
 
-/** The values of fields 6 to 14, written in front of a payload that is already in place. */
+/** Collects a batch's header fields 6 to 14, and writes the header in front of a payload that is already in place. */
 final class BatchFields {
     private int attributes;
     private int lastOffsetDelta;
@@ -40,8 +40,8 @@ final class BatchFields {
     }
 
     /**
-     * Writes tag, length and fields from {@code start} on, so that they end where the payload begins, and both
-     * checksums. Fields 1 to 3 are 0.
+     * Writes the whole header at {@code start}, with both checksums and with fields 1 to 3 set to 0. The payload must
+     * already be in place right after the header.
      */
     void writeAround(byte[] bytes, int start, int payloadLength) {
         var buffer = ByteBuffer.wrap(bytes);

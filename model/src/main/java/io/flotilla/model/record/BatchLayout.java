@@ -1,8 +1,9 @@
 package io.flotilla.model.record;
 
 /**
- * Where everything is in a stored batch. An entry is {@code 0A}, a minimal varint with the body's length, then the
- * body: fifteen one-byte tags in order, each before its value, the payload last. Positions are relative to the body.
+ * The canonical byte layout of a stored batch. An <em>entry</em> is one batch with its framing: the byte {@code 0A},
+ * the body's length as a minimal varint, then the body. The body holds all fifteen protobuf fields in order, each after
+ * a one-byte tag, with the payload last. Positions are relative to the body.
  */
 public final class BatchLayout {
     /** First byte of every entry: field 1 of {@code RecordBatches}, length-delimited. */
@@ -34,7 +35,7 @@ public final class BatchLayout {
     /** {@code crc} covers the body from here to its end. */
     public static final int CRC_START = 33;
 
-    /** Smallest body: every field and a payload length of one byte, of a batch that compaction has emptied. */
+    /** Size of a body with an empty payload, as in a batch from which compaction has removed all records. */
     public static final int MIN_BODY_BYTES = PAYLOAD_LENGTH + 1;
 
     /** Largest entry, tag and length included: 16 MiB. */
@@ -64,7 +65,7 @@ public final class BatchLayout {
     public static final int NO_SEQUENCE = -1;
     public static final int MAX_PRODUCER_EPOCH = Short.MAX_VALUE;
 
-    /** A field's tag byte, its position in the body, and the width of its value. */
+    /** A field's tag byte, and the position and width of its value in the body. */
     record FixedField(int number, String name, byte tag, int position, int width) {
         int tagPosition() {
             return position - 1;

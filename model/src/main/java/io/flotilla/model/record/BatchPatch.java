@@ -1,6 +1,6 @@
 package io.flotilla.model.record;
 
-/** Rewrites fields of a batch in place: the broker those that it assigns, the producer its identity. */
+/** Rewrites header fields of a batch in place, such as its base offset or producer id, and updates the checksums. */
 public final class BatchPatch {
     private BatchPatch() {}
 
@@ -16,7 +16,7 @@ public final class BatchPatch {
         }
     }
 
-    /** Sets fields 1 to 4 only, so the payload may be unchecked. */
+    /** Sets only fields 1 to 4. It does not touch the payload, which therefore need not be validated yet. */
     static void assignFields(BatchView batch, long baseOffset, int leaderEpoch, long appendTimeMs) {
         var buffer = batch.buffer();
         int body = batch.bodyPosition();
@@ -65,7 +65,7 @@ public final class BatchPatch {
         updateCrc(batch);
     }
 
-    /** Raises the base offset of an empty batch, for a log that already holds its first offsets. */
+    /** Raises the base offset of an empty batch and keeps its last offset, to trim an overlap with the log. */
     public static void beginAt(BatchView emptied, long baseOffset) {
         int delta = (int) (emptied.lastOffset() - baseOffset);
         assign(emptied, baseOffset, emptied.leaderEpoch(), emptied.appendTimeMs());
@@ -74,8 +74,8 @@ public final class BatchPatch {
     }
 
     /**
-     * Sets the last offset of a protobuf-encoded batch: not before its last record, and at most
-     * {@link Integer#MAX_VALUE} after its first offset.
+     * Sets the last offset of a protobuf-encoded batch. It must not be below that of the last record, or more than
+     * {@link Integer#MAX_VALUE} above the base offset.
      */
     public static void endAt(BatchView batch, long lastOffset) {
         int delta = (int) (lastOffset - batch.baseOffset());
@@ -89,7 +89,6 @@ public final class BatchPatch {
         updateCrc(batch);
     }
 
-    /** Recomputes {@code crc}. */
     static void updateCrc(BatchView batch) {
         int body = batch.bodyPosition();
         LittleEndian.writeInt(

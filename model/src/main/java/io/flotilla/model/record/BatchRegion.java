@@ -32,12 +32,12 @@ public final class BatchRegion implements Iterable<BatchView> {
         return end == start;
     }
 
-    /** The bytes, a fresh view with its own position. */
+    /** A new view of the bytes, with its own position. */
     public ByteBuffer bytes() {
         return buffer.slice(start, end - start);
     }
 
-    /** Walks the batches in order; throws {@link IllegalArgumentException} where no batch starts. */
+    /** Walks the batches in order; throws {@link IllegalArgumentException} on bytes that are not a batch. */
     @Override
     public Iterator<BatchView> iterator() {
         return new Iterator<>() {

@@ -7,9 +7,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rewrites a stored batch, keeping its offsets, epoch and producer: with fewer records or none for compaction, or in
- * the protobuf encoding. Only for batches that {@link BatchCheck} has passed. Each result is a new protobuf-encoded
- * entry, from 0 to its limit.
+ * Copies a stored batch, to drop records during compaction or to convert it from Kafka's encoding. The copy keeps the
+ * offsets, leader epoch and producer fields. Only for batches that {@link BatchCheck} has passed. Each result is a new
+ * protobuf-encoded entry, from 0 to its limit.
  */
 public final class BatchRewrite {
     /** {@code max_timestamp_ms} of a batch without records. */
@@ -120,7 +120,7 @@ public final class BatchRewrite {
         return assigned(entry(fields, payload.bytes(), payload.end()), batch);
     }
 
-    /** A produced batch with another encoding of the same records. */
+    /** Copies a produced batch and replaces its payload with another encoding of the same records. */
     static ByteBuffer withPayload(BatchView batch, Compression.Payload payload) {
         var fields = new BatchFields()
                 .attributes(batch.attributes())

@@ -22,7 +22,7 @@ public final class BatchValidator {
     private final ByteBuffer request;
     private final List<ByteBuffer> parts = new ArrayList<>();
 
-    /** The request up to this position is represented in {@link #parts}. */
+    /** {@link #parts} holds the request's batches up to this position, original or re-encoded. */
     private int replacedTo;
 
     private int reencodedBytes;
@@ -36,11 +36,10 @@ public final class BatchValidator {
         this.replacedTo = request.position();
     }
 
-    /** The outcome of a validation. */
     public sealed interface Result {}
 
     /**
-     * Batches that may be appended, with the record properties that the topic's own checks need.
+     * Batches that may be appended, with what the caller needs to check the topic's timestamp and key rules.
      *
      * @param batches the given buffer, unless a batch was re-encoded
      * @param minTimestampMs the smallest timestamp other than -1; Long.MAX_VALUE if there is none
@@ -55,7 +54,7 @@ public final class BatchValidator {
     /** The bytes that a validation processes, and whether it decompresses any. */
     public record Cost(long bytes, boolean decompresses) {}
 
-    /** Estimates the work from the headers of unchecked batches, up to the first one that is refused unread. */
+    /** Estimates the cost of validation from the batch headers alone; stops at a malformed or oversized batch. */
     public static Cost cost(ByteBuffer batches, int batchBytesMax) {
         long bytes = 0;
         boolean decompresses = false;

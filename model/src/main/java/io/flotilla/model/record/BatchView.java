@@ -39,7 +39,7 @@ public final class BatchView {
         return entry;
     }
 
-    /** Absolute position of the body. */
+    /** Absolute position of the first field's tag. */
     public int bodyPosition() {
         return body;
     }
@@ -144,7 +144,7 @@ public final class BatchView {
         return (attributes() & BatchLayout.TRANSACTIONAL) != 0;
     }
 
-    /** True when every record's timestamp is the batch's largest, set by the leader on append. */
+    /** True for LogAppendTime: every record's timestamp is {@code max_timestamp_ms}, which the leader set on append. */
     public boolean hasAppendTimestamps() {
         return (attributes() & BatchLayout.APPEND_TIMESTAMPS) != 0;
     }

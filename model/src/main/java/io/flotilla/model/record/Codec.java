@@ -2,7 +2,7 @@ package io.flotilla.model.record;
 
 import org.jspecify.annotations.Nullable;
 
-/** How a batch's payload is compressed; the id is what the attributes carry in bits 0 to 2. */
+/** How a batch's payload is compressed; the id is stored in bits 0 to 2 of the batch's attributes. */
 public enum Codec {
     NONE(0),
     /** RFC 1952. */

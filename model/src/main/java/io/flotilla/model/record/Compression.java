@@ -45,8 +45,8 @@ final class Compression {
     }
 
     /**
-     * The batch's payload in the portable form of its codec. Stops early, with an incomplete payload longer than
-     * {@code bytesMax}, if it does not fit.
+     * Re-encodes the payload with the same codec, in the framing that every client library reads. If it does not fit,
+     * this may stop early and return an incomplete payload longer than {@code bytesMax}.
      */
     static Payload portable(BatchView batch, ByteBuffer records, int bytesMax) {
         try {
@@ -67,7 +67,7 @@ final class Compression {
     }
 
     private static OutputStream portableStream(BatchView batch, OutputStream output) throws IOException {
-        if (batch.codec() == Codec.LZ4) { // larger blocks keep most of the ratio that linked blocks had
+        if (batch.codec() == Codec.LZ4) { // larger independent blocks compress almost as well as linked ones
             return new LZ4FrameOutputStream(
                     output,
                     batch.uncompressedSize() > CHUNK_BYTES

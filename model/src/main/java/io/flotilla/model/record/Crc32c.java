@@ -3,13 +3,11 @@ package io.flotilla.model.record;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/**
- * The Castagnoli checksum of a range of a buffer, heap or direct; the JDK computes it with the processor's instruction.
- */
+/** Computes the CRC32C of a range of a heap or direct buffer. */
 public final class Crc32c {
     private Crc32c() {}
 
-    /** Checksum of {@code [from, to)} in absolute positions; the buffer's position and limit stay. */
+    /** Checksum of {@code [from, to)} in absolute positions; the buffer's position and limit do not change. */
     public static int of(ByteBuffer buffer, int from, int to) {
         var crc = new CRC32C();
         if (buffer.hasArray()) {

@@ -27,7 +27,7 @@ final class Decompression {
     /**
      * A decompressed payload.
      *
-     * @param records a whole array
+     * @param records wraps a whole heap array
      * @param portable the payload is exactly one gzip member, raw Snappy block, LZ4 frame of independent blocks or zstd
      *     frame. Libraries disagree on everything else.
      */

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Validates the values of a batch's header fields, individually and against each other. */
 final class FieldCheck {
-    /** A record in a payload takes a tag and a length at least. */
+    /** Even an empty record takes one byte for its tag and one for its length. */
     private static final int MIN_RECORD_BYTES = 2;
 
     private FieldCheck() {}

@@ -88,12 +88,12 @@ public final class KafkaBatch {
         batch.putInt(CRC, Crc32c.of(batch, ATTRIBUTES, batch.limit()));
     }
 
-    /** Sets the two fields that lie outside Kafka's CRC. */
+    /** Kafka's CRC does not cover these two fields, so it stays valid. */
     static void assign(ByteBuffer batch, long baseOffset, int leaderEpoch) {
         batch.putLong(BASE_OFFSET, baseOffset).putInt(LEADER_EPOCH, leaderEpoch);
     }
 
-    /** Whether the payload is one Kafka batch with records, from which both kinds of consumer read the same. */
+    /** Whether the payload is exactly one non-empty Kafka batch whose header agrees with the entry's own fields. */
     static boolean matchesFields(BatchView entry) {
         ByteBuffer batch = entry.payload();
         return batch.limit() > HEADER_BYTES
@@ -106,7 +106,7 @@ public final class KafkaBatch {
                 && batch.getLong(MAX_TIMESTAMP_MS) == entry.maxTimestampMs();
     }
 
-    /** For an entry that {@link #matchesFields}. */
+    /** Whether both headers have the same base offset and leader epoch. {@link #matchesFields} must hold. */
     static boolean matchesAssignedFields(BatchView entry) {
         ByteBuffer batch = entry.payload();
         return batch.getLong(BASE_OFFSET) == entry.baseOffset() && batch.getInt(LEADER_EPOCH) == entry.leaderEpoch();

@@ -3,20 +3,19 @@ package io.flotilla.model.record;
 import java.nio.ByteBuffer;
 
 /**
- * Decides whether a Kafka producer's batch can be stored as it came: every Kafka client and {@link RecordReader} must
- * read the same records from it, and {@link BatchRewrite#toProtobuf} must be able to convert it. Reuses its
- * decompression buffer and allocates nothing per record. One thread at a time; the owner closes it.
+ * Decides whether a Kafka producer's batch can be stored without conversion: every Kafka client and
+ * {@link RecordReader} must read the same records from it, and {@link BatchRewrite#toProtobuf} must be able to convert
+ * it. Reuses its decompression buffer and allocates nothing per record. One thread at a time; the owner closes it.
  */
 public final class KafkaBatchValidator implements AutoCloseable {
-    /** Readers hold an object for each header of a record. */
+    /** Bounds memory use, because readers allocate an object for each header of a record. */
     public static final int HEADERS_PER_RECORD_MAX = 65_536;
 
-    /** Leaves room in the largest entry for a codec that expands the records. */
+    /** Size limit after conversion to protobuf; below the entry limit, since compression can enlarge data. */
     private static final int PROTOBUF_BYTES_MAX = BatchLayout.MAX_ENTRY_BYTES / 16 * 15;
 
     private final KafkaDecompressor decompressor;
 
-    /** The outcome of a validation. */
     public sealed interface Result {}
 
     /**
@@ -27,11 +26,11 @@ public final class KafkaBatchValidator implements AutoCloseable {
     public record Valid(int uncompressedSize, long minTimestampMs, long maxTimestampMs, int firstKeyless)
             implements Result {}
 
-    /** The batch cannot be stored as it came. */
+    /** The batch cannot be stored without conversion. */
     public enum Rejected implements Result {
         /** It decompresses to more than this validator's limit. */
         TOO_LARGE,
-        /** It is invalid, or is valid only once it has been converted. Conversion tells which. */
+        /** It is invalid, or merely encoded in an unusual way; the caller finds out by converting it to protobuf. */
         IRREGULAR
     }
 
@@ -41,8 +40,8 @@ public final class KafkaBatchValidator implements AutoCloseable {
     }
 
     /**
-     * Validates the bytes between the position and the limit of a writable buffer. In the header of a valid batch it
-     * corrects what the broker owns: the largest timestamp, and every attribute but the codec.
+     * Validates the bytes between the position and the limit of a writable buffer. If the batch is valid, this corrects
+     * its max timestamp in place and clears every attribute except the codec.
      */
     public Result validate(ByteBuffer bytes) {
         ByteBuffer batch = bytes.slice();
@@ -88,7 +87,7 @@ public final class KafkaBatchValidator implements AutoCloseable {
                 && KafkaBatch.crcMatches(batch);
     }
 
-    /** Without an id, some clients leave the epoch and the sequence at 0. No consumer looks at them then. */
+    /** Without a producer id, any epoch and sequence pass: some clients leave them at 0, and consumers ignore them. */
     private static boolean hasRegularProducer(ByteBuffer batch) {
         long id = batch.getLong(KafkaBatch.PRODUCER_ID);
         return id == BatchLayout.NO_PRODUCER_ID

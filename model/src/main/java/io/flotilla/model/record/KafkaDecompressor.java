@@ -19,7 +19,7 @@ final class KafkaDecompressor implements AutoCloseable {
     static final int TOO_LARGE = -1;
     static final int IRREGULAR = -2;
 
-    /** After the magic of a xerial stream: its version, and the oldest version that reads it. */
+    /** The two ints after the magic of a xerial stream: its version and minimum compatible version, both 1. */
     private static final long XERIAL_VERSIONS = 1L << Integer.SIZE | 1;
 
     private static final int ZSTD_DESCRIPTOR = 4;
@@ -58,7 +58,7 @@ final class KafkaDecompressor implements AutoCloseable {
         }
     }
 
-    /** The records of the last payload; valid until the next. */
+    /** The output of the last {@link #decompress} call; the next call overwrites it. */
     ByteBuffer output(int size) {
         return ByteBuffer.wrap(output, 0, size);
     }
@@ -113,7 +113,7 @@ final class KafkaDecompressor implements AutoCloseable {
         zstd.reset();
         var target = ByteBuffer.wrap(output);
         int end = input.limit();
-        zstd.decompressByteBufferStream(target, input.limit(1)); // given a whole frame, it may choose a single pass
+        zstd.decompressByteBufferStream(target, input.limit(1)); // one byte first, or zstd may use single-pass mode
         if (!zstd.decompressByteBufferStream(target, input.limit(end))) {
             return target.hasRemaining() ? IRREGULAR : TOO_LARGE;
         }
@@ -125,7 +125,7 @@ final class KafkaDecompressor implements AutoCloseable {
                 : IRREGULAR;
     }
 
-    /** The streaming decoder skips such a block, and the single-pass decoder rejects it. The frame is complete. */
+    /** zstd's streaming decoder skips such a block, but its single-pass decoder rejects it. Needs a complete frame. */
     private static boolean hasEmptyCompressedBlock(ByteBuffer frame) {
         // RFC 8878, section 3.1.1: the descriptor gives the widths of the window, dictionary id and content size.
         int descriptor = frame.get(ZSTD_DESCRIPTOR) & 0xFF;
@@ -149,7 +149,7 @@ final class KafkaDecompressor implements AutoCloseable {
                 || size <= 1L << (ZSTD_WINDOW_LOG_MIN + ((frame.get(ZSTD_WINDOW) & 0xFF) >> 3));
     }
 
-    /** A match that reaches beyond the window gives the two decoders different bytes, and neither reports it. */
+    /** If a match reaches beyond the window, the streaming and single-pass decoders silently return different bytes. */
     private boolean singlePassAgrees(ByteBuffer frame, int size) {
         ByteBuffer input = Decompression.onHeap(frame);
         var again = new byte[size];

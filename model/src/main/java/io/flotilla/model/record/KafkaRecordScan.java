@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
  * count from 0, and header keys in UTF-8.
  */
 final class KafkaRecordScan {
-    /** Fails every range check. */
+    /** Returned for an invalid varint; so low that every caller's range check rejects it. */
     private static final long MALFORMED = Long.MIN_VALUE;
 
     /** With -1 as the lower bound, no sum or difference of two timestamps overflows. */
     private static final long TIMESTAMP_MS_MAX = Long.MAX_VALUE / 2;
 
-    /** Upper bounds of what protobuf's tags and lengths add. */
+    /** The most bytes that conversion to protobuf adds per record and per header. */
     private static final int RECORD_GROWTH_BYTES = 8;
 
     private static final int HEADER_GROWTH_BYTES = 8;
@@ -29,13 +29,13 @@ final class KafkaRecordScan {
     private long maxTimestampMs = Long.MIN_VALUE;
     private int firstKeyless = -1;
 
-    /** @param bytes from 0 to the limit */
+    /** @param bytes the records, from position 0 to the limit */
     KafkaRecordScan(ByteBuffer bytes, long baseTimestampMs) {
         this.bytes = bytes;
         this.baseTimestampMs = baseTimestampMs;
     }
 
-    /** Whether the bytes are exactly this many regular records. Call it once, before the other methods. */
+    /** Whether the bytes are exactly this many acceptable records. Call it once, before the other methods. */
     boolean isRegular(int count) {
         if (!isTimestamp(baseTimestampMs)) {
             return false;

@@ -12,7 +12,8 @@ import net.jpountz.xxhash.XXHashFactory;
 
 /**
  * Decodes the LZ4 frame format into a buffer of known size. lz4-java's frame reader rejects linked blocks, the default
- * of liblz4 and its bindings, and sizes its buffers by the frame header. Independent blocks still go to lz4-java.
+ * of liblz4 and its bindings, and sizes its buffers by the frame header. Independent blocks are still decoded by
+ * lz4-java.
  */
 final class Lz4Frames {
     private static final int MAGIC = 0x184D2204;
@@ -116,7 +117,7 @@ final class Lz4Frames {
                     block.array(), block.arrayOffset(), block.remaining(), output, written, limit - written);
             return true;
         } catch (LZ4Exception e) {
-            return false; // decode() names the cause
+            return false; // the caller falls back to decode(), which reports the exact error
         }
     }
 

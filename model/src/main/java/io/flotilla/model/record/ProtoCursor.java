@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 
 /**
  * Walks protobuf fields in a buffer, whatever the order and the width of their varints. Throws
- * {@link CorruptBatchException} where the bytes are not protobuf; never reads outside its bounds.
+ * {@link CorruptBatchException} if the bytes are not valid protobuf; never reads outside its bounds.
  */
 final class ProtoCursor {
     static final int WIRE_VARINT = 0;

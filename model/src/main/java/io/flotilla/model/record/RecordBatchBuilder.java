@@ -7,8 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes records into one canonical entry, byte for byte as a generated stub would. It reserves room in front for the
- * batch header, so that an uncompressed batch is never copied. Owned by one thread; {@link #build} may be called once.
+ * Encodes records into one canonical entry, byte for byte as generated protobuf code would. It reserves room in front
+ * for the batch header, so that an uncompressed batch is never copied. Owned by one thread; {@link #build} may be
+ * called once.
  */
 public final class RecordBatchBuilder {
     private static final byte RECORD_TAG = 0x0A;
@@ -35,13 +36,13 @@ public final class RecordBatchBuilder {
         this(codec, new byte[BatchLayout.MAX_PREFIX_BYTES + Math.max(64, expectedBytes)]);
     }
 
-    /** Builds the batch in this array of at least {@link BatchLayout#MAX_PREFIX_BYTES}, unless it outgrows it. */
+    /** Uses this array, of at least {@link BatchLayout#MAX_PREFIX_BYTES}, as the initial buffer. */
     public RecordBatchBuilder(Codec codec, byte[] array) {
         this.codec = codec;
         this.bytes = array;
     }
 
-    /** Makes the batch an idempotent producer's. */
+    /** Sets the id, epoch and base sequence of an idempotent producer. */
     public RecordBatchBuilder producer(long id, int epoch, int sequence) {
         producerId = id;
         producerEpoch = epoch;
@@ -64,7 +65,7 @@ public final class RecordBatchBuilder {
         return endRecord(headers, headerKeys);
     }
 
-    /** As {@link #add}, from buffers whose positions do not move. */
+    /** Like {@link #add}, but copies from buffers, without changing their positions. */
     public RecordBatchBuilder addViews(
             long timestampMs, @Nullable ByteBuffer key, @Nullable ByteBuffer value, List<RecordHeader> headers) {
         var headerKeys = encodedKeys(headers);
@@ -74,7 +75,7 @@ public final class RecordBatchBuilder {
         return endRecord(headers, headerKeys);
     }
 
-    /** Adds the current record of another batch with its deltas, for {@link #records}; not for {@link #build}. */
+    /** Copies the reader's current record, keeping its deltas. Afterwards call {@link #records}, not {@link #build}. */
     void addCopy(RecordReader record) {
         ByteBuffer key = record.key();
         ByteBuffer value = record.value();
@@ -142,8 +143,8 @@ public final class RecordBatchBuilder {
     }
 
     /**
-     * The entry, from the buffer's position to its limit, with offset, epoch and append time 0. A payload that
-     * compression does not make smaller stays uncompressed. The batch must have a record.
+     * Returns the entry, with its base offset, leader epoch and append time set to 0. A payload that compression does
+     * not make smaller stays uncompressed. The batch must have a record.
      */
     public ByteBuffer build() {
         if (recordCount == 0) {

@@ -51,7 +51,7 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
         return batch.isKafkaEncoded() ? new KafkaRecordReader(batch) : new ProtobufRecordReader(batch);
     }
 
-    /** Reads what precedes a record at the cursor, and returns the record's length, checked to fit the payload. */
+    /** Reads the length prefix of the record at the cursor, and checks that the record fits in the payload. */
     abstract int readRecordLength();
 
     /** Sets the fields of the record that the cursor spans, and returns its unchecked offset delta. */
@@ -117,12 +117,10 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
         return valuePosition == ABSENT ? null : payload.slice(valuePosition, valueLength);
     }
 
-    /** The key, copied. */
     public byte @Nullable [] keyBytes() {
         return copy(keyPosition, keyLength);
     }
 
-    /** The value, copied. */
     public byte @Nullable [] valueBytes() {
         return copy(valuePosition, valueLength);
     }
@@ -154,7 +152,6 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
     /** Visits the headers in their order, as views of the same memory; uses constant memory. */
     public abstract void forEachHeader(HeaderVisitor visitor);
 
-    /** Receives one header. */
     @FunctionalInterface
     public interface HeaderVisitor {
         void visit(ByteBuffer key, @Nullable ByteBuffer value);
@@ -168,6 +165,6 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
         return headerCount == other.headerCount && headers().equals(other.headers());
     }
 
-    /** Throws where {@link #headers} would, without allocating: a record can have millions of headers. */
+    /** Throws if {@link #headers} would, but allocates nothing, since a record can have millions of headers. */
     public abstract void checkHeaders();
 }

@@ -133,7 +133,7 @@ final class RecordScan {
         return tagPosition + 1 + width(length) + value(length);
     }
 
-    /** Packs value and width. The value of {@link #UNUSUAL} is 2^30 - 1, which no length or offset check passes. */
+    /** Returns {@code value << 2 | width}, or UNUSUAL, whose value of 2^30 - 1 fails every length and offset check. */
     private int shortVarint(int at) {
         if (at + 2 >= bytes.limit()) {
             return UNUSUAL;

@@ -52,7 +52,7 @@ public record AclFilter(
                 allow.get());
     }
 
-    /** Whether it names a resource type or operation that only Kafka uses, which nodes store from feature level 8. */
+    /** Whether it names a resource type or operation that only Kafka uses; such ACLs need feature level 8. */
     public boolean isKafkaOnly() {
         return resourceType.filter(Resource.Type::isKafkaOnly).isPresent()
                 || operation.filter(AclOperation::isKafkaOnly).isPresent();

@@ -11,7 +11,7 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
 /**
- * All ACLs, indexed so that a decision takes time logarithmic in their number. Immutable.
+ * All ACLs, indexed so that an authorization check takes time logarithmic in their number. Immutable.
  *
  * @param index by the key of the resource pattern, then by principal
  */
@@ -52,7 +52,7 @@ public record AclsImage(PSortedMap<String, PMap<String, PSet<Acl>>> index, int s
                 principals.isEmpty() ? index.minus(key) : index.plus(key, principals), size + (present ? 1 : -1));
     }
 
-    /** In their natural order. */
+    /** All ACLs, grouped by resource pattern and then by principal. */
     public Stream<Acl> stream() {
         return index.values().stream()
                 .flatMap(principals -> principals.values().stream())

@@ -5,10 +5,10 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * Names one quota.
+ * Identifies one client quota.
  *
- * @param user the principal without {@code User:}, {@link #DEFAULT}, or empty if it does not matter
- * @param clientId likewise
+ * @param user the principal without {@code User:}, {@link #DEFAULT}, or empty to match on the client id only
+ * @param clientId the client id, {@link #DEFAULT}, or empty to match on the user only
  */
 public record QuotaKey(String user, String clientId, Type type) implements Comparable<QuotaKey> {
     /** Stands for each user, or client id, without a quota of its own. */
@@ -40,7 +40,7 @@ public record QuotaKey(String user, String clientId, Type type) implements Compa
         }
     }
 
-    /** Throws IllegalArgumentException unless it can be stored. Lookups use whatever names a client sends. */
+    /** Throws IllegalArgumentException if the key cannot be stored. Keys used only for lookups are not validated. */
     public QuotaKey validated() {
         Names.check("the user", user, 0, NAME_CHARS_MAX);
         Names.check("the client id", clientId, 0, NAME_CHARS_MAX);

@@ -3,7 +3,7 @@ package io.flotilla.model.security;
 /**
  * The resources that an ACL covers. Construction throws IllegalArgumentException for an invalid one.
  *
- * @param name with {@code prefixed} the start of a name; otherwise a whole name, or * for all
+ * @param name a name prefix if {@code prefixed}; otherwise a whole name, or * for all
  */
 public record ResourcePattern(Resource.Type type, boolean prefixed, String name) {
     public static final String WILDCARD = "*";

@@ -41,7 +41,7 @@ public enum ScramMechanism {
         return keyBytes;
     }
 
-    /** Takes milliseconds by design. As in Kafka, the password is not normalized. */
+    /** Runs PBKDF2, which is deliberately slow (milliseconds). As in Kafka, the password is not normalized. */
     public byte[] saltedPassword(String password, byte[] salt, int iterations) {
         try {
             return SecretKeyFactory.getInstance("PBKDF2With" + hmac)

@@ -2,7 +2,7 @@ package io.flotilla.model.security;
 
 import java.util.Comparator;
 
-/** Names one credential. Construction throws IllegalArgumentException for an invalid name. */
+/** Identifies one SCRAM credential. Construction throws IllegalArgumentException for an invalid name. */
 public record ScramUser(String name, ScramMechanism mechanism) implements Comparable<ScramUser> {
     public ScramUser {
         Names.check("the user name", name, 1, Names.CHARS_MAX - Acl.USER.length());

@@ -9,8 +9,8 @@ public interface Clock {
     long wallMs();
 
     /**
-     * The time that decides whether stored data has expired, in milliseconds since the Unix epoch. A clock that has
-     * reason to doubt {@link #wallMs} returns an earlier time.
+     * The time that decides whether stored data has expired, in milliseconds since the Unix epoch. It lags behind
+     * {@link #wallMs} after a suspicious clock jump, so that the jump deletes no data.
      */
     default long expiryMs() {
         return wallMs();

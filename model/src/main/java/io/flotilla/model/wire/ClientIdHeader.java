@@ -36,7 +36,7 @@ public final class ClientIdHeader {
                 : new String(binary, StandardCharsets.UTF_8);
     }
 
-    /** The value as far as a text header can carry it, with '?' for other characters. */
+    /** Truncates and trims the value for a text header, and replaces everything but printable ASCII with '?'. */
     public static String asText(String value) {
         char[] chars = truncate(value).toCharArray();
         for (int i = 0; i < chars.length; i++) {

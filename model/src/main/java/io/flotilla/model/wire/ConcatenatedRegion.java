@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** Several regions as one. A read ends at the end of a part, and is fastest in ascending order. */
+/** Several regions as one. A read never crosses a part boundary; reads are fastest at ascending positions. */
 final class ConcatenatedRegion implements RegionBytes {
     private final List<RegionBytes> parts;
     private final int sizeBytes;

@@ -5,7 +5,7 @@ import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.TopicId;
 
-/** Ids to and from the 16 bytes of the protocol. Reading throws IllegalArgumentException unless there are 16 bytes. */
+/** Converts ids to and from their 16-byte wire form. Any other length throws IllegalArgumentException. */
 public final class Ids {
     private Ids() {}
 

@@ -3,7 +3,7 @@ package io.flotilla.model.wire;
 import io.grpc.MethodDescriptor;
 import java.io.InputStream;
 
-/** Reads messages that this side of a method only receives. */
+/** A gRPC marshaller that only parses, for messages that this process receives but never sends. */
 public abstract class IncomingMarshaller<T> implements MethodDescriptor.Marshaller<T> {
     @Override
     public final InputStream stream(T message) {

@@ -9,7 +9,7 @@ import java.util.Arrays;
 
 /** Copies an inbound message out of the transport's buffers. */
 public final class MessageBytes {
-    /** For interceptors. Unlike gRPC's useInputStreamMessages, it does not hide a stream behind a buffering wrapper. */
+    /** Gives interceptors the raw message stream; gRPC's useInputStreamMessages would wrap it in a buffer. */
     public static final MethodDescriptor.Marshaller<InputStream> UNPARSED = new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(InputStream message) {

@@ -44,7 +44,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Metadata records to and from the messages that the Raft snapshots and the feed carry. */
+/** Converts metadata records to and from the protobuf messages of Raft snapshots and the metadata feed. */
 public final class MetadataRecords {
     private MetadataRecords() {}
 
@@ -95,7 +95,7 @@ public final class MetadataRecords {
     }
 
     /**
-     * The record of a message.
+     * Converts a protobuf message to a metadata record.
      *
      * @throws IllegalArgumentException when the message holds no record that this version knows, or a malformed one
      */

@@ -3,7 +3,7 @@ package io.flotilla.model.wire;
 import io.grpc.MethodDescriptor;
 import java.io.InputStream;
 
-/** Writes messages that this side of a method only sends. */
+/** A gRPC marshaller that only serializes, for messages that this process sends but never receives. */
 public abstract class OutgoingMarshaller<T> implements MethodDescriptor.Marshaller<T> {
     @Override
     public final T parse(InputStream message) {

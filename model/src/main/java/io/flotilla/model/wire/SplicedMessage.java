@@ -9,15 +9,15 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 
 /**
- * An outgoing message made of freshly encoded fields followed by stored batches as they are: since the batches' entries
- * carry the tag of field 1, the whole is one valid message. gRPC drains it into its frames and closes it; one thread at
- * a time.
+ * An outgoing message made of newly encoded fields followed by the unchanged bytes of stored batches. Each stored batch
+ * starts with the tag of field 1, so the result is a valid protobuf message. gRPC drains it into its frames and closes
+ * it. Not thread-safe.
  *
- * <p>gRPC promises the length before the bytes, so a region that turns out shorter fails the stream.
+ * <p>gRPC sends the message length first, so the stream fails if the region has fewer bytes than it declared.
  */
 public final class SplicedMessage extends InputStream implements Drainable, KnownLength {
     private static final int CHUNK_BYTES = 64 * 1024;
-    /** One per thread that sends; a message that is being drained never yields to another on its thread. */
+    /** A copy buffer per thread; safe because a thread drains one message completely before it starts the next. */
     private static final ThreadLocal<byte[]> CHUNK = ThreadLocal.withInitial(() -> new byte[CHUNK_BYTES]);
 
     private final byte[] fields;

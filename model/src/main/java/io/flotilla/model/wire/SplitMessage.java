@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * without parsing any batch. Each part is a view if its bytes are contiguous, as every serialiser writes them, and
  * otherwise a copy. The generated parser reads the other fields.
  *
- * @param batches entries of {@code 0A}, the shortest length, the body; unchecked
- * @param fields everything else as it came, unknown fields included
+ * @param batches each as the tag {@code 0A}, a minimal varint length and the body; not validated
+ * @param fields all other fields, unchanged, unknown fields included
  */
 public record SplitMessage(ByteBuffer batches, ByteBuffer fields) {
     /** Tag of field 1 with wire type 2. */

@@ -17,7 +17,7 @@ import io.grpc.protobuf.StatusProto;
 import java.util.Map;
 import java.util.Optional;
 
-/** Errors to and from gRPC statuses with google.rpc.ErrorInfo and RetryInfo details. */
+/** Converts errors to and from gRPC statuses with google.rpc.ErrorInfo and RetryInfo details. */
 public final class StatusErrors {
     /** ErrorInfo's domain of every Flotilla error. */
     public static final String DOMAIN = "flotilla";

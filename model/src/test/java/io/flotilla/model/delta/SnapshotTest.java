@@ -89,7 +89,7 @@ class SnapshotTest {
     }
 
     @Test
-    void aDeltaAppliesOnlyToTheImageThatItFollows() {
+    void aDeltaAppliesOnlyToAnImageAtItsPreviousRevision() {
         MetadataDelta second = new MetadataDelta(1, 2, List.of(new FeatureLevelSet(1)));
 
         assertThatThrownBy(() -> second.applyTo(MetadataImage.EMPTY))

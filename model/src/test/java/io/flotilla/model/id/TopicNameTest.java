@@ -20,7 +20,7 @@ class TopicNameTest {
     }
 
     @Test
-    void theLengthIsBounded() {
+    void namesLongerThan249CharactersAreRejected() {
         assertThat(TopicName.validate("x".repeat(TopicName.LENGTH_MAX))).isEmpty();
         assertThat(TopicName.validate("x".repeat(TopicName.LENGTH_MAX + 1)))
                 .hasValueSatisfying(text -> assertThat(text).contains("250").contains("249"));

@@ -91,7 +91,7 @@ class BatchCanonicalizerTest {
     }
 
     @Test
-    void longVarintsAreShortened() {
+    void nonMinimalVarintsAreReencodedAsMinimal() {
         var body = fromAStub().clearPayload().build().toByteArray();
         var payload = message.getPayload().toByteArray();
         var stream = new ByteArrayOutputStream();
@@ -103,14 +103,14 @@ class BatchCanonicalizerTest {
     }
 
     @Test
-    void aWrongCrcIsKeptForTheCheckToFind() {
+    void aWrongCrcIsKeptSoThatBatchCheckRejectsIt() {
         var entry = accepted(fromAStub().setCrc(5).build().toByteArray());
         assertThat(BatchView.at(entry, 0).crc()).isEqualTo(5);
         assertThat(BatchCheck.produced(entry, 0, entry.limit()).kind()).isEqualTo(BatchDefect.Kind.BAD_CRC);
     }
 
     @Test
-    void missingFieldsAreNamed() {
+    void errorNamesTheMissingField() {
         assertThat(refusal(new byte[0])).isEqualTo("field 7 last_offset_delta is missing");
         assertThat(refusal(fromAStub().clearRecordCount().build().toByteArray()))
                 .isEqualTo("field 8 record_count is missing");
@@ -122,7 +122,7 @@ class BatchCanonicalizerTest {
     }
 
     @Test
-    void repeatedAndUnknownFieldsAreNamed() {
+    void errorNamesARepeatedUnknownOrMistypedField() {
         var twice = new ByteArrayOutputStream();
         twice.writeBytes(fromAStub().build().toByteArray());
         twice.writeBytes(RecordBatch.newBuilder().setRecordCount(1).build().toByteArray());

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BatchCheckTest {
     private static final int BODY = 2;
 
-    /** An entry of less than 128 bytes: tag, one byte of length, body. */
+    /** Shorter than 128 bytes, so the tag and the length take one byte each and the body starts at BODY. */
     private final ByteBuffer entry = new RecordBatchBuilder(Codec.NONE, 0)
             .producer(7, 1, 5)
             .add(10, null, new byte[] {1})
@@ -215,14 +215,14 @@ class BatchCheckTest {
     }
 
     @Test
-    void aLogMayHoldGapsControlBatchesAndAppendTimes() {
+    void storedBatchMayHaveOffsetGapsAndControlAndDeleteHorizonFlags() {
         producedWith(int32(BatchLayout.LAST_OFFSET_DELTA, 9));
         producedWith(int32(BatchLayout.ATTRIBUTES, BatchLayout.CONTROL | BatchLayout.DELETE_HORIZON));
         assertThat(BatchCheck.stored(entry, 0, entry.limit())).isNull();
     }
 
     @Test
-    void aRegionNamesTheBadBatch() {
+    void regionCheckReportsTheIndexOfTheInvalidBatch() {
         var region = ByteBuffer.allocate(entry.limit() * 3 + 5);
         region.position(5);
         region.put(entry.duplicate()).put(entry.duplicate()).put(entry.duplicate());
@@ -247,7 +247,7 @@ class BatchCheckTest {
     }
 
     @Test
-    void patchingKeepsEverythingElse() {
+    void assigningOffsetsOrAppendTimeKeepsTheBatchValid() {
         var before = BatchView.at(
                 ByteBuffer.allocate(entry.limit()).put(entry.duplicate()).flip(), 0);
         var batch = BatchView.at(entry, 0);

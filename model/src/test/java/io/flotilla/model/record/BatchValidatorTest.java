@@ -29,7 +29,7 @@ class BatchValidatorTest {
     private static final long NOW_MS = 1_700_000_000_000L;
     private static final int LIMIT = 1 << 20;
 
-    /** About 200 KB. The fixtures are these bytes through Python's lz4.frame.compress. */
+    /** About 200 KB. The .lz4 fixtures are these bytes compressed with Python's lz4.frame.compress. */
     private static final byte[] RECORDS = hundredRecords();
 
     @ParameterizedTest
@@ -58,7 +58,7 @@ class BatchValidatorTest {
         }
     }
 
-    /** Empty; fields reversed; an unknown field; a non-ASCII header key; an empty header; a padded length. */
+    /** An empty record; reversed fields; an unknown field; a non-ASCII header key; an empty header; a padded length. */
     @ParameterizedTest
     @ValueSource(strings = {"0a00", "0a062201611a0162", "0a023001", "0a062a040a02c3a9", "0a022a00", "0a8000"})
     void acceptsUnusualButValidRecordsAndRecomputesTheMaxTimestamp(String hex) {
@@ -69,7 +69,7 @@ class BatchValidatorTest {
 
     @ParameterizedTest
     @EnumSource(Codec.class)
-    void leavesTheClientsBatchesUntouched(Codec codec) {
+    void leavesBatchesFromRecordBatchBuilderUnchanged(Codec codec) {
         ByteBuffer batch = new RecordBatchBuilder(codec, 0)
                 .add(NOW_MS, new byte[1], RECORDS)
                 .add(-1, null, null)
@@ -116,7 +116,7 @@ class BatchValidatorTest {
     }
 
     @Test
-    void unframesXerialSnappyBetweenOtherBatches() throws IOException {
+    void convertsXerialSnappyToARawBlockInTheMiddleOfARequest() throws IOException {
         var framed = new ByteArrayOutputStream();
         try (var stream = new SnappyOutputStream(framed)) {
             stream.write(RECORDS);

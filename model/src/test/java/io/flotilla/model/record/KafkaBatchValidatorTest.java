@@ -57,7 +57,7 @@ class KafkaBatchValidatorTest {
 
     @ParameterizedTest
     @EnumSource
-    void aBatchOfKafkasProducerIsValidAndUnchanged(CompressionType codec) {
+    void batchFromKafkasProducerIsValidAndLeftUnchanged(CompressionType codec) {
         ByteBuffer batch = batch(codec, RECORDS);
         var expected = new Valid(payload(batch(CompressionType.NONE, RECORDS)).length, 4_000, 9_000, 1);
 
@@ -97,7 +97,7 @@ class KafkaBatchValidatorTest {
     }
 
     @Test
-    void anEpochAndASequenceOfZeroNeedNoProducerId() {
+    void zeroEpochAndSequenceAreAcceptedWithoutAProducerId() {
         ByteBuffer batch = signed(plain().putLong(KafkaBatch.PRODUCER_ID, -1)
                 .putShort(KafkaBatch.PRODUCER_EPOCH, (short) 0)
                 .putInt(KafkaBatch.BASE_SEQUENCE, 0));
@@ -117,7 +117,7 @@ class KafkaBatchValidatorTest {
     }
 
     @Test
-    void aZstdFrameMayExceedItsWindow() throws IOException {
+    void zstdFrameWithContentLargerThanItsWindowIsValid() throws IOException {
         byte[] records = payload(batch(CompressionType.NONE, new SimpleRecord(1, null, bytes("text ".repeat(9_000)))));
         var frame = new ByteArrayOutputStream();
         try (OutputStream stream = new ZstdOutputStreamNoFinalizer(frame).setWindowLog(10)) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class RecordBatchBuilderTest {
     @Test
-    void encodesExactlyWhatAStubSerialises() throws Exception {
+    void encodesTheSameBytesAsGeneratedProtobufCode() throws Exception {
         var entry = new RecordBatchBuilder(Codec.NONE, 0)
                 .producer(7, 3, 41)
                 .add(1_700_000_000_000L, bytes("key"), bytes("value"))
@@ -56,7 +56,7 @@ class RecordBatchBuilderTest {
     }
 
     @Test
-    void crcCoversWhatAStubWithOnlyTheProducersFieldsSerialises() throws Exception {
+    void crcEqualsThatOfAProtobufMessageWithOnlyTheProducerSetFields() throws Exception {
         var entry =
                 new RecordBatchBuilder(Codec.NONE, 0).add(1, null, bytes("v")).build();
         var onlyProducers = RecordBatches.parseFrom(entry.duplicate()).getBatches(0).toBuilder()
@@ -76,7 +76,7 @@ class RecordBatchBuilderTest {
             ints = {
                 0, 1, 20, 21, 22, 30, 31, 32, 33, 34, 35, 36, 110, 120, 121, 127, 128, 16_200, 16_383, 20_000, 2_097_152
             })
-    void everyLengthOfVarintIsWrittenAsTheStubDoes(int valueBytes) throws Exception {
+    void lengthsOfEveryVarintWidthMatchGeneratedProtobufCode(int valueBytes) throws Exception {
         var entry = new RecordBatchBuilder(Codec.NONE, 0)
                 .add(5, null, new byte[valueBytes])
                 .build();
@@ -87,7 +87,7 @@ class RecordBatchBuilderTest {
     }
 
     @Test
-    void viewReadsWhatAStubSerialised() {
+    void viewReadsABatchSerialisedByGeneratedProtobufCode() {
         var stub = RecordBatch.newBuilder()
                 .setBaseOffset(0x0102030405060708L)
                 .setLeaderEpoch(9)

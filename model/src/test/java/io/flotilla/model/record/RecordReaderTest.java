@@ -63,7 +63,7 @@ class RecordReaderTest {
     }
 
     @Test
-    void gapsInOffsetsAreFine() {
+    void recordsWithOffsetGapsAreRead() {
         var set = RecordSet.newBuilder()
                 .addRecords(Record.newBuilder().setOffsetDelta(2))
                 .addRecords(Record.newBuilder().setOffsetDelta(6))
@@ -108,7 +108,7 @@ class RecordReaderTest {
     @EnumSource(
             value = Codec.class,
             names = {"GZIP", "SNAPPY", "LZ4", "ZSTD"})
-    void aPayloadThatYieldsMoreOrLessThanAnnouncedIsCorrupt(Codec codec) {
+    void payloadThatDoesNotDecompressToItsDeclaredSizeIsCorrupt(Codec codec) {
         var builder = new RecordBatchBuilder(codec, 0);
         for (int i = 0; i < 100; i++) {
             builder.add(1, null, new byte[100]);
@@ -127,7 +127,7 @@ class RecordReaderTest {
 
     @ParameterizedTest
     @EnumSource(Codec.class)
-    void garbagePayloadsAreCorruptNotFatal(Codec codec) {
+    void randomPayloadsThrowOnlyCorruptBatchException(Codec codec) {
         var random = new Random(codec.id());
         for (int round = 0; round < 500; round++) {
             var payload = new byte[1 + random.nextInt(200)];
@@ -144,7 +144,7 @@ class RecordReaderTest {
 
     @ParameterizedTest
     @EnumSource(Codec.class)
-    void damagedPayloadsAreCorruptNotFatal(Codec codec) {
+    void bitFlipsInAPayloadThrowOnlyCorruptBatchException(Codec codec) {
         var builder = new RecordBatchBuilder(codec, 0);
         for (int i = 0; i < 50; i++) {
             builder.add(i, bytes("key"), bytes("value value value " + i));

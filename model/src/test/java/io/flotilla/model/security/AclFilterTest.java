@@ -18,7 +18,7 @@ class AclFilterTest {
     private static final List<Acl> ACLS = List.of(LITERAL, PREFIXED, SHORTER, WILDCARD, onTopic(false, "ord"));
 
     @Test
-    void onlyMatchSelectsPatternsWithAnotherName() {
+    void onlyPatternTypeMatchSelectsWildcardAndShorterPrefixAcls() {
         assertThat(select(PatternType.LITERAL)).containsExactly(LITERAL);
         assertThat(select(PatternType.PREFIXED)).containsExactly(PREFIXED);
         assertThat(select(PatternType.ANY)).containsExactly(LITERAL, PREFIXED);

@@ -9,10 +9,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The index finds the ACLs that a scan finds. */
+/** An index lookup returns the same ACLs as a linear scan. */
 class AclsImageTest {
     @Test
-    void coveringEqualsAScanOfAllAcls() {
+    void indexLookupFindsTheSameAclsAsALinearScan() {
         long seed = Long.getLong("seed", new Random().nextLong());
         Random random = new Random(seed);
         AclsImage image = AclsImage.EMPTY;

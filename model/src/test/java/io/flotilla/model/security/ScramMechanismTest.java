@@ -7,11 +7,11 @@ import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Credentials are those that Kafka derives. */
+/** The same password and salt give the same SCRAM credential as in Kafka. */
 class ScramMechanismTest {
     @ParameterizedTest
     @EnumSource(ScramMechanism.class)
-    void keysEqualKafkas(ScramMechanism mechanism) throws Exception {
+    void derivedKeysMatchThoseOfKafkasScramFormatter(ScramMechanism mechanism) throws Exception {
         var kafka = new ScramFormatter(
                 org.apache.kafka.common.security.scram.internals.ScramMechanism.forMechanismName(mechanism.saslName()));
         byte[] salt = {1, 2, 3};

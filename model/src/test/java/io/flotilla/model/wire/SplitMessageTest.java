@@ -68,7 +68,7 @@ class SplitMessageTest {
     }
 
     @Test
-    void longLengthsAreShortened() throws Exception {
+    void nonMinimalBatchPrefixesAreReencodedAsMinimal() throws Exception {
         assertThat(bytes(split(hex("0a82000102" + "0a0103")))).isEqualTo(hex("0a0201020a0103"));
         assertThat(bytes(split(hex("0a0103" + "8a00020102")))).isEqualTo(hex("0a01030a020102"));
     }
@@ -87,7 +87,7 @@ class SplitMessageTest {
     }
 
     @Test
-    void hostileBytesAreRefusedWithoutAllocatingWhatTheyAnnounce() {
+    void malformedMessagesAndHugeDeclaredLengthsAreRejected() {
         for (String hostile : List.of(
                 "0affffffff07", // 2 GiB announced
                 "0affffffffffffffffff01", // a negative length
@@ -95,7 +95,7 @@ class SplitMessageTest {
                 "0a", // ends before a length
                 "0a8080808080808080808080", // a length without an end
                 "00", // field 0
-                "0c", // a group ends that never began
+                "0c", // an end-group tag without a start
                 "cb01", // a group that never ends
                 "07", // a wire type that does not exist
                 "10ffffffffffffffffffff01")) { // a varint of eleven bytes

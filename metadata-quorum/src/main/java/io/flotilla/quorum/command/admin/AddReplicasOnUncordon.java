@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Starts reassignments that give topics created during a cordon the replicas that it withheld. A topic keeps
- * add.replicas.on.uncordon while another cordon, a running reassignment or a limit leaves a partition short.
+ * When a broker is uncordoned, starts reassignments that raise topics created during the cordon to the default
+ * replication factor. A topic keeps add.replicas.on.uncordon as long as another cordon, a running reassignment or a
+ * limit prevents that for any partition.
  */
 final class AddReplicasOnUncordon {
     private static final TopicConfigKey KEY = TopicConfigKey.ADD_REPLICAS_ON_UNCORDON;

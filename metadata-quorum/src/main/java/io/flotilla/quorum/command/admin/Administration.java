@@ -21,7 +21,6 @@ public final class Administration {
 
     private Administration() {}
 
-    /** An operation's result and the number of items in it. */
     record Result(AdministrativeResult.Builder result, int itemCount) {}
 
     /** @param seed randomizes replica placement */

@@ -66,7 +66,7 @@ public final class AlterTopicConfigs {
     /** Clears the ELR if min ISR changed, and retries the election of leaderless partitions. */
     static void adjust(Draft draft, TopicImage before) {
         TopicImage topic = draft.image().topics().withId(before.id()).orElseThrow();
-        // Older voters clear the ELR even if the replica count caps both minimums to the same value.
+        // Below this level any change of min.insync.replicas clears the ELR, even if the effective min ISR is the same.
         boolean capped = draft.image().featureLevel() >= FeatureRange.CLUSTER_DEFAULTS;
         draft.changePartitions(topic, (settings, state) -> {
             int cap = capped ? state.replicas().size() : Integer.MAX_VALUE;

@@ -59,7 +59,7 @@ public final class BrokerConfigs {
         return Optional.empty();
     }
 
-    /** Replaces the static layer. The values were validated when the controller read its file. */
+    /** Replaces the defaults from the active controller's server.properties, which it validated when it read them. */
     public static Decision setStatic(MetadataImage image, SetStaticConfigsCommand command) {
         if (image.featureLevel() < FeatureRange.CLUSTER_DEFAULTS) {
             return Decision.reject(
@@ -117,7 +117,7 @@ public final class BrokerConfigs {
         }
     }
 
-    /** Returns the defaults for new topics: dynamic cluster configs override the active controller's file. */
+    /** Returns the defaults for new topics: dynamic cluster configs override the controller's server.properties. */
     static TopicDefaults topicDefaults(BrokerConfigsImage configs, TopicDefaults ofFile) {
         TopicDefaults.Builder defaults = ofFile.toBuilder();
         configs.of(BrokerConfigsImage.ALL)

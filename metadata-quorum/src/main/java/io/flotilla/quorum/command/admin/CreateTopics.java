@@ -63,7 +63,7 @@ public final class CreateTopics {
                         : Optional.empty();
             }
             List<List<Integer>> assignments = invalid.isEmpty() ? plan.assignments(seed + i) : List.of();
-            if (invalid.isEmpty() && !InternalTopics.contains(plan.name())) { // a full cluster still serves groups
+            if (invalid.isEmpty() && !InternalTopics.contains(plan.name())) { // exempt, so that groups keep working
                 invalid = limit.reserve(plan.name(), assignments);
             }
             CreateTopicResult.Builder result = CreateTopicResult.newBuilder().setName(topic.getName());
@@ -98,7 +98,7 @@ public final class CreateTopics {
         draft.add(records);
     }
 
-    /** Returns the initial state of a partition, led by its first replica in service. */
+    /** Returns the initial state of a partition, led by the first replica whose broker is in service. */
     static PartitionState newPartition(BrokersImage brokers, List<Integer> replicas, long revision) {
         List<Replica> logs = new ArrayList<>(replicas.size()); // no streams: this is a hot path
         List<Integer> isr = new ArrayList<>(replicas.size());

@@ -19,7 +19,8 @@ import java.util.stream.IntStream;
 
 /**
  * Runs elections that an operator requests. A preferred election only plans the move, which completes once the current
- * leader has drained (R14). An unclean election takes effect at once, and only on a leaderless partition.
+ * leader has finished its pending writes (R14). An unclean election takes effect at once, and only on a leaderless
+ * partition.
  */
 final class ElectLeaders {
     private ElectLeaders() {}

@@ -44,7 +44,7 @@ final class GrowOffsetsTopic {
                 continue;
             }
             List<Integer> target = target(draft.image(), state, number);
-            // Otherwise the first broker would stay the coordinator of every group.
+            // Spreads the preferred leaders; otherwise the first broker would stay the coordinator of every group.
             int leader = Collections.min(target, Comparator.comparingInt(id -> preferredLeaders.getOrDefault(id, 0)));
             preferredLeaders.merge(leader, 1, Integer::sum);
             Collections.rotate(target, -target.indexOf(leader));

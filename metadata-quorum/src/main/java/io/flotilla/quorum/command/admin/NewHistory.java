@@ -36,8 +36,8 @@ public final class NewHistory {
     }
 
     /**
-     * The first state of a partition that is added to a topic. A recovery may have lost a partition with the same id,
-     * whose logs the brokers kept, so the epochs start above that one's.
+     * Raises the initial epochs of a partition that is added to a topic. A recovery may have dropped an earlier
+     * partition with the same id from the metadata while brokers kept its logs, so the new epochs must be higher.
      */
     static PartitionState ofAddedPartition(MetadataImage image, PartitionState state) {
         return image.featureLevel() < FeatureRange.KAFKA_PARITY
@@ -45,7 +45,6 @@ public final class NewHistory {
                 : advanced(state, Math.toIntExact(MetadataImage.recoveriesBefore(image.revision()) * EPOCHS_SKIPPED));
     }
 
-    /** Returns the same state with both epochs advanced. */
     private static PartitionState advanced(PartitionState state, int epochs) {
         return new PartitionState(
                 state.replicas(),

@@ -20,10 +20,10 @@ import java.util.TreeSet;
 
 /** Validates one topic of a create request and resolves its defaults. */
 final class NewTopic {
-    /** The maximum number of partitions in a topic. */
+    /** Per topic. */
     static final int PARTITIONS_MAX = 10_000;
 
-    /** The maximum per request; keeps a revision and its response to a few megabytes. */
+    /** The maximum per request; keeps the metadata delta and the response to a few megabytes. */
     static final int PARTITIONS_PER_REQUEST_MAX = 20_000;
 
     private final MetadataImage image;
@@ -111,7 +111,7 @@ final class NewTopic {
         return requested.getPartitions() != 0 ? requested.getPartitions() : Math.max(1, defaults.getPartitions());
     }
 
-    /** The offsets topic grows by {@link GrowOffsetsTopic} instead. */
+    /** Whether the broker count sets the factor. False for the offsets topic: {@link GrowOffsetsTopic} raises it. */
     private boolean usesAutomaticReplicationFactor() {
         return requested.getAssignmentsCount() == 0
                 && requested.getReplicationFactor() == 0

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces max.broker.partitions for the replicas that one command adds. A broker that is already over the limit keeps
- * its replicas. Lives within one decision.
+ * its replicas. Create one per command.
  */
 final class PartitionLimit {
     private final MetadataImage image;
     private final Map<Integer, Integer> reserved = new TreeMap<>();
 
-    /** Replicas by broker before the command. Counted only near the limit, because that visits every partition. */
+    /** Replica count by broker before the command. Computed only near the limit, since it scans every partition. */
     private @Nullable Map<Integer, Integer> assigned;
 
     PartitionLimit(MetadataImage image) {

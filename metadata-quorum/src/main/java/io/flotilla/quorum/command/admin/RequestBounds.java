@@ -12,7 +12,7 @@ import java.util.TreeSet;
  * response is sent to every node, so a small request must not produce a huge one.
  */
 final class RequestBounds {
-    /** Topics, partitions or resources. */
+    /** The most topics, partitions or resources in one request. */
     static final int ITEMS_MAX = 10_000;
 
     private RequestBounds() {}

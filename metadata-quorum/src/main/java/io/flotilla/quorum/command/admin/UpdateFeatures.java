@@ -26,8 +26,8 @@ final class UpdateFeatures {
     private UpdateFeatures() {}
 
     /**
-     * The built-in defaults when topics began to inherit these keys. Commands in old logs must replay unchanged, so
-     * these do not follow today's defaults.
+     * The built-in defaults as they were when feature level 3 made topics inherit these keys. Commands in old logs must
+     * replay unchanged, so never update these to the current defaults.
      */
     private static Optional<String> pinnedDefault(String key) {
         return switch (key) {
@@ -56,7 +56,7 @@ final class UpdateFeatures {
                 1);
     }
 
-    /** A topic without an override used the built-in default; it keeps that value when the key becomes inherited. */
+    /** For each key that the new level makes inherited, stores the old built-in default on topics with no override. */
     private static void pinEffectiveConfigs(Draft draft, TopicsImage before) {
         Set<String> newlyInherited =
                 new TreeSet<>(draft.image().topics().defaults().keySet());

@@ -143,8 +143,8 @@ public final class AlterPartition {
     }
 
     /**
-     * Returns why the broker cannot be in the ISR. A broker in controlled shutdown may stay but not join: it is kept
-     * where min ISR needs it, and the leader must still be able to expand such an ISR.
+     * Returns why the broker cannot be in the ISR. A broker in controlled shutdown may stay but not join: it remains in
+     * ISRs that need it for min ISR, and proposals that expand those ISRs still list it.
      */
     private static Optional<String> ineligible(BrokersImage brokers, PartitionState state, IsrMember member) {
         int id = member.getBrokerId();

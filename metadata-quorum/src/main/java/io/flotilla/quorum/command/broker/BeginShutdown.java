@@ -13,11 +13,12 @@ import io.flotilla.quorum.command.decision.PartitionChange;
 import java.util.Optional;
 
 /**
- * Starts a controlled shutdown. The broker's leaderships move to other ISR members, and it leaves every ISR that keeps
- * min ISR without it, so that no write waits for it. It stays in the other ISRs, which accept writes until it stops.
+ * Starts a controlled shutdown. The broker's leaderships move to other ISR members, and it leaves every ISR that still
+ * meets min ISR without it, so that no write waits for it. It stays in the other ISRs, which accept writes until it
+ * stops.
  *
- * <p>A partition with no successor becomes leaderless. A sole ISR member moves to the ELR, from which it is elected
- * after its restart; otherwise fencing it would change all those partitions a second time.
+ * <p>A partition with no successor becomes leaderless. Unless unclean election is enabled, a sole ISR member moves to
+ * the ELR now, so that fencing it need not change the partition again. It is re-elected after its restart.
  */
 public final class BeginShutdown {
     private BeginShutdown() {}

@@ -21,7 +21,7 @@ import java.util.function.IntPredicate;
  * Immutable.
  */
 public final class DegradedBrokers {
-    /** A stalled broker is fenced only if its stall is this many times its peers' recent disk latency. */
+    /** A broker is fenced only if its disk has stalled for at least this many times its peers' recent disk latency. */
     private static final int STALL_RATIO_MIN = 4;
 
     /** Keeps a command well below the size limit of a Raft entry; the rest follow in the next one. */
@@ -29,7 +29,7 @@ public final class DegradedBrokers {
 
     private final MetadataImage image;
 
-    /** Only brokers that may lead. */
+    /** By broker id; excludes brokers that are fenced or shutting down. */
     private final Map<Integer, BrokerHealth> reports;
 
     /** @param reports by broker id; a broker without a report is neither degraded nor a possible successor */
@@ -39,7 +39,7 @@ public final class DegradedBrokers {
         this.reports.keySet().removeIf(id -> !image.brokers().eligible(id));
     }
 
-    /** Whether every unfenced broker is healthy. */
+    /** Whether no reporting broker has a stalled or full disk, or is unreachable from another. */
     public boolean isEmpty() {
         return reports.keySet().stream().noneMatch(this::isDegraded);
     }
@@ -48,7 +48,7 @@ public final class DegradedBrokers {
         return !canAppend(broker) || !unreachableFrom(broker).isEmpty();
     }
 
-    /** Brokers whose stalled disk holds up a partition that has enough much faster replicas. */
+    /** The brokers to fence: those whose stalled disk blocks a partition that much faster replicas could serve. */
     public List<BrokerToFence> fencings() {
         List<BrokerToFence> fencings = new ArrayList<>();
         reports.forEach((id, health) -> {
@@ -78,7 +78,7 @@ public final class DegradedBrokers {
         return false;
     }
 
-    /** One command per broker that is out of space or unreachable, for the partitions that another can lead. */
+    /** For each full or unreachable broker, a command that moves the leaderships that another broker can take over. */
     public Map<Integer, ReplaceLeadersCommand> replacements() {
         Map<Integer, ReplaceLeadersCommand> commands = new TreeMap<>();
         if (image.featureLevel() < FeatureRange.LEADER_FAILOVER) {
@@ -124,7 +124,7 @@ public final class DegradedBrokers {
         return replacements;
     }
 
-    /** Whether the partition would reach min ISR under this leader, with the usable replicas that can fetch from it. */
+    /** Whether this leader is usable, and enough usable replicas can reach it to meet min ISR. */
     private boolean canCommit(TopicImage topic, PartitionState state, int leader, IntPredicate usable) {
         long replicas = state.replicaIds().stream()
                 .filter(id -> usable.test(id) && reaches(id, leader))

@@ -97,9 +97,9 @@ public final class RegisterBroker {
     }
 
     /**
-     * Rejects a broker whose logs depend on changes that this metadata lacks: it would allocate their producer ids and
-     * epochs again. The revision alone is not enough, since restored metadata advances when it fences brokers. An epoch
-     * from before the last recovery may be unknown, because the recovery skipped it.
+     * Rejects a broker whose logs are newer than this metadata, for example after a restore from a backup: the
+     * controller would reuse producer ids and epochs. Comparing revisions is not enough, since fencing brokers advances
+     * the restored revision too. An unknown broker epoch is accepted if it predates the last lost-majority recovery.
      */
     private static Optional<FlotillaError> staleMetadata(
             MetadataImage image, Optional<BrokerRegistration> previous, RegisterBrokerRequest request) {
@@ -156,7 +156,8 @@ public final class RegisterBroker {
      * incarnation has stopped and a fast restart need not wait for its session to expire.
      *
      * <p>A fenced incarnation can be replaced by any other except an older one, whose request may have been delayed in
-     * a paused controller. That request does not list the newer incarnation, so all logs would count as lost.
+     * a paused controller. That request does not list the newer incarnation, so accepting it would mark all logs as
+     * lost.
      *
      * <p>Otherwise the process has other disks while the registered one may be alive, most likely a copied
      * configuration.
@@ -169,7 +170,7 @@ public final class RegisterBroker {
                             "this process of broker " + request.getBrokerId() + " (incarnation " + incarnation
                                     + ") was superseded by a newer registration (incarnation " + earlier.incarnation()
                                     + "); if both processes are running, give one of them a different node.id")
-                    .map(error -> error.withRetryAfterMs(1000)); // without a delay the broker would lock its log.dirs
+                    .map(error -> error.withRetryAfterMs(1000)); // else the broker marks its log.dirs as a duplicate's
         }
         boolean sameIncarnation = earlier.incarnation().equals(incarnation);
         boolean laterIncarnation =
@@ -249,8 +250,8 @@ public final class RegisterBroker {
     private enum KeptDirectories {
         ALL,
         /**
-         * A subset and no new ones; or all, if the previous incarnation lacked one and never served. A log that is not
-         * found was in a missing directory. The broker reports those replicas as lost before it serves.
+         * A directory is missing, now or since a previous incarnation that was never unfenced, and none is new. Before
+         * it serves, the broker reports each replica whose log it cannot find as lost.
          */
         SOME,
         /** None, or they cannot be trusted: all logs count as lost. */
@@ -258,8 +259,8 @@ public final class RegisterBroker {
     }
 
     /**
-     * A directory that does not list the previous incarnation was rolled back, possibly with the record of where logs
-     * are. A new directory may hold stale logs of partitions whose current logs were in a missing one.
+     * Returns NONE if a known directory does not list the previous incarnation, because it was then rolled back. Also
+     * if one is missing and another is new, because the new one may hold stale copies of the missing logs.
      */
     private static KeptDirectories keptDirectories(BrokerRegistration earlier, RegisterBrokerRequest request) {
         Set<DirectoryId> missing = new TreeSet<>(earlier.logDirs());

@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /**
  * Removes replicas with corrupt or missing logs from the ISR and ELR, so that an empty disk is never elected (R6, R19).
- * Other replicas are marked as lost too, so that an earlier fetch or an in-flight proposal cannot add them to the ISR.
+ * A reported replica outside both is still marked as lost, so that an in-flight ISR expansion cannot add it.
  */
 public final class ReportLostReplicas {
     private ReportLostReplicas() {}
@@ -40,7 +40,7 @@ public final class ReportLostReplicas {
     }
 
     private static void lose(Draft draft, TopicImage topic, LostReplica lost, PartitionState state, int broker) {
-        // A log that was empty at registration counts as on a new disk, which is how UnfenceBroker ranks it.
+        // If the log is still empty, date the loss to the registration, so that UnfenceBroker treats it as a new disk.
         long registered = draft.image().brokers().broker(broker).orElseThrow().epoch();
         long revision = lost.getStillEmpty() && lost.getLogRevision() < registered ? registered : draft.nextRevision();
         PartitionChange change = draft.changeOf(topic.settings(), state)

@@ -47,10 +47,10 @@ public final class UnfenceBroker {
     /**
      * Returns the replica that an unclean election may choose when every replica's log was lost.
      *
-     * <p>If the broker's log was lost before this registration and not reported since, this startup found it intact, so
-     * the broker is chosen. If this startup found no log, a replica in service is chosen, since it may have fetched
-     * some records; the broker itself only if it is the sole replica, since another may return with more. If the log
-     * was lost after this registration, none is chosen, since a restart may find it intact.
+     * <p>It depends on when the unfenced broker's log was last marked lost. Before its registration: the restart found
+     * the log intact, so choose this broker. At its registration: the log is empty, so choose a replica in service,
+     * which may have fetched some records, and this broker only if it is the sole replica. After its registration:
+     * choose none, since a restart may find the log intact.
      */
     private static Optional<Integer> lastResort(
             MetadataImage image, PartitionState state, BrokerRegistration unfenced) {

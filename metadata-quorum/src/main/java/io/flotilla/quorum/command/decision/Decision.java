@@ -15,7 +15,8 @@ public sealed interface Decision {
      * The command is accepted.
      *
      * @param records the changes, in order; empty for a no-op
-     * @param response builds the response, only on the node that received the request; the revision is set later
+     * @param response builds the response, only on the node that received the request; the caller adds the revision to
+     *     it
      * @param riskyElections elections that may have lost committed records
      * @param next the image with the records applied but the old revision; null if it was not computed
      */

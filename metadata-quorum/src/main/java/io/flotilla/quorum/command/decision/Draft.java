@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 
 /**
  * Accumulates a decision's records and the resulting image, so that each step of a command sees the effect of the
- * previous steps. Lives within one decision.
+ * previous steps. Create one per command.
  */
 public final class Draft {
     private final long baseRevision;
@@ -45,12 +45,12 @@ public final class Draft {
         return image.brokers();
     }
 
-    /** The revision that the records get. */
+    /** The revision that this decision's records will create. */
     public long nextRevision() {
         return baseRevision + 1;
     }
 
-    /** The revision after this decision: one more, if anything changes. */
+    /** The revision after this decision: {@link #nextRevision}, or the current one if there are no records. */
     public long revision() {
         return records.isEmpty() ? baseRevision : nextRevision();
     }
@@ -82,7 +82,7 @@ public final class Draft {
         }
     }
 
-    /** The topic's changes are applied together at the end, so the rule does not see them. */
+    /** Applies a rule to one topic's partitions. The changes are added at the end, so the rule does not see them. */
     public void changePartitions(TopicImage topic, PartitionRule rule) {
         TopicSettings settings = topic.settings();
         List<MetadataRecord> changes = new ArrayList<>();

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /**
- * Chooses a partition's next leader. Source: KIP-966, except that the last known leader is used only for topics that
- * acknowledge before the fsync.
+ * Chooses a partition's next leader. Source: KIP-966, except that the last known leader is elected only for topics with
+ * durability=replicated, which acknowledge before the fsync.
  */
 public final class Elections {
     private Elections() {}
@@ -20,7 +20,7 @@ public final class Elections {
         IN_SYNC,
         /** From the eligible leader replicas, which hold every committed record: nothing is lost. */
         ELIGIBLE,
-        /** The last leader of a {@code replicated} topic whose ELR is empty: data loss is possible. */
+        /** The last leader, if durability=replicated and the ISR and ELR are empty: data loss is possible. */
         LAST_KNOWN,
         /** Any replica, by topic config or operator request: data loss is likely. */
         UNCLEAN;
@@ -53,7 +53,7 @@ public final class Elections {
     /** A leader, and the ISR and ELR with which it starts. */
     record Elected(int leader, List<Integer> isr, List<Integer> elr, Kind kind) {}
 
-    /** Returns the next leader, if any. While a complete replica exists, only an unclean election picks another. */
+    /** Returns the next leader, if any, trying each {@link Kind} in order. */
     static Optional<Elected> elect(Input input) {
         for (int id : input.replicas) {
             if (input.isr.contains(id) && input.eligible.test(id)) {

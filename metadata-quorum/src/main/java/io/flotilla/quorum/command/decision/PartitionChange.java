@@ -15,7 +15,7 @@ import java.util.function.IntPredicate;
 
 /**
  * Builds a partition's next state, deriving ISR, ELR, leader and epochs by R6, like Kafka's PartitionChangeBuilder.
- * Every change to an existing partition goes through this class.
+ * Every command that changes an existing partition uses this class.
  */
 public final class PartitionChange {
     private final PartitionState old;
@@ -65,7 +65,7 @@ public final class PartitionChange {
         return removeFromIsr(broker);
     }
 
-    /** As {@link #removeFromIsrAndElr}, for a lost log: the broker is not the last known leader either. */
+    /** As {@link #removeFromIsrAndElr}, for a lost log: the broker also stops being the last known leader. */
     public PartitionChange removeLostReplica(int broker) {
         if (lastKnownLeader == broker) {
             lastKnownLeader = PartitionState.NO_LEADER;
@@ -93,7 +93,7 @@ public final class PartitionChange {
         return forceElection();
     }
 
-    /** Clears the ELR, unless the ISR is empty and no other replica could be elected (R7). */
+    /** Clears the ELR, unless the ISR is empty, because the ELR then holds the only clean election candidates (R7). */
     public PartitionChange clearElr() {
         clearElr = true;
         return this;
@@ -105,7 +105,7 @@ public final class PartitionChange {
         return this;
     }
 
-    /** Plans a leadership transfer to this broker, which happens once the leader has drained. */
+    /** Plans a leadership transfer to this broker, which happens once the leader has finished its pending writes. */
     public PartitionChange planNextLeader(int broker) {
         plan = plan.withNextLeader(broker);
         return this;
@@ -190,7 +190,7 @@ public final class PartitionChange {
 
     private List<Replica> withInSync(List<Integer> nextIsr) {
         if (lost().isEmpty()) {
-            return replicas; // shared by all states of the partition
+            return replicas; // unchanged, so share the list with the previous state
         }
         return replicas.stream()
                 .map(replica -> nextIsr.contains(replica.brokerId()) ? replica.inSync() : replica)

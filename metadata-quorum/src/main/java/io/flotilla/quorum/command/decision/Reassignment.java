@@ -17,7 +17,6 @@ import java.util.function.IntPredicate;
 final class Reassignment {
     private Reassignment() {}
 
-    /** A partition's replicas and its plan. */
     record Move(List<Replica> replicas, PartitionPlan plan) {}
 
     /**
@@ -37,7 +36,10 @@ final class Reassignment {
         return new Move(List.copyOf(replicas), new PartitionPlan(target, adding, plan.nextLeader()));
     }
 
-    /** Completes the reassignment or plans its leader change if possible, and drops a next leader that cannot lead. */
+    /**
+     * Once the target is in sync, completes the reassignment, or first plans a leader change if the leader is being
+     * removed. Also cancels a planned leader change whose new leader cannot take over.
+     */
     static PartitionState advance(PartitionState state, TopicSettings settings, IntPredicate eligible) {
         PartitionState next = state;
         if (state.plan().reassigns() && state.hasLeader() && canComplete(state, settings)) {

@@ -23,7 +23,7 @@ public record RaftConfig(
     /** The largest quorum that is supported; more voters only make every commit slower. */
     public static final int VOTERS_MAX = 5;
 
-    /** A leader that cannot send a larger entry steps down. Never lower it: it also limits entries read from disk. */
+    /** A larger entry makes the leader step down. Never lower this limit: it also applies to entries read from disk. */
     public static final int APPENDER_BYTES_MAX = 4 << 20;
 
     public static final String IDENTITY_FILE = "meta.properties";
@@ -48,7 +48,7 @@ public record RaftConfig(
         }
     }
 
-    /** Returns a copy with the quorum id found in the directory. */
+    /** Returns a copy with this quorum id. */
     public RaftConfig in(UUID quorum) {
         return new RaftConfig(self.in(quorum), listen, voters, directory, tuning);
     }

@@ -27,7 +27,7 @@ public record RaftTuning(ElectionTiming election, SnapshotPolicy snapshots, long
     /**
      * A follower starts an election after a random time in this range without hearing from the leader.
      *
-     * @param timeoutMsMin lower bound in milliseconds; heartbeats go out about every half of it
+     * @param timeoutMsMin lower bound in milliseconds; the heartbeat interval is about half of it
      * @param timeoutMsMax upper bound in milliseconds, above the lower one
      */
     public record ElectionTiming(int timeoutMsMin, int timeoutMsMax) {

@@ -9,10 +9,10 @@ import java.util.function.Consumer;
 /**
  * Limits the connections of a listener that serves other nodes. A connection is <em>silent</em> until its first call.
  * At a limit the oldest silent connection is closed, so silent ones cannot lock out a node; if there is none, new
- * connections wait. It names no Netty type, because Ratis has its own copy of Netty. Thread-safe.
+ * connections wait. It uses no Netty type, because Ratis has its own copy of Netty. Thread-safe.
  */
 public final class PeerConnections {
-    /** For TLS and the HTTP/2 preface. */
+    /** Time allowed for the TLS handshake and the HTTP/2 preface. */
     public static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
     /** Frees the connections of hosts that disappeared. */
@@ -38,7 +38,7 @@ public final class PeerConnections {
         this.warn = warn;
     }
 
-    /** @param close must only schedule the close, which is reported to {@link #onClosed} */
+    /** @param close must only schedule the close; the caller reports its completion with {@link #onClosed} */
     public synchronized void onAccepted(SocketAddress remote, Runnable close) {
         var oldest = silent.entrySet().stream().findFirst();
         silent.put(remote, close);

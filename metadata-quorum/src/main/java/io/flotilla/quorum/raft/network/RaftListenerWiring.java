@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The connection limits and event loops of the Raft listener, as for the internal listener but on Ratis's own copies of
- * gRPC and Netty. The loops end with the server socket; Ratis would wait two seconds for loops of its own.
+ * gRPC and Netty. The loops shut down with the server socket; with Ratis's own loops, closing would block for two
+ * seconds.
  */
 public final class RaftListenerWiring extends ChannelInboundHandlerAdapter implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(RaftListenerWiring.class);
@@ -72,7 +73,7 @@ public final class RaftListenerWiring extends ChannelInboundHandlerAdapter imple
 
     private ServerChannel openSocket() {
         ServerChannel opened = Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
-        // The transport would accept a batch of connections before this handler sees the first.
+        // One accept per read; otherwise Netty accepts several connections before this handler can apply the limit.
         opened.config()
                 .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
                 .maxMessagesPerRead(1);

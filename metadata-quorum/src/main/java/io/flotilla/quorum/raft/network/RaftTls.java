@@ -32,10 +32,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param trust must accept only the certificates of nodes
  * @param dialsTls whether this voter connects with TLS
- * @param acceptsPlaintext whether it also serves voters that do not
+ * @param acceptsPlaintext whether it also accepts connections without TLS
  */
 public record RaftTls(KeyManager keys, TrustManager trust, boolean dialsTls, boolean acceptsPlaintext) {
-    /** A resumed session skips the certificate checks. */
+    /** Short, because a resumed TLS session skips the certificate checks. */
     private static final int SESSION_SECONDS = 60;
 
     public Parameters parameters() throws SSLException {

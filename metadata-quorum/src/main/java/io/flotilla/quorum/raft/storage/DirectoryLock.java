@@ -9,8 +9,8 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a second process out of the metadata directory. Ratis takes its own lock only after the preflight, whose
- * repairs would corrupt the log of a running process.
+ * Keeps a second process out of the metadata directory. Ratis takes its own lock only after {@link StoragePreflight},
+ * whose repairs would corrupt the log of a running process.
  */
 public final class DirectoryLock implements AutoCloseable {
 

@@ -26,7 +26,7 @@ record MetaProperties(NodeIdentity identity, UUID directoryId, boolean formatted
         return new MetaProperties(identity, UUID.randomUUID(), false);
     }
 
-    /** Moves the directory to the quorum that a recovery created. */
+    /** Returns a copy with the id of the quorum that a recovery created. */
     MetaProperties recoveredIn(UUID quorum) {
         return new MetaProperties(identity.in(quorum), directoryId, true);
     }
@@ -50,7 +50,7 @@ record MetaProperties(NodeIdentity identity, UUID directoryId, boolean formatted
             NodeIdentity identity = identity(properties);
             UUID directoryId = UUID.fromString(required(properties, "directory.id"));
             String formatted = required(properties, "formatted");
-            if (!formatted.equals("true") && !formatted.equals("false")) { // false deletes the Raft storage
+            if (!formatted.equals("true") && !formatted.equals("false")) { // misread as false, it would wipe the log
                 throw new IllegalArgumentException("formatted is neither true nor false");
             }
             return Optional.of(new MetaProperties(identity, directoryId, Boolean.parseBoolean(formatted)));

@@ -27,7 +27,7 @@ final class SegmentScan {
 
     static SegmentScan of(Path file) throws IOException {
         SegmentScan scan = new SegmentScan(file);
-        Files.newInputStream(file).close(); // a file that cannot be opened is not corrupt
+        Files.newInputStream(file).close(); // throws here, so that an open failure is not taken for corruption
         LogSegmentPath segment = Files.size(file) == 0 ? null : LogSegmentPath.matchLogSegment(file);
         try {
             if (segment != null) {

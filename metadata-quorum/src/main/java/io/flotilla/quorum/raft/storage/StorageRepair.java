@@ -27,7 +27,7 @@ final class StorageRepair {
 
     private final Path current;
 
-    /** With the reason. Segments are in log order, so that a crash while moving them leaves no new gap. */
+    /** The files to quarantine, with the reason. Segments are in log order, so that a crash midway leaves no gap. */
     private final Map<Path, String> unusable = new LinkedHashMap<>();
 
     /** The intact, contiguous end of the log. */
@@ -101,7 +101,7 @@ final class StorageRepair {
         boolean contiguous = log.isEmpty() || log.get(0).firstIndex() <= snapshotIndex + 1;
         for (Snapshot snapshot : corruptSnapshots) {
             String problem = "Snapshot " + snapshot.file() + " does not match its digest";
-            // The term tells the snapshot's own history from a divergent log that it replaced.
+            // Comparing terms rules out a divergent log that this snapshot replaced.
             boolean replayable =
                     contiguous && log.stream().anyMatch(segment -> segment.termAt(snapshot.index()) == snapshot.term());
             if (snapshot.index() <= snapshotIndex || replayable) {
@@ -139,7 +139,7 @@ final class StorageRepair {
         throw rejection(file + " is corrupt: without its term and vote, this node could vote twice in a term");
     }
 
-    /** Ratis ignores an unreadable configuration, and unless the log has one falls back to the founding voters. */
+    /** Ratis ignores an unreadable raft-meta.conf, and if the log has no configuration, uses the initial voters. */
     private void checkConfiguration() throws IOException {
         Path file = current.resolve("raft-meta.conf");
         List<LogEntryProto> logged = log.stream()
@@ -159,7 +159,7 @@ final class StorageRepair {
                 .forEach(entry -> rebuiltConfiguration = entry);
     }
 
-    /** The file has no checksum, but is a copy of a log entry. */
+    /** raft-meta.conf has no checksum, so this compares it with the log entry that it copies, if that still exists. */
     private static boolean isIntact(byte[] configuration, List<LogEntryProto> logged) {
         try {
             LogEntryProto stored = LogEntryProto.parseFrom(configuration);

@@ -16,7 +16,7 @@ public final class StorageSync {
     private final Path group;
     private final Path current;
 
-    /** The log as of its last fsync, oldest segment first. */
+    /** The segment files as of the last {@link #syncLog}, oldest segment first. */
     private List<Path> segments = List.of();
 
     private FileTime modified = FileTime.fromMillis(0);
@@ -36,10 +36,10 @@ public final class StorageSync {
         DurableFiles.syncDirectory(current);
     }
 
-    /** Makes created, rolled, truncated and deleted segments durable. Opens no file if there are none. */
+    /** Makes created, rolled, truncated and deleted segments durable. Opens no file if no segment changed that way. */
     public void syncLog() throws IOException {
         FileTime now = Files.getLastModifiedTime(current);
-        // The time may be too coarse to show a roll, which renames the last segment.
+        // The modification time may be too coarse to show a roll, so also check that the last segment was not renamed.
         if (now.equals(modified) && !segments.isEmpty() && Files.exists(segments.get(segments.size() - 1))) {
             return;
         }
@@ -59,7 +59,7 @@ public final class StorageSync {
         syncTree(group.resolve("tmp"));
     }
 
-    /** Makes that replacement durable, and the term and voters that came with it. */
+    /** Makes the installation of a received snapshot durable, along with the term and voters that came with it. */
     public void syncInstalledSnapshot() throws IOException {
         DurableFiles.syncDirectory(group);
         syncRenames();

@@ -143,7 +143,7 @@ final class StoredLog {
         }
     }
 
-    /** The state after all entries up to the index. */
+    /** A snapshot file, with the term and index of the last entry that it covers. */
     record Snapshot(Path file, long term, long index) {
         boolean isIntact() throws IOException {
             if (!isFinished()) {
@@ -157,7 +157,7 @@ final class StoredLog {
             }
         }
 
-        /** The digest is written last. */
+        /** Whether the digest file exists, which is written last. */
         boolean isFinished() {
             return Files.exists(digestFile());
         }
@@ -273,8 +273,8 @@ final class StoredLog {
     }
 
     /**
-     * The voters of the last configuration, committed or not, sorted by id. During a joint configuration, both the old
-     * and the new voters.
+     * The voters of the last configuration, committed or not, sorted by id as text. During a joint configuration, both
+     * the old and the new voters.
      */
     List<RaftPeerProto> voters() {
         LogEntryProto last = configuration;

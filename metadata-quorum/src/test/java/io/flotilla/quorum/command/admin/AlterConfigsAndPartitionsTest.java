@@ -41,7 +41,7 @@ class AlterConfigsAndPartitionsTest {
     }
 
     @Test
-    void aNewMinimumClearsTheElrInTheSameRevision() {
+    void changingMinIsrClearsTheElrInTheSameRevision() {
         cluster.shrinkOrExpand(topic, 1);
         assertThat(cluster.partition(topic).elr()).containsExactly(2, 3);
         long revision = cluster.image().revision();
@@ -118,7 +118,7 @@ class AlterConfigsAndPartitionsTest {
         assertThat(cluster.image().brokerConfigs()).isEqualTo(BrokerConfigsImage.EMPTY);
     }
 
-    /** A larger response is not cached, so a retry would fail because of the first attempt. */
+    /** A larger response is not cached, so a retry would run again and fail on the first attempt's changes. */
     @Test
     void requestHasAtMostAThousandReassignments() {
         AdministrativeOperation.Builder cancel = Operations.reassign("orders", 0, List.of());

@@ -32,7 +32,7 @@ class AlterSecurityTest {
     private final TestCluster cluster = TestCluster.atLevel(7, 1);
 
     @Test
-    void itNeedsFeatureLevelSeven() {
+    void securityChangesNeedFeatureLevelSeven() {
         TestCluster.atLevel(6, 1).refused(ErrorCode.UNSUPPORTED_VERSION, command(Operations.createAcls(0, 1)));
     }
 
@@ -62,7 +62,7 @@ class AlterSecurityTest {
     }
 
     @Test
-    void anInvalidEntryRejectsTheValidOnes() {
+    void oneInvalidEntryRejectsTheWholeRequest() {
         var zero = ClientQuota.newBuilder()
                 .setUser("alice")
                 .setKey("max_connections")

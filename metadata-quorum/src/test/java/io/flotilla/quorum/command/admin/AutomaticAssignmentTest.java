@@ -90,7 +90,7 @@ class AutomaticAssignmentTest {
     }
 
     @Test
-    void anExplicitReplicationFactorOutlastsTheCordon() {
+    void uncordoningDoesNotRaiseAnExplicitReplicationFactor() {
         cordon(3);
         create(2);
 
@@ -101,7 +101,7 @@ class AutomaticAssignmentTest {
     }
 
     @Test
-    void aTopicWaitsForTheSecondCordonToEnd() {
+    void topicKeepsAddReplicasOnUncordonWhileAnotherBrokerIsCordoned() {
         cordon(2);
         cordon(3);
         create(0);
@@ -138,14 +138,14 @@ class AutomaticAssignmentTest {
     }
 
     @Test
-    void aBrokerMustBeInService() {
+    void topicCreationFailsIfAllBrokersAreFenced() {
         cluster.fence(1, 2, 3);
 
         assertThat(create(0).getReason()).isEqualTo("INVALID_REPLICATION_FACTOR");
     }
 
     @Test
-    void levelSevenRejectsTheDefaultWhileABrokerIsFencedOrCordoned() {
+    void featureLevelSevenRejectsTheDefaultReplicationFactorIfABrokerIsFencedOrCordoned() {
         cluster = TestCluster.atLevel(7, 3);
         cluster.fence(3);
 

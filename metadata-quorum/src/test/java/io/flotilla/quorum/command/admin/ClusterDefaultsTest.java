@@ -42,7 +42,7 @@ class ClusterDefaultsTest {
     }
 
     @Test
-    void newMinimumClearsTheElrOfInheritingTopicsOnly() {
+    void changingTheDefaultMinIsrClearsTheElrOfInheritingTopicsOnly() {
         cluster.accepted(publish(Map.of(MIN_ISR, "3")));
         TopicId inheriting = cluster.topic("inheriting", Map.of(), 1, 2, 3);
         TopicId overriding = cluster.topic("overriding", Map.of(MIN_ISR, "3"), 1, 2, 3);
@@ -58,7 +58,7 @@ class ClusterDefaultsTest {
     }
 
     @Test
-    void minimumAboveTheReplicaCountKeepsTheElr() {
+    void raisingMinIsrAboveTheReplicaCountKeepsTheElr() {
         TopicId topic = cluster.topic("orders", Map.of(), 1, 2);
         cluster.shrinkOrExpand(topic, 1);
 
@@ -80,7 +80,7 @@ class ClusterDefaultsTest {
     }
 
     @Test
-    void levelTwoStillCopiesDefaults() {
+    void atFeatureLevelTwoTopicsCopyTheDefaultsAtCreation() {
         cluster = TestCluster.atLevel(2, 3);
         setDefault(MIN_ISR, "3");
         TopicId topic = cluster.topic("orders", Map.of(), 1, 2, 3);
@@ -92,7 +92,7 @@ class ClusterDefaultsTest {
     }
 
     @Test
-    void upgradeKeepsEffectiveValuesOfTopicsWithoutACopy() {
+    void featureUpgradeStoresTheOldDefaultsOnTopicsWithoutAnOverride() {
         cluster = TestCluster.atLevel(2, 3);
         TopicId topic = cluster.topic("orders", Map.of(), 1, 2, 3);
         Operations.run(cluster, Operations.deleting(Operations.topicConfig("orders", MIN_ISR, "")));

@@ -28,12 +28,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** R7, producer ids, and the identity of the cluster. */
+/** Topic configs and their effect on the ELR (R7), producer ids, and cluster bootstrap. */
 class ConfigsAndIdsTest {
     private final TestCluster cluster = TestCluster.of(3);
 
     @Test
-    void aNewMinimumClearsTheElrInTheSameRevision() {
+    void changingMinIsrClearsTheElrInTheSameRevision() {
         TopicId topic = cluster.topic("orders", Map.of("min.insync.replicas", "3"), 1, 2, 3);
         cluster.shrinkOrExpand(topic, 1);
         assertThat(cluster.partition(topic).elr()).containsExactly(2, 3);
@@ -48,7 +48,7 @@ class ConfigsAndIdsTest {
     }
 
     @Test
-    void aNewMinimumKeepsTheElrOfAnEmptyIsr() {
+    void changingMinIsrKeepsTheElrIfTheIsrIsEmpty() {
         TopicId topic = cluster.topic("orders", Map.of("min.insync.replicas", "2"), 1, 2, 3);
         cluster.fence(1, 2, 3);
         assertThat(cluster.partition(topic).elr()).containsExactly(1, 2, 3);

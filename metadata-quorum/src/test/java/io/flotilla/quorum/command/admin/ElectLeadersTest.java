@@ -125,7 +125,7 @@ class ElectLeadersTest {
     }
 
     @Test
-    void electionWithoutPartitionsIsRejected() {
+    void electionRequestThatSelectsNoPartitionsIsRejected() {
         AdministrativeOperation.Builder nothing = Operations.elect(ElectionType.ELECTION_TYPE_UNCLEAN);
         nothing.getElectLeadersBuilder().setEveryPartition(false);
 

@@ -69,7 +69,7 @@ class GrowOffsetsTopicTest {
     }
 
     @Test
-    void levelSevenRejectsTheOperation() {
+    void growingTheOffsetsTopicIsRejectedAtFeatureLevelSeven() {
         TestCluster.atLevel(7, 3)
                 .refused(ErrorCode.UNSUPPORTED_VERSION, Operations.command(Operations.growOffsetsTopic()));
     }

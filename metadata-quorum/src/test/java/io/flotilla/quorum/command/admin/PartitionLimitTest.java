@@ -48,7 +48,7 @@ class PartitionLimitTest {
     }
 
     @Test
-    void offsetsTopicIsCreatedInAFullCluster() {
+    void offsetsTopicIsExemptFromThePartitionLimit() {
         limit(1);
         assertThat(create(topic(InternalTopics.CONSUMER_OFFSETS, 50)))
                 .extracting(Error::getReason)
@@ -63,7 +63,7 @@ class PartitionLimitTest {
     }
 
     @Test
-    void levelTwoHasNoLimitAndTheUpgradeKeepsEveryPartition() {
+    void featureLevelTwoHasNoLimitAndUpgradingKeepsPartitionsAboveIt() {
         cluster = TestCluster.atLevel(2, 3);
         assertThat(limit(1).getMessage()).contains("feature level 3");
         create(topic("a", 10_000), topic("b", 10_000));

@@ -126,7 +126,7 @@ class TopicsTest {
     }
 
     @Test
-    void validationCreatesNothing() {
+    void validateOnlyCreatesNothing() {
         Command.Builder create = TestCluster.create(cluster.newTopic("orders").setPartitions(2));
         create.getCreateTopicsBuilder().setValidateOnly(true).setRequestId(TestCluster.requestId(1));
         MetadataImage before = cluster.image();

@@ -20,7 +20,7 @@ class UpdateFeaturesTest {
     private final TestCluster cluster = TestCluster.of(4);
 
     @Test
-    void theLevelIsNeverLowered() {
+    void loweringTheFeatureLevelIsRejected() {
         assertThat(update(1).getError().getMessage()).contains("downgrades are not supported");
         assertThat(update(1).getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
         assertThat(cluster.image().featureLevel()).isEqualTo(9);

@@ -14,7 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** R5: every check of an ISR proposal, in its order; R4: an accepted one always moves the partition epoch. */
+/** The checks of an ISR proposal, in order (R5). An accepted proposal always bumps the partition epoch (R4). */
 class AlterPartitionTest {
     private final TestCluster cluster = TestCluster.of(3);
     private TopicId topic;
@@ -47,7 +47,7 @@ class AlterPartitionTest {
     }
 
     @Test
-    void aShrinkBelowTheMinimumFillsTheElrAndAnExpansionEmptiesIt() {
+    void shrinkingBelowMinIsrFillsTheElrAndExpandingToMinIsrEmptiesIt() {
         cluster.shrinkOrExpand(topic, 1);
         assertThat(cluster.partition(topic).elr()).containsExactly(2, 3);
 
@@ -86,7 +86,7 @@ class AlterPartitionTest {
     }
 
     @Test
-    void fourth_thePartitionEpochIsComparedAndSet() {
+    void fourth_thePartitionEpochMustBeTheCurrentOne() {
         assertThat(rejection(1, cluster.proposal(topic, 1, 9).setPartitionEpoch(77)))
                 .isEqualTo(ErrorCode.INVALID_UPDATE_VERSION);
     }
@@ -111,7 +111,7 @@ class AlterPartitionTest {
     }
 
     @Test
-    void seventh_fencedStaleOrJoiningShuttingDownMembersAreIneligible() {
+    void seventh_aBrokerThatIsFencedShuttingDownOrHasAStaleEpochCannotJoin() {
         PartitionProposal.Builder withEarlierRun = cluster.proposal(topic, 1, 2, 3);
         cluster.restart(3, true);
         withEarlierRun.setPartitionEpoch(cluster.partition(topic).partitionEpoch());
@@ -125,7 +125,7 @@ class AlterPartitionTest {
     }
 
     @Test
-    void aMemberThatShutsDownMayStayUntilItStops() {
+    void isrMemberInControlledShutdownMayStayWhenTheIsrExpands() {
         cluster.shrinkOrExpand(topic, 1, 2);
         cluster.beginShutdown(2);
         assertThat(cluster.partition(topic).isr()).containsExactly(1, 2);

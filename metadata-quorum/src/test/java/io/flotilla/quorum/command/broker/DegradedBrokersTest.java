@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** From the brokers' health reports to the committed leader change. */
+/** Which fencings and leader changes result from the brokers' health reports. */
 class DegradedBrokersTest {
     private static final BrokerHealth HEALTHY = BrokerHealth.getDefaultInstance();
     private static final BrokerHealth FULL =
@@ -32,14 +32,14 @@ class DegradedBrokersTest {
     }
 
     @Test
-    void aStalledBrokerStaysIfMinIsrNeedsIt() {
+    void aStalledBrokerIsNotFencedIfMinIsrNeedsIt() {
         cluster.fence(3);
 
         assertThat(reports(disk(60_000), HEALTHY, HEALTHY).fencings()).isEmpty();
     }
 
     @Test
-    void aNewControllerWaitsForThePeersReports() {
+    void aStalledBrokerIsNotFencedBeforeItsPeersHaveReportedTheirHealth() {
         assertThat(new DegradedBrokers(cluster.image(), Map.of(1, disk(60_000))).fencings())
                 .isEmpty();
     }
@@ -74,7 +74,7 @@ class DegradedBrokersTest {
     }
 
     @Test
-    void aFaultThatAllBrokersShareMovesNothing() {
+    void aFaultThatAllBrokersShareMovesNoLeader() {
         assertThat(reports(FULL, FULL, FULL).replacements()).isEmpty();
         assertThat(reports(cannotReach(2, 3), cannotReach(1, 3), cannotReach(1, 2))
                         .replacements())
@@ -82,7 +82,7 @@ class DegradedBrokersTest {
     }
 
     @Test
-    void aFullLeaderKeepsThePartitionsThatHaveNoCompleteReplica() {
+    void leaderWithAFullDiskKeepsPartitionsThatHaveNoOtherIsrOrElrMember() {
         TopicId unclean = cluster.topic(
                 "unclean", Map.of("min.insync.replicas", "1", "unclean.leader.election.enable", "true"), 1, 2);
         cluster.shrinkOrExpand(unclean, 1);
@@ -106,7 +106,7 @@ class DegradedBrokersTest {
     }
 
     @Test
-    void replacementsWaitForTheFeatureLevel() {
+    void replacingALiveLeaderNeedsFeatureLevelFour() {
         TestCluster old = TestCluster.atLevel(3, 3);
         TopicId topic = old.topic("orders", Map.of(), 1, 2, 3);
 

@@ -60,7 +60,7 @@ class FencingTest {
     }
 
     @Test
-    void incompleteReplicaIsElectedOnlyByConfigAndIsReported() {
+    void enablingUncleanElectionElectsAnOutOfSyncReplicaAndReportsIt() {
         TopicId topic = cluster.topic("orders", Map.of("min.insync.replicas", "1"), 1, 2);
         cluster.shrinkOrExpand(topic, 1);
         cluster.fence(1);
@@ -114,7 +114,7 @@ class FencingTest {
     }
 
     @Test
-    void controlledShutdownMovesLeadershipAndLeavesIsrsThatKeepMinIsr() {
+    void controlledShutdownMovesLeadershipAndShrinksOnlyIsrsThatStillMeetMinIsr() {
         TopicId large = cluster.topic("large", Map.of(), 1, 2, 3);
         TopicId small = cluster.topic("small", Map.of(), 1, 2);
 

@@ -110,7 +110,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void afterAnUncleanStopAReplicatedLogIsNotEligible() {
+    void withReplicatedDurabilityAnUncleanShutdownKeepsAReplicaOutOfTheElr() {
         TopicId topic = cluster.topic("metrics", REPLICATED, 1, 2);
 
         cluster.restart(1, false);
@@ -120,7 +120,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void afterACleanStopAReplicatedLogIsEligible() {
+    void withReplicatedDurabilityACleanShutdownLetsAReplicaJoinTheElr() {
         TopicId topic = cluster.topic("metrics", REPLICATED, 1, 2);
 
         cluster.restart(1, true);
@@ -164,14 +164,14 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void newerLogsRegisterBelowFeatureLevelEight() {
+    void belowFeatureLevelEightABrokerWithLogsNewerThanTheMetadataMayRegister() {
         TestCluster old = TestCluster.atLevel(FeatureRange.SECURITY, 1);
 
         old.accepted(TestCluster.register(old.newIncarnation(1, true).setPreviousBrokerEpoch(1000)));
     }
 
     @Test
-    void anUncleanStopTakesAFencedReplicatedReplicaOutOfTheElrToo() {
+    void withReplicatedDurabilityAnUncleanShutdownRemovesAFencedReplicaFromTheElr() {
         TopicId topic = cluster.topic("metrics", REPLICATED, 1, 2);
         cluster.fence(1);
         assertThat(cluster.partition(topic).elr()).containsExactly(1);
@@ -182,7 +182,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void replicatedTopicWithEmptyIsrAndElrElectsTheLastKnownLeaderAndReportsIt() {
+    void withReplicatedDurabilityAndEmptyIsrAndElrTheLastKnownLeaderIsElectedAndReported() {
         TopicId topic = cluster.topic("metrics", REPLICATED, 1, 2);
         cluster.restart(2, false);
         cluster.restart(1, false);
@@ -204,7 +204,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void anEmptyDiskIsNeverElected() {
+    void replicaOnAnEmptyDiskIsNotElectedWithoutUncleanElection() {
         TopicId synced = cluster.topic("orders", SYNCED, 1);
         TopicId replicated = cluster.topic("metrics", REPLICATED, 1);
         cluster.fence(1);
@@ -356,7 +356,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void anEmptyDiskRanksLastAfterAnotherRestartToo() {
+    void replicaOnAnEmptyDiskStillRanksLastInAnUncleanElectionAfterASecondRestart() {
         Map<String, String> unclean = Map.of("unclean.leader.election.enable", "true");
         TopicId copied = cluster.topic("copied", unclean, 2, 1);
         TopicId single = cluster.topic("single", unclean, 2);
@@ -392,7 +392,7 @@ class RegisterBrokerTest {
         return cluster.image().brokers().broker(1).orElseThrow();
     }
 
-    /** Broker 1 has a new disk and has fetched little. Broker 2's disk then fails, and recovers after a restart. */
+    /** Broker 1 has a new disk and has not caught up. Broker 2's disk then fails, and recovers after a restart. */
     @Test
     void whenAllLogsWereLostTheBrokerThatRecoversItsLogIsElected() {
         TopicId topic = cluster.topic("orders", Map.of("unclean.leader.election.enable", "true"), 1, 2);
@@ -434,7 +434,7 @@ class RegisterBrokerTest {
     }
 
     @Test
-    void aFastRebootOnTheSameDisksNeedNotWaitForTheSession() {
+    void restartOnTheSameDisksRegistersBeforeTheOldSessionExpires() {
         long epoch = cluster.epoch(1);
 
         cluster.accepted(TestCluster.register(cluster.newIncarnation(1, false)));

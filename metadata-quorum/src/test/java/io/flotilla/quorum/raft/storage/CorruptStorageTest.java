@@ -85,7 +85,7 @@ class CorruptStorageTest {
     }
 
     @Test
-    void aCompleteLogReplacesAllSnapshots() throws IOException {
+    void nodeStartsFromACompleteLogIfAllSnapshotsAreCorrupt() throws IOException {
         for (String name : List.of("1_1", "2_3", "3_5")) {
             damage(file("sm/snapshot." + name), Damage.FLIP);
         }
@@ -125,7 +125,7 @@ class CorruptStorageTest {
     }
 
     @Test
-    void theVotersAreNotGuessedWhenTheLogLacksThem() throws IOException {
+    void corruptVoterConfigurationFailsStartupIfTheLogHasNoCopyOfIt() throws IOException {
         for (Path segment : Directories.filesStartingWith(file("current"), "log_")) {
             Files.delete(segment);
         }
@@ -135,7 +135,7 @@ class CorruptStorageTest {
     }
 
     @Test
-    void anInterruptedRepairOfTheVotersIsCompleted() throws IOException {
+    void missingVoterConfigurationFileIsRebuiltFromTheLog() throws IOException {
         Path configuration = file("current/raft-meta.conf");
         byte[] original = Files.readAllBytes(configuration);
         Files.delete(configuration);
@@ -146,7 +146,7 @@ class CorruptStorageTest {
     }
 
     @Test
-    void aTermBelowThatOfTheLogIsRefused() throws IOException {
+    void storedTermBelowTheLastLogTermFailsStartup() throws IOException {
         Path meta = file("current/raft-meta");
         Files.writeString(meta, Files.readString(meta).replace("term=3", "term=2"));
 
@@ -162,7 +162,7 @@ class CorruptStorageTest {
     }
 
     @Test
-    void theRemedyRestoresTheQuorum(@TempDir Path nodes) throws IOException {
+    void voterWithCorruptStorageCanBeRemovedWipedAndAddedAgain(@TempDir Path nodes) throws IOException {
         try (Quorum quorum = Quorum.of(3, nodes, Quorum.stableLeader())) {
             quorum.leader().apply("a");
             Member victim = quorum.followers().get(0);

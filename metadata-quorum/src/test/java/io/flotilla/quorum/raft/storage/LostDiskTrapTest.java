@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Trap: with RECOVER, Ratis silently formats missing storage, and the voter rejoins without its log and votes. */
+/** Ratis pitfall: in RECOVER mode it silently formats missing storage, so a voter rejoins without its log or vote. */
 @Tag("slow")
 class LostDiskTrapTest {
 
@@ -29,7 +29,7 @@ class LostDiskTrapTest {
     Path directory;
 
     @Test
-    void stockRatisRestartsWithAnEmptyLog() throws Exception {
+    void stockRatisSilentlyStartsWithAnEmptyLogAfterItsStorageIsDeleted() throws Exception {
         List<Voter> voters = Quorum.freeVoters(1);
         try (RawRatis raw = RawRatis.start(1, voters, directory, new RawRatis.Journal())) {
             assertThat(raw.awaitLeader().submit("acknowledged").join().isSuccess())
@@ -59,11 +59,11 @@ class LostDiskTrapTest {
     }
 
     @Test
-    void aNodeThatFailedBeforeItCouldVoteStartsOver() throws Exception {
+    void nodeThatCrashedBeforeItCouldVoteFormatsItsStorageAgain() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory)) {
             quorum.stop(quorum.leader());
             RaftConfig config = quorum.config(1);
-            MetaProperties.fresh(config.self()).write(config.identityFile()); // the crash came before "formatted"
+            MetaProperties.fresh(config.self()).write(config.identityFile()); // as if it crashed before formatting
 
             quorum.start(1);
 

@@ -123,7 +123,7 @@ class LostMajorityRecoveryTest {
     }
 
     @Test
-    void anInterruptedRecoveryKeepsTheNodeFromStartingAndIsFinished() throws Exception {
+    void interruptedRecoveryPreventsStartupUntilItIsFinished() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
             quorum.leader().apply("a");
             awaitAll(quorum, List.of("a"));

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Trap: a power loss tears the last write of the preallocated open segment, and Ratis refuses to start on it. */
+/** Ratis pitfall: it refuses to start if a power loss tore the last write to the preallocated open segment. */
 @Tag("slow")
 class TornTailTrapTest {
 
@@ -77,7 +77,7 @@ class TornTailTrapTest {
     }
 
     @Test
-    void ratisAloneDoesNotStart() throws Exception {
+    void stockRatisDoesNotStartWithATornLastRecord() throws Exception {
         Path open = preallocatedAsAfterAPowerLoss();
         zeroTail(open, 100);
 
